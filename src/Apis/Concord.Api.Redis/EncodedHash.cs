@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Globalization;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
-using Concord.Documents.Model;
 using Concord.Resp;
 
 namespace Concord.Api.Redis;
@@ -28,7 +27,7 @@ public sealed class EncodedHash
     /// <param name="separator">The text between the parts of a field.</param>
     public EncodedHash(ResolvedView view, string separator)
     {
-        Sources = [.. view.Layers.Layers.Select(static layer => layer.Head.Path)];
+        Access = view.Layers.Access;
         Version = view.TextVersion;
         var output = new ArrayBufferWriter<byte>();
         var writer = new ReplyWriter(output, isVersion3: true);
@@ -63,11 +62,8 @@ public sealed class EncodedHash
         }
     }
 
-    /// <summary>
-    /// The configurations that the hash is made of. The view itself is not kept, because it would keep its whole state
-    /// of the store in memory.
-    /// </summary>
-    public IReadOnlyList<ConfigPath> Sources { get; }
+    /// <summary>The rights that a client needs. The view itself is not kept, because it is far larger.</summary>
+    public ViewAccess Access { get; }
 
     /// <summary>Equal versions have equal fields and values.</summary>
     public string Version { get; }

@@ -131,7 +131,7 @@ public static class HashCommands
             return default;
         }
 
-        if ((long)(hash?.Bytes ?? 0) * (options.Pattern?.Length ?? 0) > FewMatchSteps && !session.TryUsePlace())
+        if ((long)(hash?.Bytes ?? 0) * (options.Pattern?.Length ?? 0) > FewMatchSteps && !session.TryUsePermit())
         {
             return default;
         }
@@ -140,7 +140,7 @@ public static class HashCommands
         var matches = new BitArray(options.IsFirst ? hash?.Count ?? 0 : 0);
         for (var i = 0; i < matches.Length; i++)
         {
-            matches[i] = options.Matches(hash!.FieldAt(i));
+            matches[i] = options.Matches(hash!.FieldAt(i), session.Deadline);
         }
 
         var found = Enumerable.Range(0, matches.Length).Where(matches.Get);

@@ -1,6 +1,6 @@
 using System.Text;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
-using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Settings;
 
@@ -53,20 +53,13 @@ public sealed class HashNames(ServerOptions options)
     }
 
     /// <summary>
-    /// The keys under which an application's views are listed. Clients can read more keys, because the defaults of an
+    /// The keys under which these configurations are listed. Clients can read more keys, because the defaults of an
     /// application serve any environment.
     /// </summary>
-    public SortedSet<string> Of(ConfigState state, string application) =>
-        new(
-            state
-                .AllHeads(application)
-                .Where(head => !head.Removed && state.Rights.MayRead(head.Path))
-                .SelectMany(head => Of(state, head.Path)),
-            StringComparer.Ordinal
-        );
+    public SortedSet<string> Of(ConfigSnapshot snapshot, IEnumerable<ConfigPath> paths) =>
+        new(paths.SelectMany(path => Of(snapshot, path)), StringComparer.Ordinal);
 
-    /// <summary>The keys that are listed for a published configuration.</summary>
-    public IEnumerable<string> Of(ConfigState state, ConfigPath path)
+    private IEnumerable<string> Of(ConfigSnapshot snapshot, ConfigPath path)
     {
         if (path.IsImports || path.IsOverlay)
         {
@@ -79,7 +72,7 @@ public sealed class HashNames(ServerOptions options)
             yield break;
         }
 
-        var isOwn = path.Environment == state.Spelled(path.Application, options.RedisEnvironment);
+        var isOwn = path.Environment == snapshot.Spelled(path.Application, options.RedisEnvironment);
         if (isOwn || path.Environment == ConfigNames.DefaultEnvironment)
         {
             yield return path.Application;

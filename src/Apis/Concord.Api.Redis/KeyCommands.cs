@@ -50,7 +50,7 @@ public static class KeyCommands
                 return default;
             }
 
-            if (!session.TryUsePlace())
+            if (!session.TryUsePermit())
             {
                 return default;
             }
@@ -66,7 +66,7 @@ public static class KeyCommands
                 return default;
             }
 
-            if (!session.TryUsePlace())
+            if (!session.TryUsePermit())
             {
                 return default;
             }
@@ -83,7 +83,7 @@ public static class KeyCommands
         }),
         new("dbsize", 1, static (session, _, reply) =>
         {
-            if (session.TryUsePlace())
+            if (session.TryUsePermit())
             {
                 reply.Integer(List(session, new ScanOptions(IsFirst: true, null, null)).Count);
             }
@@ -140,7 +140,12 @@ public static class KeyCommands
     }
 
     private static List<byte[]> List(RedisSession session, ScanOptions options) =>
-        [.. session.Keys().Select(static key => Encoding.UTF8.GetBytes(key)).Where(key => options.Matches(key))];
+        [
+            .. session
+                .Keys()
+                .Select(static key => Encoding.UTF8.GetBytes(key))
+                .Where(key => options.Matches(key, session.Deadline)),
+        ];
 
     private static async ValueTask WriteAsync(RedisSession session, List<byte[]> keys, ReplyWriter reply)
     {

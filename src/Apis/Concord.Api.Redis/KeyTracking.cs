@@ -154,19 +154,27 @@ public sealed class KeyTracking
             return [];
         }
 
+        // A key that is tracked after this copy is read after the release.
+        byte[][] tracked;
         lock (_lock)
         {
-            var old = _keys.Where(key => changes.Of(key) is not null).ToHashSet(KeyBytes.Comparer);
-            if (Flags.HasFlag(TrackingFlags.Broadcast))
-            {
-                old.UnionWith(
-                    changes.All.Where(one => HasPrefixOf(one.Key) && mayKnow(one.Change)).Select(static one => one.Key)
-                );
-            }
-
-            _keys.ExceptWith(old);
-            return old;
+            tracked = [.. _keys];
         }
+
+        var old = tracked.Where(key => changes.Of(key) is not null).ToHashSet(KeyBytes.Comparer);
+        if (Flags.HasFlag(TrackingFlags.Broadcast))
+        {
+            old.UnionWith(
+                changes.All.Where(one => HasPrefixOf(one.Key) && mayKnow(one.Change)).Select(static one => one.Key)
+            );
+        }
+
+        lock (_lock)
+        {
+            _keys.ExceptWith(old);
+        }
+
+        return old;
     }
 
     private bool HasPrefixOf(ReadOnlySpan<byte> key)

@@ -80,7 +80,7 @@ public sealed class RedisCaller(CallerAuthenticator authenticator, string addres
             return true;
         }
 
-        if (RightsIn(state) is not { } rights || !hash.Sources.All(rights.MayRead))
+        if (RightsIn(state) is not { } rights || !hash.Access.IsGrantedTo(rights))
         {
             return false;
         }

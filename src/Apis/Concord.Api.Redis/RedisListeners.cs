@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
-using Concord.Configuration.Delivery;
+using Concord.Admission;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 
 namespace Concord.Api.Redis;
 
 /// <summary>The clients that want notifications about releases.</summary>
-public sealed class RedisListeners
+public sealed class RedisListeners(AdmissionControl admission)
 {
     private readonly ConcurrentDictionary<RedisSession, byte> _sessions = new();
 
@@ -25,28 +26,14 @@ public sealed class RedisListeners
 
     public bool IsEmpty => _sessions.IsEmpty;
 
-    /// <param name="time">Clients choose their keys and patterns, and all other clients wait meanwhile.</param>
-    public void Tell(ReleaseChanges changes, AuthState auth, RefreshTime time)
-    {
-        foreach (var (session, _) in _sessions)
-        {
-            if (!IsWelcome(session, auth, out var rights))
-            {
-                continue;
-            }
-
-            // All clients share this list, so it has its own time limit.
-            var needsAll =
-                session.Subscriptions.NeedsAllKeys || session.Tracking.Flags.HasFlag(TrackingFlags.Broadcast);
-            if (
-                (needsAll && !time.TryRun(null, () => _ = changes.All))
-                || !time.TryRun(new(session.Port.Memory, session.Address), () => Tell(session, changes, rights))
-            )
-            {
-                TellMissed(session);
-            }
-        }
-    }
+    /// <summary>
+    /// Clients choose their keys and patterns. So each address works under its own permit, whose work limit protects
+    /// the addresses that wait.
+    /// </summary>
+    public Task TellAsync(ReleaseChanges changes) =>
+        Task.WhenAll(
+            _sessions.Keys.GroupBy(static one => one.Address).Select(sessions => TellAsync(sessions, changes))
+        );
 
     /// <summary>Clients may have missed releases.</summary>
     public void TellAll()
@@ -72,6 +59,29 @@ public sealed class RedisListeners
         }
     }
 
+    private async Task TellAsync(IGrouping<string, RedisSession> sessions, ReleaseChanges changes)
+    {
+        using var permit = await admission
+            .Scheduler(WorkClass.RedisNotify)
+            .AcquireAsync(sessions.Key, CancellationToken.None)
+            .ConfigureAwait(false);
+        changes.Deadline.Include(permit);
+        foreach (var session in sessions)
+        {
+            try
+            {
+                if (IsWelcome(session, session.Port.View().Auth, out var rights))
+                {
+                    Tell(session, changes, rights);
+                }
+            }
+            catch (StoreException e) when (e.Failure == StoreFailure.TooManyRequests)
+            {
+                TellMissed(session);
+            }
+        }
+    }
+
     private static void Tell(RedisSession session, ReleaseChanges changes, ConfigRights rights)
     {
         var notices = new List<Notice>();
@@ -91,7 +101,7 @@ public sealed class RedisListeners
             session.TellOld(old);
         }
 
-        bool MayKnow(KeyChange change) => change.Sources.All(rights.MayRead);
+        bool MayKnow(KeyChange change) => change.Access.IsGrantedTo(rights);
     }
 
     /// <summary>

@@ -18,8 +18,6 @@ public sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewMem
 
     private readonly TaskCompletionSource _follows = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Waiting releases share one time limit. Otherwise their messages could be minutes late.</summary>
-    private RefreshTime? _time;
     private long _revision;
     private volatile AuthState? _auth;
 
@@ -33,45 +31,26 @@ public sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewMem
     {
         var changes = store.Follower(redisPort.Time, redisPort.Log.FollowFailed);
         return Task.WhenAll(
-            changes.FollowAsync([new(ConfigKeys.AllHeads)], Take, stoppingToken),
+            redisPort.Reader.Feed.FollowAsync(TakeAsync, redisPort.Log.FollowFailed, stoppingToken),
             changes.FollowAuthAsync(CheckUsers, stoppingToken),
             changes.RunAsync(CatchUpAsync, stoppingToken)
         );
     }
 
-    internal void Take(WatchNotice notice)
+    internal async Task TakeAsync(ConfigChange change)
     {
-        switch (notice)
+        if (change.IsReset)
         {
-            case WatchNotice.Created:
-                // Releases since the end of the previous watch were not reported to anybody.
-                redisPort.Listeners.TellAll();
-                _follows.TrySetResult();
-                break;
-            case WatchNotice.Events events when !redisPort.Listeners.IsEmpty:
-                // A watch that is behind gets several releases at once. Each is announced separately, because a client
-                // may have read a value that the next release undoes.
-                foreach (var heads in events.Changes.GroupBy(static head => head.ModRevision))
-                {
-                    redisPort.Listeners.Tell(
-                        new(store.State(), [.. heads], redisPort.Names),
-                        store.View().Auth,
-                        _time ??= new(redisPort.Time)
-                    );
-                }
-
-                break;
+            redisPort.Listeners.TellAll();
+            _follows.TrySetResult();
+        }
+        else if (change.Paths.Count > 0 && !redisPort.Listeners.IsEmpty)
+        {
+            await redisPort.Listeners.TellAsync(new(change, redisPort)).ConfigureAwait(false);
         }
 
-        if (notice is not WatchNotice.Events told || !HasReleaseAfter(told.Changes[^1].ModRevision))
-        {
-            _time = null;
-        }
-
-        Volatile.Write(ref _revision, notice.Revision);
+        Volatile.Write(ref _revision, change.Revision);
     }
-
-    private bool HasReleaseAfter(long revision) => store.View().Get(ConfigKeys.Counter.Span)?.ModRevision > revision;
 
     private void CheckUsers()
     {

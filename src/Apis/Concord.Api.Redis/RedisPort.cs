@@ -4,13 +4,14 @@ using Concord.Configuration.Delivery;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 
 namespace Concord.Api.Redis;
 
 /// <summary>What all connections of Redis clients share.</summary>
 public sealed class RedisPort(
     ConfigStore store,
-    ConfigHub hub,
+    ConfigReader reader,
     HashCatalog hashes,
     HashNames names,
     RedisListeners listeners,
@@ -30,7 +31,11 @@ public sealed class RedisPort(
     private readonly ConcurrentDictionary<long, RedisSession> _sessions = new();
     private long _lastId;
 
-    public ConfigHub Hub => hub;
+    /// <summary>With the rights of the server.</summary>
+    public ConfigReader Reader => reader;
+
+    /// <summary>For commands that miss the cache or search many names.</summary>
+    public FairScheduler Resolving { get; } = store.Admission.Scheduler(WorkClass.ConfigResolve);
 
     public HashCatalog Hashes => hashes;
 
@@ -75,10 +80,11 @@ public sealed class RedisPort(
     public KeySpaceView View() => store.View();
 
     /// <summary>Every key that the caller may know of, in order.</summary>
-    public IReadOnlyList<string> Keys(KeySpaceView view, Caller? caller)
+    public IReadOnlyList<string> Keys(KeySpaceView view, Caller? caller, WorkDeadline deadline)
     {
-        var state = store.For(caller).State(view);
-        return [.. state.VisibleApplications().SelectMany(application => names.Of(state, application))];
+        using var request = new RequestContext(store.Admission) { Caller = caller };
+        var snapshot = reader.For(request).At(view, deadline);
+        return [.. snapshot.Applications().SelectMany(one => names.Of(snapshot, snapshot.Published(one)))];
     }
 
     public long NextId() => Interlocked.Increment(ref _lastId);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Concord.Admission;
+using Concord.Configuration.Resolution;
 using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -32,7 +33,7 @@ public sealed class RedisSession(
     /// <summary>The time between two checks for a compaction while a transaction waits for its client.</summary>
     private static readonly TimeSpan CompactionCheck = TimeSpan.FromMilliseconds(250);
 
-    private readonly ShortSearch _search = new(outbox.Time);
+    private static readonly WorkDeadline NoDeadline = WorkDeadline.None;
 
     /// <summary>The state that a transaction reads. Null outside of a transaction.</summary>
     private KeySpaceView? _pinned;
@@ -46,11 +47,11 @@ public sealed class RedisSession(
     /// <summary>The counted size of the list that the present answer is written from.</summary>
     private long _listBytes;
 
-    /// <summary>The present command has one of the places for new views.</summary>
-    private bool _hasPlace;
+    /// <summary>Null while the present command runs without a permit.</summary>
+    private Permit? _permit;
 
-    /// <summary>The present command has stopped without an answer, and must run again with a place.</summary>
-    private bool _needsPlace;
+    /// <summary>The present command has stopped without an answer, and must run again with a permit.</summary>
+    private bool _needsPermit;
 
     private long _bytesAfterClose;
 
@@ -98,6 +99,8 @@ public sealed class RedisSession(
     /// The reason why the client may not read anything. Null if it has signed in, or if access is not checked.
     /// </summary>
     public string? Refusal => caller.Refusal(View.Auth);
+
+    public WorkDeadline Deadline => _permit?.Deadline ?? NoDeadline;
 
     private KeySpaceView View => _pinned ?? redisPort.View();
 
@@ -151,9 +154,8 @@ public sealed class RedisSession(
         }
 
         _wasWelcome |= (command!.Traits & CommandTraits.BeforeSignIn) == 0;
-        _search.Reset();
         var answer = command.Run(this, arguments, reply);
-        if (answer.IsCompleted && _needsPlace)
+        if (answer.IsCompleted && _needsPermit)
         {
             return RunAgainAsync(command, arguments);
         }
@@ -169,11 +171,11 @@ public sealed class RedisSession(
     /// <summary>
     /// Call this before work that takes much memory. Without it, each thread could do such work at the same time.
     /// </summary>
-    /// <returns>False if the command must end without an answer. It runs again as soon as it has a place.</returns>
-    public bool TryUsePlace()
+    /// <returns>False if the command must end without an answer. It runs again as soon as it has a permit.</returns>
+    public bool TryUsePermit()
     {
-        _needsPlace = !_hasPlace;
-        return _hasPlace;
+        _needsPermit = _permit is null;
+        return !_needsPermit;
     }
 
     /// <summary>Runs the commands that were queued since MULTI.</summary>
@@ -198,11 +200,11 @@ public sealed class RedisSession(
         try
         {
             var isUnchanged = IsUnchanged();
-            if (_needsPlace)
+            if (_needsPermit)
             {
                 try
                 {
-                    isUnchanged = await InPlaceAsync(IsUnchanged).ConfigureAwait(false);
+                    isUnchanged = await WithPermitAsync(IsUnchanged).ConfigureAwait(false);
                 }
                 catch (StoreException e)
                 {
@@ -234,11 +236,10 @@ public sealed class RedisSession(
                     throw new TimeoutException();
                 }
 
-                _search.Reset();
                 var answer = command.Run(this, new(arguments), Reply);
-                if (_needsPlace)
+                if (_needsPermit)
                 {
-                    answer = await InPlaceAsync(() => RunOrGiveWay(command, new(arguments))).ConfigureAwait(false);
+                    answer = await WithPermitAsync(() => RunOrGiveWay(command, new(arguments))).ConfigureAwait(false);
                 }
 
                 await WaitPinnedAsync(answer).ConfigureAwait(false);
@@ -278,7 +279,7 @@ public sealed class RedisSession(
             return false;
         }
 
-        if (!isAllowed && !_needsPlace)
+        if (!isAllowed && !_needsPermit)
         {
             reply.Error(
                 $"NOPERM The user '{caller.Current?.User}' may not read '{Encoding.UTF8.GetString(key)}'. "
@@ -388,7 +389,7 @@ public sealed class RedisSession(
     }
 
     /// <summary>All keys that the client may read.</summary>
-    public IReadOnlyList<string> Keys() => redisPort.Keys(View, caller.Current);
+    public IReadOnlyList<string> Keys() => redisPort.Keys(View, caller.Current, Deadline);
 
     public async ValueTask<AuthRefusal> SignInAsync(string user, string password)
     {
@@ -473,7 +474,7 @@ public sealed class RedisSession(
 
     private async ValueTask RunAgainAsync(RedisCommand command, Arguments arguments)
     {
-        var answer = await InPlaceAsync(() => RunOrGiveWay(command, arguments)).ConfigureAwait(false);
+        var answer = await WithPermitAsync(() => RunOrGiveWay(command, arguments)).ConfigureAwait(false);
         Tracking.Caching = null;
         await answer.ConfigureAwait(false);
     }
@@ -491,28 +492,43 @@ public sealed class RedisSession(
         }
     }
 
-    /// <summary>The place is given back when the work returns, so none is held while an answer waits.</summary>
-    private async ValueTask<T> InPlaceAsync<T>(Func<T> work)
+    /// <summary>The permit is released when the work returns, so none is held while a response waits.</summary>
+    private async ValueTask<T> WithPermitAsync<T>(Func<T> work)
     {
-        _needsPlace = false;
-        var entering = redisPort.Hub.Resolving.EnterToWorkAsync(caller.Address, closed);
-        await (_pinned is null ? entering : WaitPinnedAsync(new(entering)).AsTask()).ConfigureAwait(false);
-        _hasPlace = true;
+        _needsPermit = false;
+
+        // A client that has closed its side may still read, as netcat does. It is dropped only from a backlog.
+        var cancellation = redisPort.Resolving.HasFreePermit ? CancellationToken.None : Gone;
+        var acquiring = redisPort.Resolving.AcquireAsync(caller.Address, cancellation).AsTask();
+        if (_pinned is not null)
+        {
+            await WaitPinnedAsync(new(acquiring)).ConfigureAwait(false);
+        }
+
+        using var permit = await acquiring.ConfigureAwait(false);
+        _permit = permit;
         try
         {
             // A transaction may have lost its state meanwhile. It must not answer from another one.
-            return redisPort.Hub.UsePlace(caller.Address, () =>
-                outbox.IsOver ? throw new OperationCanceledException("The connection has ended.") : work()
-            );
+            return outbox.IsOver ? throw new OperationCanceledException("The connection has ended.") : work();
         }
         finally
         {
-            _hasPlace = false;
+            _permit = null;
         }
     }
 
-    private bool TryGet(KeySpaceView view, ReadOnlySpan<byte> key, out EncodedHash? hash) =>
-        redisPort.Hashes.TryFind(view, key, _hasPlace, out hash, _hasPlace ? null : _search) || TryUsePlace();
+    /// <summary>False if the command must run again with a permit.</summary>
+    private bool TryGet(KeySpaceView view, ReadOnlySpan<byte> key, out EncodedHash? hash)
+    {
+        if (_permit is null)
+        {
+            return redisPort.Hashes.TryGet(view, key, out hash) || TryUsePermit();
+        }
+
+        hash = redisPort.Hashes.Get(view, key, _permit.Deadline);
+        return true;
+    }
 
     /// <summary>Waits for a write of a transaction. A command has read the state before its write waits.</summary>
     private async ValueTask WaitPinnedAsync(ValueTask write)
@@ -540,9 +556,7 @@ public sealed class RedisSession(
             return;
         }
 
-        var isSame =
-            ReferenceEquals(pinned.Auth, present.Auth)
-            && redisPort.Hashes.RevisionOf(pinned) == redisPort.Hashes.RevisionOf(present);
+        var isSame = ReferenceEquals(pinned.Auth, present.Auth) && SourceVersion.OfAll(pinned).IsCurrent(present);
         _pinned = isSame ? present : null;
         if (!isSame)
         {
@@ -581,7 +595,7 @@ public sealed class RedisSession(
 
         // It is looked up once more, because nobody would tell the client of a release in between.
         var isAllowed = TryLook(key, out hash);
-        if (!isAllowed && !_needsPlace)
+        if (!isAllowed && !_needsPermit)
         {
             Tracking.Forget(key);
         }
@@ -596,10 +610,7 @@ public sealed class RedisSession(
             TellOld(null);
         }
 
-        if (
-            _pinned is not null
-            && redisPort.Hashes.RevisionOf(_pinned) != redisPort.Hashes.RevisionOf(redisPort.View())
-        )
+        if (_pinned is not null && !redisPort.Hashes.IsUnchanged(key, _pinned, redisPort.View()))
         {
             // The transaction reads a state that was old before the key was remembered, so no later release would
             // invalidate the copy.

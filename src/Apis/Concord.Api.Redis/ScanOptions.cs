@@ -1,5 +1,5 @@
 using System.Globalization;
-using Concord.Documents.Model;
+using Concord.Admission;
 using Concord.Resp;
 
 namespace Concord.Api.Redis;
@@ -66,10 +66,10 @@ public sealed record ScanOptions(bool IsFirst, byte[]? Pattern, string? Type)
         return options;
     }
 
-    public bool Matches(ReadOnlySpan<byte> text)
+    public bool Matches(ReadOnlySpan<byte> text, WorkDeadline deadline)
     {
-        // A long pattern and many long names take seconds, and other clients may wait for the place.
-        LongWork.Step();
+        // A long pattern and many long names take seconds, and other clients may wait for the permit.
+        deadline.Check();
         return Pattern is null || GlobPattern.Matches(Pattern, text);
     }
 

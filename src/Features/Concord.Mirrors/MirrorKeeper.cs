@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Concord.Admission;
-using Concord.Configuration.Resolution;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Storage;
 using Concord.Connectors;
 using Concord.Documents.Model;
@@ -20,7 +20,8 @@ namespace Concord.Mirrors;
 public sealed class MirrorKeeper(
     ServerOptions options,
     IStore keys,
-    ConfigStore store,
+    ConfigReader reader,
+    AdmissionControl admission,
     TimeProvider time,
     ILogger<MirrorKeeper> logger
 ) : BackgroundService
@@ -44,7 +45,6 @@ public sealed class MirrorKeeper(
 
     private readonly MirrorLog _log = new(logger);
     private readonly Dictionary<string, Kept> _kept = new(StringComparer.Ordinal);
-    private readonly MirrorPlaces _places = new(ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes));
     private TaskCompletionSource _changed = New();
 
     /// <param name="Revision">The revision of the request for the mirror. When somebody adds the mirror again, the work
@@ -57,13 +57,14 @@ public sealed class MirrorKeeper(
     {
         // Each release and each change of a mirror wakes all work that waits. Without that, it would only continue
         // every LookInterval.
-        var following = store
-            .Follower(time, error => _log.KeepingFailed(error, "*"))
-            .FollowAsync(
-                [new(ConfigKeys.AllHeads), new(KeyRange.Prefix(Encoding.UTF8.GetBytes(MirrorRecords.Prefix)))],
-                _ => Interlocked.Exchange(ref _changed, New()).TrySetResult(),
+        var following = Task.WhenAll(
+            reader.Feed.FollowAsync(_ => Wake(), Failed, stoppingToken),
+            new StoreFollower(keys, time, Failed).FollowWithBackpressureAsync(
+                [new(KeyRange.Prefix(Encoding.UTF8.GetBytes(MirrorRecords.Prefix)))],
+                _ => Wake(),
                 stoppingToken
-            );
+            )
+        );
         while (!stoppingToken.IsCancellationRequested)
         {
             var changed = Volatile.Read(ref _changed).Task;
@@ -74,7 +75,7 @@ public sealed class MirrorKeeper(
             catch (Exception error) when (!stoppingToken.IsCancellationRequested)
             {
                 // A fault of a mirror must not end the server.
-                _log.KeepingFailed(error, "*");
+                Failed(error);
             }
 
             await Task.WhenAny(changed, time.NextTickAsync(TickInterval, stoppingToken)).ConfigureAwait(false);
@@ -86,6 +87,14 @@ public sealed class MirrorKeeper(
         }
 
         await following.ConfigureAwait(false);
+
+        void Failed(Exception error) => _log.KeepingFailed(error, "*");
+
+        Task Wake()
+        {
+            Interlocked.Exchange(ref _changed, New()).TrySetResult();
+            return Task.CompletedTask;
+        }
     }
 
     /// <summary>
@@ -147,7 +156,13 @@ public sealed class MirrorKeeper(
                 RequireOriginal(original);
                 RequirePlace(state);
                 MirrorTargets.Require(options, record.Url, keys.View.Auth.IsEnabled);
-                writer ??= new(store, await IdentifyAsync(cancellation).ConfigureAwait(false), record, mirror, _places);
+                writer ??= new(
+                    reader,
+                    await IdentifyAsync(cancellation).ConfigureAwait(false),
+                    record,
+                    mirror,
+                    admission
+                );
                 var (revision, isMended) = await writer
                     .WriteAsync(hasWritten: now.Revision > 0, cancellation)
                     .ConfigureAwait(false);
@@ -224,7 +239,7 @@ public sealed class MirrorKeeper(
         var key = Encoding.UTF8.GetBytes(MirrorRecords.IdentityKey);
         while (true)
         {
-            if (store.View().Get(key) is { } identity)
+            if (keys.View.Get(key) is { } identity)
             {
                 // A restored backup has the same random text. Only the id of its cluster differs.
                 return $"{Encoding.UTF8.GetString(identity.ValueSpan)}-{keys.Status.ClusterId:x}";
@@ -252,9 +267,9 @@ public sealed class MirrorKeeper(
     {
         try
         {
-            var state = store.State();
-            var layers = ViewLayers.Of(state, MirrorWriter.KeyOf(record));
-            return layers.Revision > revision ? state.Release(layers.Release)?.Record.TimeUnixMs : null;
+            var snapshot = reader.At(keys.View, WorkDeadline.None);
+            var selection = snapshot.Select(new(MirrorWriter.KeyOf(record)));
+            return selection.Layers.Revision > revision ? snapshot.PublishedAt(selection) : null;
         }
         catch (Exception error) when (error is InvalidDataException or ConfigException)
         {
@@ -333,13 +348,12 @@ public sealed class MirrorKeeper(
 
     /// <summary>The state of a mirror. Null if none was stored since the mirror was added.</summary>
     private MirrorState? StateSince(string name, long asked) =>
-        store.View().Get(Encoding.UTF8.GetBytes(MirrorRecords.StatePrefix + name)) is { } item
-        && item.ModRevision >= asked
+        keys.View.Get(Encoding.UTF8.GetBytes(MirrorRecords.StatePrefix + name)) is { } item && item.ModRevision >= asked
             ? MirrorRecords.DecodeState(item.ValueSpan)
             : null;
 
     private IReadOnlyList<KeyVersion> Items(string prefix) =>
-        store.View().Range(new RangeOperation(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix))), out var result)
+        keys.View.Range(new RangeOperation(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix))), out var result)
         == StoreError.None
             ? result!.Items
             : [];

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Concord.Admission;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
-using Concord.Configuration.Storage;
 using Concord.Connectors;
 using Concord.Documents.Formats;
 
@@ -15,11 +15,11 @@ public readonly record struct MirrorOutcome(long Revision, bool IsMended);
 /// <summary>Brings one mirror to the newest release, in one step and never to an older one.</summary>
 /// <param name="identity">Distinguishes the mirrors of this cluster from those of others.</param>
 public sealed class MirrorWriter(
-    ConfigStore store,
+    ConfigReader reader,
     string identity,
     MirrorRecord record,
     IMirrorStore mirror,
-    MirrorPlaces places
+    AdmissionControl admission
 )
 {
     /// <summary>If another program writes there all the time, a person has to decide.</summary>
@@ -40,11 +40,11 @@ public sealed class MirrorWriter(
     /// <exception cref="Concord.Store.StoreException">This member does not know the newest state.</exception>
     public async Task<MirrorOutcome> WriteAsync(bool hasWritten, CancellationToken cancellation)
     {
-        var turns = _hasFailed ? places.Retrying : places.Large;
+        var scheduler = admission.Scheduler(_hasFailed ? WorkClass.MirrorRetry : WorkClass.MirrorWrite);
         _hasFailed = true;
-        _isLarge ??= MirrorPlaces.IsLarge(await ResolveAsync(cancellation).ConfigureAwait(false));
+        _isLarge ??= MirrorSize.IsLarge(await ResolveAsync(cancellation).ConfigureAwait(false));
         var outcome = _isLarge.Value ? null : await CompareSmallAsync().ConfigureAwait(false);
-        outcome ??= await turns.RunAsync(record.Url, CompareLargeAsync, cancellation).ConfigureAwait(false);
+        outcome ??= await CompareLargeAsync().ConfigureAwait(false);
         _hasFailed = false;
         return outcome!.Value;
 
@@ -52,7 +52,7 @@ public sealed class MirrorWriter(
         {
             try
             {
-                return await CompareAsync(hasWritten, hasPlace: false, cancellation).ConfigureAwait(false);
+                return await CompareAsync(hasWritten, hasPermit: false, cancellation).ConfigureAwait(false);
             }
             catch (MirrorException error) when (error.IsTooLarge)
             {
@@ -63,9 +63,10 @@ public sealed class MirrorWriter(
 
         async ValueTask<MirrorOutcome?> CompareLargeAsync()
         {
+            using var permit = await scheduler.AcquireAsync(record.Url, cancellation).ConfigureAwait(false);
             try
             {
-                return await CompareAsync(hasWritten, hasPlace: true, cancellation).ConfigureAwait(false);
+                return await CompareAsync(hasWritten, hasPermit: true, cancellation).ConfigureAwait(false);
             }
             finally
             {
@@ -78,19 +79,19 @@ public sealed class MirrorWriter(
     public static ViewKey KeyOf(MirrorRecord record) =>
         ViewKey.From(record.Application, record.Environment, [], [], "mirror");
 
-    /// <returns>Null if the settings are large and need a place. Nothing was written then.</returns>
-    private async Task<MirrorOutcome?> CompareAsync(bool hasWritten, bool hasPlace, CancellationToken cancellation)
+    /// <returns>Null if the settings are large and need a permit. Nothing was written then.</returns>
+    private async Task<MirrorOutcome?> CompareAsync(bool hasWritten, bool hasPermit, CancellationToken cancellation)
     {
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
             // The mirror is read first. The state that is read after it is at least as new as any that a member has
             // written there. If the store still names a later release, somebody else has changed it, or this cluster
             // was restored from a backup. In both cases, what is published now is right.
-            mirror.Limit = hasPlace ? ReadLimit.Full : ReadLimit.Small;
+            mirror.Limit = hasPermit ? ReadLimit.Full : ReadLimit.Small;
             var found = await mirror.ReadAsync(cancellation).ConfigureAwait(false);
             var wanted = await ResolveAsync(cancellation).ConfigureAwait(false);
-            _isLarge = MirrorPlaces.IsLarge(found) || MirrorPlaces.IsLarge(wanted);
-            if (_isLarge.Value && !hasPlace)
+            _isLarge = MirrorSize.IsLarge(found) || MirrorSize.IsLarge(wanted);
+            if (_isLarge.Value && !hasPermit)
             {
                 return null;
             }
@@ -117,17 +118,13 @@ public sealed class MirrorWriter(
     }
 
     private ValueTask<MirroredSettings> ResolveAsync(CancellationToken cancellation) =>
-        places.Resolving.RunAsync(
-            record.Application,
-            async () => Settings(await store.ReadAsync(cancellation).ConfigureAwait(false)),
-            cancellation
-        );
+        reader.ReadNewestAsync(record.Application, Settings, cancellation);
 
-    private MirroredSettings Settings(ConfigState state)
+    private MirroredSettings Settings(ConfigSnapshot snapshot)
     {
         var key = KeyOf(record);
         var source = $"{identity}/{key.Application}/{key.Environment}";
-        var view = ResolvedView.Of(state, key);
+        var view = snapshot.Get(snapshot.Select(new(key)));
         if (view.Settings.Count == 0)
         {
             throw new MirrorException(

@@ -23,6 +23,10 @@ public sealed record MemoryPool(string Name, long Limit)
     /// </summary>
     public static MemoryPool Streams { get; } = new("streams", Requests.Limit);
 
+    /// <summary>Cached views of configuration that have no subscribers. When it is full, the oldest go.</summary>
+    public static MemoryPool ConfigViews { get; } =
+        new("config_views", Math.Clamp(ProcessLimits.MemoryBytes / 32, 4 << 20, 64 << 20));
+
     /// <summary>Large write batches only save time, so no request is refused for them.</summary>
     public static MemoryPool Batches { get; } = new("batches", Requests.Limit / 4);
 

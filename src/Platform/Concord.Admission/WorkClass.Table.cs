@@ -75,8 +75,14 @@ public sealed partial record WorkClass
     /// <summary>A large mirror has several copies of its view.</summary>
     public static WorkClass MirrorWrite { get; } = new("mirror_write", Large, Target);
 
-    /// <summary>Views for subscribers and mirrors.</summary>
+    /// <summary>Cache misses of new subscribers and of Redis clients.</summary>
     public static WorkClass ConfigResolve { get; } = Config("config_resolve", Large, null) with { Fairness = Address };
+
+    /// <summary>Followed views and mirrors after a release. They never wait behind new subscribers.</summary>
+    public static WorkClass ConfigRefresh { get; } = ConfigResolve with { Name = "config_refresh" };
+
+    /// <summary>Redis clients share the comparison of a release with its predecessor, so one works at a time.</summary>
+    public static WorkClass RedisNotify { get; } = ConfigResolve with { Name = "redis_notify", Concurrency = 1 };
 
     // Key-value API. Writes hold their permit until they are applied, because all later writes wait for them.
 

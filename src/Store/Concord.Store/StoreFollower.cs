@@ -15,6 +15,22 @@ public sealed class StoreFollower(IStore store, TimeProvider time, Action<Except
     /// since the notice before it.
     /// </summary>
     public Task FollowAsync(IReadOnlyList<WatchOptions> keys, Action<WatchNotice> take, CancellationToken stopping) =>
+        FollowWithBackpressureAsync(
+            keys,
+            notice =>
+            {
+                take(notice);
+                return Task.CompletedTask;
+            },
+            stopping
+        );
+
+    /// <summary>As <see cref="FollowAsync"/>. The next notice is read when the task of the last one is done.</summary>
+    public Task FollowWithBackpressureAsync(
+        IReadOnlyList<WatchOptions> keys,
+        Func<WatchNotice, Task> take,
+        CancellationToken stopping
+    ) =>
         RunAsync(
             async cancellation =>
             {
@@ -32,7 +48,7 @@ public sealed class StoreFollower(IStore store, TimeProvider time, Action<Except
                             is not WatchNotice.Canceled
                     )
                     {
-                        take(notice);
+                        await take(notice).ConfigureAwait(false);
                     }
                 }
             },

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -18,7 +19,7 @@ public sealed class ConfigHubTests
     {
         await using var centre = await StartAsync("a=1\nb=2\n");
         var client = new Client(centre);
-        client.Subscribe("orders", "prod");
+        await client.SubscribeAsync("orders", "prod");
 
         Assert.Equal("view a=1 b=2", await client.NextAsync());
         await centre.ReleaseAsync("orders/prod", "# text only\na=1\nb=2\n");
@@ -33,8 +34,8 @@ public sealed class ConfigHubTests
         await using var centre = await StartAsync("a=1\n");
         await centre.ReleaseAsync("shared/default", "s=1\n");
         var (eu, us) = (new Client(centre), new Client(centre));
-        eu.Subscribe("orders", "prod", "zone=eu,host=1");
-        us.Subscribe("orders", "prod", "zone=us,host=2");
+        await eu.SubscribeAsync("orders", "prod", "zone=eu,host=1");
+        await us.SubscribeAsync("orders", "prod", "zone=us,host=2");
         Assert.Equal("view a=1", await eu.NextAsync());
         Assert.Equal("view a=1", await us.NextAsync());
         Assert.Equal(1, centre.Hub.ViewCount);
@@ -66,8 +67,8 @@ public sealed class ConfigHubTests
         await using var centre = await StartAsync("a=1\n");
         await centre.ReleaseAsync("orders/prod", "a=2\n");
         var (still, live) = (new Client(centre), new Client(centre));
-        still.Subscribe("orders", "prod", release: 1);
-        live.Subscribe("orders", "prod");
+        await still.SubscribeAsync("orders", "prod", release: 1);
+        await live.SubscribeAsync("orders", "prod");
         Assert.Equal("view a=1", await still.NextAsync());
         Assert.Equal("view a=2", await live.NextAsync());
 
@@ -87,7 +88,7 @@ public sealed class ConfigHubTests
         await centre.ReleaseAsync("orders/prod@zone=eu", "a=2\n");
         for (var i = 0; i < 100; i++)
         {
-            new Client(centre).Subscribe("orders", "prod", $"host={i},zone={(i % 2 == 0 ? "eu" : "us")}");
+            await new Client(centre).SubscribeAsync("orders", "prod", $"host={i},zone={(i % 2 == 0 ? "eu" : "us")}");
         }
 
         Assert.Equal(2, centre.Hub.ViewCount);
@@ -100,7 +101,7 @@ public sealed class ConfigHubTests
         await centre.ReleaseAsync("orders/prod@host=7", "a=2\n");
         for (var i = 0; i < 100; i++)
         {
-            new Client(centre).Subscribe("orders", "prod", $"host={i}");
+            await new Client(centre).SubscribeAsync("orders", "prod", $"host={i}");
         }
 
         Assert.Equal(2, centre.Hub.ViewCount);
@@ -115,20 +116,26 @@ public sealed class ConfigHubTests
         await using var centre = await StartAsync($"a={new string('x', 50_000)}\n");
         await centre.ReleaseAsync("orders/prod/db", "b=1\n");
         var memory = new MemoryBudget(500_000);
-        var store = centre.Store.For(null, new(memory, "here"));
+        var reader = centre.ReaderFor(memory, "here");
         var connection = new Recorder();
         centre.Hub.Add(connection);
-        Subscribe(1, "application");
-        Subscribe(2, "application");
+        await SubscribeAsync(1, "application");
+        await SubscribeAsync(2, "application");
 
-        var refusal = Assert.Throws<StoreException>(() => Subscribe(3, "application", "db"));
+        var refusal = await Assert.ThrowsAsync<StoreException>(() => SubscribeAsync(3, "application", "db"));
 
         Assert.Equal((StoreFailure.TooManyRequests, 1), (refusal.Failure, centre.Hub.ViewCount));
         await centre.Hub.RemoveAsync(connection);
         Assert.Equal(0, memory.Used);
 
-        void Subscribe(int number, params string[] names) =>
-            centre.Hub.Subscribe(connection, store, number, ConfigCentre.Key("orders", "prod", "", names), "", null);
+        Task SubscribeAsync(int number, params string[] names) =>
+            reader.SubscribeAsync(
+                connection,
+                number,
+                new(ConfigCentre.Key("orders", "prod", "", names)),
+                ResumePoint.Nothing,
+                default
+            );
     }
 
     [Fact]
@@ -139,14 +146,7 @@ public sealed class ConfigHubTests
         centre.Hub.Add(connection);
         for (var i = 0; i < 60; i++)
         {
-            centre.Hub.Subscribe(
-                connection,
-                centre.Store,
-                i,
-                ConfigCentre.Key("orders", "prod"),
-                "",
-                new("id", "host", i, "")
-            );
+            await centre.SubscribeAsync(connection, i, ConfigCentre.Key("orders", "prod"), new("id", "host", i, ""));
         }
 
         var nobody = new OtherServers(
@@ -164,39 +164,167 @@ public sealed class ConfigHubTests
 
         async Task<int> CountAsync(long room)
         {
-            using var call = new RequestMemory(new(room), "here");
-            return (await fleet.ListAsync(centre.Store.For(null, call), "orders", "prod", default)).Instances.Count;
+            using var call = TestAdmission.Request(new(room), "here");
+            return (await fleet.ListAsync(centre.Store.For(call), "orders", "prod", default)).Instances.Count;
         }
     }
 
-    /// <summary>Clients may ask for any number of views, and all others need the hub.</summary>
-    [Fact]
-    public async Task Others_can_use_the_hub_while_a_view_is_resolved()
+    /// <summary>The subscriber of the slow view also gets the release that came meanwhile.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_slow_resolution_delays_no_other_view_and_misses_no_release(bool isRefresh)
     {
-        await using var centre = new ConfigCentre();
-        await centre.ReleaseAsync("orders/prod", "a=1\n");
-        var seen = -1;
-        centre.BeforeLook = () => seen = Elsewhere(() => centre.Hub.ViewCount);
+        await using var centre = await StartAsync("a=1\n");
+        centre.Admission.Scheduler(WorkClass.ConfigResolve with { Concurrency = 2 });
+        centre.Admission.Scheduler(WorkClass.ConfigRefresh with { Concurrency = 2 });
+        using var finish = new ManualResetEventSlim();
+        var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        centre.OnValue(value =>
+        {
+            if (value == "very slow" && began.TrySetResult())
+            {
+                finish.Wait(Patience);
+            }
+        });
+        var (slow, other) = (new Client(centre), new Client(centre));
+        var subscribing = isRefresh ? Task.FromResult(await slow.SubscribeAsync("orders", "prod")) : null;
 
-        new Client(centre).Subscribe("orders", "prod");
+        await centre.ReleaseAsync("orders/prod", "a=very ${b}\nb=slow\n");
+        subscribing ??= Task.Run(() => slow.SubscribeAsync("orders", "prod"));
+        await began.Task;
+        await centre.ReleaseAsync("billing/prod", "b=1\n");
+        await other.SubscribeAsync("billing", "prod");
+        await centre.ReleaseAsync("orders/prod", "a=last\n");
+        await centre.ReleaseAsync("billing/prod", "b=2\n");
+        await other.ReachAsync("b=2");
+        finish.Set();
 
-        Assert.Equal((0, 1), (seen, centre.Hub.ViewCount));
+        await subscribing;
+        await slow.ReachAsync("a=last");
     }
 
-    /// <summary>A view that was resolved before a release must not be delivered after that release.</summary>
     [Fact]
-    public async Task A_release_while_a_view_is_resolved_is_not_missed()
+    public async Task Subscribers_that_arrive_at_once_share_one_resolution_for_each_view()
+    {
+        await using var centre = await StartAsync("a=1\n");
+        await centre.ReleaseAsync("orders/prod@zone=z1", "a=2\n");
+        var resolving = await centre.OccupyAsync(WorkClass.ConfigResolve with { Concurrency = 1 });
+        var clients = Enumerable.Range(0, 10_000).Select(_ => new Client(centre)).ToList();
+
+        var subscribing = clients
+            .Select(static (one, i) => one.SubscribeAsync("orders", "prod", $"host={i},zone=z{i % 2}"))
+            .ToList();
+        Assert.Equal(1, resolving.QueueLength);
+        resolving.Vacate();
+        await Task.WhenAll(subscribing);
+
+        Assert.Equal((2, 2), (centre.Hub.Resolver.Resolutions, centre.Hub.ViewCount));
+        for (var i = 0; i < clients.Count; i++)
+        {
+            Assert.Equal($"view a={1 + (i % 2)}", await clients[i].NextAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_subscriber_that_leaves_takes_no_resolution_from_those_that_wait_for_it()
+    {
+        await using var centre = await StartAsync("a=1\n");
+        var resolving = await centre.OccupyAsync(WorkClass.ConfigResolve);
+        using var gone = new CancellationTokenSource();
+        var first = centre.Reader.WaitForChangeAsync(
+            new(ConfigCentre.Key("orders", "prod")),
+            ResumePoint.Nothing,
+            gone.Token
+        );
+        var client = new Client(centre);
+        var second = client.SubscribeAsync("orders", "prod");
+
+        await gone.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        resolving.Vacate();
+
+        await second;
+        Assert.Equal("view a=1", await client.NextAsync());
+    }
+
+    [Fact]
+    public async Task During_a_refresh_newcomers_get_the_release_and_heartbeats_do_not_claim_it()
+    {
+        await using var centre = await StartAsync("a=1\nb=1\n");
+        var (early, late, before) = (new Client(centre), new Client(centre), centre.Revision);
+        await early.SubscribeAsync("orders", "prod");
+        await early.NextAsync();
+        var refreshing = await centre.OccupyAsync(WorkClass.ConfigRefresh);
+        await centre.ReleaseAsync("orders/prod", "a=2\nb=1\n");
+        await WaitAsync(() => centre.Hub.Revision == centre.Revision);
+
+        await late.SubscribeAsync("orders", "prod");
+        Assert.Equal("view a=2 b=1", await late.NextAsync());
+        var heartbeat = early.Connection.Subscriptions[0].Heartbeat(new(centre.Hub.Revision));
+        Assert.InRange(heartbeat.Revision, before, centre.Revision - 1);
+        refreshing.Vacate();
+
+        Assert.Equal("delta +a=2", await early.NextAsync());
+        Assert.Equal((2, 1), (centre.Hub.Resolver.Resolutions, centre.Hub.ViewCount));
+    }
+
+    [Fact]
+    public async Task An_unreadable_overlay_holds_up_only_the_subscribers_that_it_matches()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "a=1\n");
-        var before = centre.Keys;
+        var eu = await new Client(centre).SubscribeAsync("orders", "prod", "zone=eu");
+        var us = await new Client(centre).SubscribeAsync("orders", "prod", "zone=us");
+
         await centre.ReleaseAsync("orders/prod", "a=2\n");
-        centre.Lagging = before;
-        centre.BeforeLook = () => centre.BeforeLook = () => centre.Lagging = null;
+        await centre.WriteAsync(ConfigKeys.Head(ConfigCentre.Path("orders/prod@zone=eu")), "{"u8.ToArray());
+        await centre.RefreshAsync();
 
-        var view = new Client(centre).Subscribe("orders", "prod").Entry.Published.View;
+        Assert.Equal((1, 2), (eu.Group.Published.View.Release, us.Group.Published.View.Release));
+    }
 
-        Assert.Equal("2", Assert.Single(view.Settings).Value);
+    /// <summary>Overlays come and go, so groups divide and merge while subscribers join and leave.</summary>
+    [Fact]
+    public async Task Subscribers_that_race_with_releases_get_only_their_own_views_in_order_and_the_last()
+    {
+        const int Last = 200;
+        await using var centre = await StartAsync("n=0\n");
+        List<Task> followers = [];
+        for (var n = 1; n <= Last; n++)
+        {
+            var (known, zone, overlay) = (n - 1, $"z{n % 4}", ConfigCentre.Path($"orders/prod@zone=z{n % 3}"));
+            followers.Add(Task.Run(() => FollowAsync(zone, known, known % 5 == 0 ? known + 1 : Last)));
+            await centre.Drafts.PutAsync(
+                overlay,
+                IsAdding(n) ? new(ConfigFormat.Properties, $"zone=z{n % 3}") : null,
+                "ann",
+                default
+            );
+            await centre.ReleaseAsync("orders/prod", $"n={n}\n");
+        }
+
+        await Task.WhenAll(followers);
+        Assert.Equal(0, centre.Hub.ViewCount);
+
+        static bool IsAdding(int n) => (n - 1) / 3 % 2 == 0;
+
+        async Task FollowAsync(string zone, long seen, int until)
+        {
+            var client = new Client(centre);
+            await client.SubscribeAsync("orders", "prod", $"zone={zone}");
+            while (seen < until)
+            {
+                var next = await client.NextEventAsync();
+                var view = (next as WatchEvent.Full)?.View ?? ((WatchEvent.Delta)next).View;
+                var key = ConfigCentre.Key("orders", "prod", $"zone={zone}", view.Release);
+                Assert.Equal(ResolvedView.Of(centre.Store.State(), key).Version, view.Version);
+                Assert.InRange(view.Release - 1, seen, Last);
+                seen = view.Release - 1;
+            }
+
+            await centre.Hub.RemoveAsync(client.Connection);
+        }
     }
 
     /// <summary>The client still has the settings that come back, but a sender is about to replace them.</summary>
@@ -207,13 +335,13 @@ public sealed class ConfigHubTests
         await centre.ReleaseAsync("orders/prod", "a=1\n");
         await centre.ReleaseAsync("orders/prod@zone=eu", "a=2\n");
         var client = new Client(centre);
-        client.Subscribe("orders", "prod", "zone=eu");
+        await client.SubscribeAsync("orders", "prod", "zone=eu");
         await client.Connection.WriteAllAsync(centre.Time);
         await centre.Drafts.PutAsync(ConfigCentre.Path("orders/prod@zone=eu"), null, "ann", default);
         await centre.PublishAsync("orders/prod");
-        centre.Hub.Refresh(null, centre.Revision);
+        await centre.RefreshAsync();
         await centre.ReleaseAsync("orders/prod@zone=eu", "a=2\n");
-        centre.BeforeLook = () => centre.Hub.Refresh(null, centre.Revision);
+        centre.BeforeLook = () => centre.RefreshAsync().Wait(Patience);
 
         Assert.True(await client.Connection.WriteAllAsync(centre.Time));
         await client.Connection.WriteAllAsync(centre.Time);
@@ -229,11 +357,11 @@ public sealed class ConfigHubTests
     {
         await using var centre = await StartAsync("a=1\n");
         var client = new Client(centre);
-        client.Subscribe("orders", "prod");
+        await client.SubscribeAsync("orders", "prod");
         await centre.Hub.RemoveAsync(client.Connection);
 
-        Assert.Throws<OperationCanceledException>(() =>
-            centre.Hub.Subscribe(client.Connection, centre.Store, 2, ConfigCentre.Key("orders", "prod"), "", null)
+        await Assert.ThrowsAsync<OperationCanceledException>(() =>
+            centre.SubscribeAsync(client.Connection, 2, ConfigCentre.Key("orders", "prod"))
         );
 
         Assert.Equal(0, centre.Hub.ViewCount);
@@ -244,10 +372,10 @@ public sealed class ConfigHubTests
     {
         await using var centre = await StartAsync("a=1\n");
         var gone = new Client(centre);
-        gone.Subscribe("orders", "prod");
+        await gone.SubscribeAsync("orders", "prod");
         var subscription = gone.Connection.Subscriptions[0];
         await centre.Hub.RemoveAsync(gone.Connection);
-        new Client(centre).Subscribe("orders", "prod");
+        await new Client(centre).SubscribeAsync("orders", "prod");
 
         centre.Hub.Unsubscribe(subscription);
 
@@ -259,7 +387,7 @@ public sealed class ConfigHubTests
     {
         await using var centre = await StartAsync("a=1\n");
         var clients = Enumerable.Range(0, 50).Select(_ => new Client(centre)).ToList();
-        clients.ForEach(static client => client.Subscribe("orders", "prod"));
+        await Task.WhenAll(clients.Select(static client => client.SubscribeAsync("orders", "prod")));
         await centre.ReleaseAsync("orders/prod", "a=2\n");
         var sets = new HashSet<WatchEvent>(ReferenceEqualityComparer.Instance);
         foreach (var client in clients)
@@ -284,9 +412,9 @@ public sealed class ConfigHubTests
         await using var centre = await StartAsync("a=1\n");
         var (slow, quick) = (new Client(centre), new Client(centre));
         slow.Block();
-        slow.Subscribe("orders", "prod");
+        await slow.SubscribeAsync("orders", "prod");
         await slow.BlockedAsync();
-        quick.Subscribe("orders", "prod");
+        await quick.SubscribeAsync("orders", "prod");
         Assert.Equal("view a=1", await quick.NextAsync());
         for (var i = 2; i <= 5; i++)
         {
@@ -306,9 +434,9 @@ public sealed class ConfigHubTests
         await using var centre = await StartAsync("a=1\n");
         var (slow, quick) = (new Client(centre), new Client(centre));
         slow.Block();
-        slow.Subscribe("orders", "prod");
+        await slow.SubscribeAsync("orders", "prod");
         await slow.BlockedAsync();
-        quick.Subscribe("orders", "prod");
+        await quick.SubscribeAsync("orders", "prod");
         await quick.NextAsync();
         for (var i = 2; i <= 20; i++)
         {
@@ -328,21 +456,21 @@ public sealed class ConfigHubTests
         await using var centre = await StartAsync("a=1\n");
         var old = centre.View("orders", "prod");
         var keeper = new Client(centre);
-        keeper.Subscribe("orders", "prod");
+        await keeper.SubscribeAsync("orders", "prod");
         await keeper.NextAsync();
 
         var same = new Client(centre);
-        same.Subscribe("orders", "prod", version: old.Version);
+        await same.SubscribeAsync("orders", "prod", version: old.Version);
         Assert.Equal("delta", await same.NextAsync());
 
         await centre.ReleaseAsync("orders/prod", "a=2\n");
         await keeper.NextAsync();
         var behind = new Client(centre);
-        behind.Subscribe("orders", "prod", version: old.Version);
+        await behind.SubscribeAsync("orders", "prod", version: old.Version);
         Assert.Equal("delta +a=2", await behind.NextAsync());
 
         var stranger = new Client(centre);
-        stranger.Subscribe("orders", "prod", version: "0123456789abcdef");
+        await stranger.SubscribeAsync("orders", "prod", version: "0123456789abcdef");
         Assert.Equal("view a=2", await stranger.NextAsync());
     }
 
@@ -405,12 +533,12 @@ public sealed class ConfigHubTests
         await ConfigErrors.Of(() => SubscribeAsync("billing"), ConfigErrorCode.NoLeader, "subscribe.view.environment");
         await ConfigErrors.Of(() => SubscribeAsync("other"), ConfigErrorCode.NoLeader, "subscribe.view.application");
         await ConfigErrors.Of(
-            () => centre.Views.EffectiveAsync(key, default),
+            () => centre.Reader.GetAsync(new(key), default),
             ConfigErrorCode.NoLeader,
             "view.environment"
         );
         await ConfigErrors.Of(
-            () => centre.Views.ExplainAsync(key, "", default),
+            () => centre.Reader.ExplainAsync(new(key), "", SettingsPage.All, default),
             ConfigErrorCode.NoLeader,
             "view.environment"
         );
@@ -435,8 +563,8 @@ public sealed class ConfigHubTests
         await using var centre = await StartAsync("a=1\n");
         await centre.ReleaseAsync("billing/prod", "b=1\n");
         var (broken, well) = (new Client(centre), new Client(centre));
-        broken.Subscribe("orders", "prod");
-        well.Subscribe("billing", "prod");
+        await broken.SubscribeAsync("orders", "prod");
+        await well.SubscribeAsync("billing", "prod");
         Assert.Equal("view a=1", await broken.NextAsync());
         Assert.Equal("view b=1", await well.NextAsync());
 
@@ -445,8 +573,8 @@ public sealed class ConfigHubTests
         await centre.WriteAsync(key, "{"u8.ToArray());
         await centre.ReleaseAsync("billing/prod", "b=2\n");
         Assert.Equal("delta +b=2", await well.NextAsync());
-        ConfigErrors.Of(
-            () => new Client(centre).Subscribe("orders", "prod"),
+        await ConfigErrors.Of(
+            () => new Client(centre).SubscribeAsync("orders", "prod"),
             ConfigErrorCode.Unreadable,
             "subscribe.view"
         );
@@ -465,10 +593,10 @@ public sealed class ConfigHubTests
         await centre.PublishAsync("orders/prod");
 
         var holder = new Client(centre);
-        holder.Subscribe("orders", "prod", version: version);
+        await holder.SubscribeAsync("orders", "prod", version: version);
         Assert.Equal("view ", await holder.NextAsync());
-        ConfigErrors.Of(
-            () => new Client(centre).Subscribe("orders", "prod"),
+        await ConfigErrors.Of(
+            () => new Client(centre).SubscribeAsync("orders", "prod"),
             ConfigErrorCode.UnknownConfiguration,
             "subscribe.view.names"
         );
@@ -479,7 +607,7 @@ public sealed class ConfigHubTests
     {
         await using var centre = await StartAsync("a=1\n");
         var client = new Client(centre);
-        client.Subscribe("orders", "prod");
+        await client.SubscribeAsync("orders", "prod");
         await client.NextAsync();
 
         for (var i = 0; i < 16; i++)
@@ -495,7 +623,7 @@ public sealed class ConfigHubTests
     {
         await using var centre = await StartAsync("a=1\n");
         var client = new Client(centre);
-        var subscription = client.Subscribe("orders", "prod", "zone=eu");
+        var subscription = await client.SubscribeAsync("orders", "prod", "zone=eu");
         await client.NextAsync();
         var view = centre.View("orders", "prod");
         subscription.Take(new(view.Version, 1, true, "", 5));
@@ -532,11 +660,11 @@ public sealed class ConfigHubTests
     {
         await using var centre = await StartAsync("a=1\n");
         var client = new Client(centre);
-        var subscription = client.Subscribe("orders", "prod");
+        var subscription = await client.SubscribeAsync("orders", "prod");
         await client.NextAsync();
         subscription.Take(new(centre.View("orders", "prod").Version, 1, true, "", 5));
         await centre.ReleaseAsync("orders/prod", "# text\na=1\n");
-        await WaitAsync(() => subscription.Entry.Published.View.Release == 2);
+        await WaitAsync(() => subscription.Group.Published.View.Release == 2);
 
         var status = InstanceStatus.Of(subscription);
         Assert.Equal((2, 2), (status.SentRelease, status.AppliedRelease));
@@ -546,8 +674,8 @@ public sealed class ConfigHubTests
     public async Task A_view_that_is_not_there_is_refused()
     {
         await using var centre = await StartAsync("a=1\n");
-        ConfigErrors.Of(
-            () => new Client(centre).Subscribe("ordres", "prod"),
+        await ConfigErrors.Of(
+            () => new Client(centre).SubscribeAsync("ordres", "prod"),
             ConfigErrorCode.UnknownApplication,
             "subscribe.view.application"
         );
@@ -561,7 +689,7 @@ public sealed class ConfigHubTests
         var clients = Enumerable.Range(0, 20).Select(_ => new Client(centre)).ToList();
         for (var i = 0; i < clients.Count; i++)
         {
-            clients[i].Subscribe("orders", "prod", $"zone=z{i % 3},n={i}");
+            await clients[i].SubscribeAsync("orders", "prod", $"zone=z{i % 3},n={i}");
         }
 
         for (var i = 1; i <= 60; i++)
@@ -612,14 +740,12 @@ public sealed class ConfigHubTests
         await centre.StartHubAsync();
         await centre.ReleaseAsync("orders/default", "pricing.discount=0.10\n");
         var client = new Client(centre);
-        client.Subscribe("orders", "prod");
+        await client.SubscribeAsync("orders", "prod");
         await client.ReachAsync("pricing:discount=0.10");
 
         await centre.ReleaseAsync("orders/prod", "Pricing.Discount=0.25\n");
         await client.ReachAsync("Pricing:Discount=0.25");
     }
-
-    private static int Elsewhere(Func<int> look) => Task.Run(look).WaitAsync(Patience).GetAwaiter().GetResult();
 
     private static async Task WaitAsync(Func<bool> condition)
     {
@@ -637,7 +763,7 @@ public sealed class ConfigHubTests
 
         public Recorder Connection { get; } = new();
 
-        public ViewSubscription Subscribe(
+        public Task<ViewSubscription> SubscribeAsync(
             string application,
             string environment,
             string labels = "",
@@ -646,26 +772,21 @@ public sealed class ConfigHubTests
         )
         {
             centre.Hub.Add(Connection);
-            return centre.Hub.Subscribe(
-                Connection,
-                centre.Store,
-                1,
+            var query = new ConfigQuery(
                 ConfigCentre.Key(application, environment, labels, release),
-                version,
                 new("i1", "h", 1, "test")
             );
+            return centre.Reader.SubscribeAsync(Connection, 1, query, new(0, version), Patience);
         }
 
         public Task<ViewSubscription> SubscribeAsync(string application, string environment, ResumePoint known)
         {
             centre.Hub.Add(Connection);
-            return centre.Hub.SubscribeAsync(
+            return centre.Reader.SubscribeAsync(
                 Connection,
-                centre.Store,
                 1,
-                ConfigCentre.Key(application, environment),
+                new(ConfigCentre.Key(application, environment)),
                 known,
-                null,
                 Patience
             );
         }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Concord.Admission;
+using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Concord.Http.Calls;
 using Concord.Server.WebConsole;
@@ -327,8 +328,12 @@ public sealed class ConfigMemoryTests
         }
 
         var view = ConfigCentre.Key("shop", "prod", "", names);
-        await ConfigErrors.Of(() => centre.Views.ExplainAsync(view, "", Cancellation), ConfigErrorCode.TooLarge, "key");
-        var (_, one) = await centre.Views.ExplainAsync(view, "key7", Cancellation);
+        await ConfigErrors.Of(
+            () => centre.Reader.ExplainAsync(new(view), "", SettingsPage.All, Cancellation),
+            ConfigErrorCode.TooLarge,
+            "key"
+        );
+        var (_, one, _) = await centre.Reader.ExplainAsync(new(view), "key7", SettingsPage.All, Cancellation);
         Assert.Equal(8, Assert.Single(one).Hidden.Count);
     }
 

@@ -173,7 +173,7 @@ public sealed class ConfigWorkTests
             ConfigErrorCode.TooLarge,
             "view"
         );
-        var (found, more) = await centre.Views.SearchAsync("xxx", 0, Cancellation);
+        var (found, more) = await centre.Reader.SearchAsync("xxx", 0, Cancellation);
         Assert.Equal((17, true), (found.Count, more));
     }
 
@@ -210,14 +210,15 @@ public sealed class ConfigWorkTests
             await centre.PutAsync($"shop/prod/n{i}", "a=1");
         }
 
-        using var call = new RequestMemory(new(50_000), "here");
-        var views = new ConfigViews(centre.Store.For(null, call));
+        var views = centre.ReaderFor(new(50_000), "here");
 
         Assert.Equal(
             10,
-            (await views.ConfigurationsAsync("shop", null, new(10, ""), Cancellation)).Configurations.Count
+            (await views.ListConfigurationsAsync("shop", null, new(10, ""), Cancellation)).Configurations.Count
         );
-        await Assert.ThrowsAsync<StoreException>(() => views.ConfigurationsAsync("shop", null, Page.All, Cancellation));
+        await Assert.ThrowsAsync<StoreException>(() =>
+            views.ListConfigurationsAsync("shop", null, Page.All, Cancellation)
+        );
     }
 
     [Fact]
@@ -229,11 +230,10 @@ public sealed class ConfigWorkTests
             await centre.PutAsync($"a{i / 10}/e{i % 10}", "a=1");
         }
 
-        using var call = new RequestMemory(new(50_000), "here");
-        var views = new ConfigViews(centre.Store.For(null, call));
+        var views = centre.ReaderFor(new(50_000), "here");
 
-        Assert.Equal(2, (await views.ApplicationsAsync(new(2, ""), Cancellation)).Applications.Count);
-        await Assert.ThrowsAsync<StoreException>(() => views.ApplicationsAsync(Page.All, Cancellation));
+        Assert.Equal(2, (await views.ListApplicationsAsync(new(2, ""), Cancellation)).Applications.Count);
+        await Assert.ThrowsAsync<StoreException>(() => views.ListApplicationsAsync(Page.All, Cancellation));
     }
 
     [Fact]
@@ -285,17 +285,18 @@ public sealed class ConfigWorkTests
             await centre.ReleaseAsync($"shop/{environment}", "a=1");
         }
 
-        using var call = new RequestMemory(new(50_000), "here");
-        var views = new ConfigViews(centre.Store.For(null, call));
+        var views = centre.ReaderFor(new(50_000), "here");
         var (listed, after) = (new List<string>(), "");
         do
         {
-            (var entries, after) = await views.ConfigurationsAsync("shop", null, new(3, after), Cancellation);
+            (var entries, after) = await views.ListConfigurationsAsync("shop", null, new(3, after), Cancellation);
             listed.AddRange(entries.Select(static one => one.Path.Environment));
         } while (after.Length > 0);
 
         Assert.Equal(environments.OrderBy(static one => one + '/', StringComparer.Ordinal), listed);
-        await Assert.ThrowsAsync<StoreException>(() => views.ConfigurationsAsync("shop", null, Page.All, Cancellation));
+        await Assert.ThrowsAsync<StoreException>(() =>
+            views.ListConfigurationsAsync("shop", null, Page.All, Cancellation)
+        );
     }
 
     [Fact]
@@ -461,7 +462,7 @@ public sealed class ConfigWorkTests
         var (listed, after) = (new List<ConfigurationEntry>(), "");
         do
         {
-            (var entries, after) = await centre.Views.ConfigurationsAsync(
+            (var entries, after) = await centre.Reader.ListConfigurationsAsync(
                 "shop",
                 null,
                 new(limit, after),

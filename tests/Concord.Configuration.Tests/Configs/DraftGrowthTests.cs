@@ -75,7 +75,7 @@ public sealed class DraftGrowthTests
     public async Task A_long_search_is_not_split_into_its_words()
     {
         await using var centre = new ConfigCentre();
-        var (views, text) = (centre.Views, Repeat("a ", 500_000));
+        var (views, text) = (centre.Reader, Repeat("a ", 500_000));
         var before = GC.GetAllocatedBytesForCurrentThread();
 
         var search = views.SearchAsync(text, 0, default);

@@ -1,4 +1,5 @@
 using Concord.Configuration.Drafts;
+using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -978,7 +979,12 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "cy", "a=1\nb=2\n# c was here\n");
         await ReleaseAsync(centre, "di", "a=1\nb=2\nc=1\n");
 
-        var (_, entries) = await centre.Views.ExplainAsync(ConfigCentre.Key("orders", "prod"), "", default);
+        var (_, entries, _) = await centre.Reader.ExplainAsync(
+            new(ConfigCentre.Key("orders", "prod")),
+            "",
+            SettingsPage.All,
+            default
+        );
 
         Assert.Equal(
             [("a", 1L, "ann"), ("b", 2L, "bob"), ("c", 4L, "di")],
@@ -1323,7 +1329,7 @@ public sealed class DraftWritingTests
 
         foreach (var name in (string[])[written, asked])
         {
-            var view = await centre.Views.EffectiveAsync(ConfigCentre.Key("orders", name), default);
+            var view = await centre.Reader.GetAsync(new(ConfigCentre.Key("orders", name)), default);
             Assert.Equal(["a=2", "s=1"], view.Settings.Select(static setting => $"{setting.Key}={setting.Value}"));
         }
 
@@ -1355,8 +1361,8 @@ public sealed class DraftWritingTests
             await centre.PutAsync($"a/prod/{name}", "x=1\n");
         }
 
-        var (first, next) = await centre.Views.ApplicationsAsync(new(2, ""), default);
-        var (second, end) = await centre.Views.ApplicationsAsync(new(2, next), default);
+        var (first, next) = await centre.Reader.ListApplicationsAsync(new(2, ""), default);
+        var (second, end) = await centre.Reader.ListApplicationsAsync(new(2, next), default);
         Assert.Equal(
             ("a b", "c", ""),
             (
@@ -1365,8 +1371,8 @@ public sealed class DraftWritingTests
                 end
             )
         );
-        var (page, more) = await centre.Views.ConfigurationsAsync("a", "prod", new(3, ""), default);
-        var (rest, _) = await centre.Views.ConfigurationsAsync("a", "prod", new(3, more), default);
+        var (page, more) = await centre.Reader.ListConfigurationsAsync("a", "prod", new(3, ""), default);
+        var (rest, _) = await centre.Reader.ListConfigurationsAsync("a", "prod", new(3, more), default);
         Assert.Equal((3, "a/prod/c"), (page.Count, Assert.Single(rest).Path.Text));
     }
 

@@ -35,18 +35,10 @@ public sealed class FleetInstancesTests
         );
         var clock = new FakeTimeProvider();
         var fleet = new FleetInstances(centre.Hub, centre.Store, twin, clock);
-        var limiter = new ConfigCallLimiter(clock);
-        for (var i = 0; i < limiter.Places; i++)
-        {
-            await limiter.Reading.EnterAsync("others", Cancellation);
-        }
-
-        using var turn = new ConfigCallLimiter.Turn(limiter, "ann");
-        var asker = centre.Store.For(caller: null);
-        asker.Turn = turn;
-        var (view, answer) = (await Task.Run(Follow), await Task.Run(AskAsync));
-        var listing = fleet.ListAsync(asker, "orders", "prod", Cancellation);
-        await Wait.UntilAsync(() => limiter.Reading.HasWaitingBesides("others"), "the list has its own instances");
+        var reading = await centre.OccupyAsync(WorkClass.ConfigRead);
+        var (view, answer) = (await Task.Run(FollowAsync), await Task.Run(AskAsync));
+        var listing = fleet.ListAsync(centre.Store, "orders", "prod", Cancellation);
+        await Wait.UntilAsync(() => reading.HasWaitingBesides("others"), "the list waits");
 
         await Task.Run(() => centre.Hub.Unsubscribe(connection.Subscriptions[0]), Cancellation);
         clock.Advance(TimeSpan.FromSeconds(1));
@@ -61,13 +53,13 @@ public sealed class FleetInstancesTests
             "the view and the earlier answer are gone"
         );
         Assert.False(listing.IsCompleted);
-        limiter.Reading.Leave();
-        Assert.Equal(["here", "there"], (await listing).Instances.Select(static one => one.Status.Instance.Id).Order());
+        reading.Vacate();
+        Assert.Equal(["there"], (await listing).Instances.Select(static one => one.Status.Instance.Id).Order());
 
-        WeakReference Follow()
+        async Task<WeakReference> FollowAsync()
         {
             var key = ConfigCentre.Key("orders", "prod");
-            return new(centre.Hub.Subscribe(connection, centre.Store, 0, key, "", new("here", "", 1, "")).Entry);
+            return new((await centre.SubscribeAsync(connection, 0, key, new("here", "", 1, ""))).Group);
         }
 
         async Task<WeakReference> AskAsync() => new(await fleet.OthersAsync());
@@ -84,7 +76,7 @@ public sealed class FleetInstancesTests
         {
             var connection = new Mute();
             centre.Hub.Add(connection);
-            centre.Hub.Subscribe(connection, centre.Store, 0, key, "", new($"i{i}", "", 1, "")).Take(report);
+            (await centre.SubscribeAsync(connection, 0, key, new($"i{i}", "", 1, ""))).Take(report);
         }
 
         var nobody = new OtherServers(
@@ -98,7 +90,7 @@ public sealed class FleetInstancesTests
     }
 
     [Fact]
-    public async Task Lists_take_turns_and_give_their_place_back_after_a_refusal()
+    public async Task Lists_wait_for_a_permit_and_release_it_after_a_refusal()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "a=1\n");
@@ -108,16 +100,13 @@ public sealed class FleetInstancesTests
             static () => 0
         );
         var fleet = new FleetInstances(centre.Hub, centre.Store, nobody, new FakeTimeProvider());
-        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
-        {
-            await fleet.Listing.EnterAsync("others", Cancellation);
-        }
+        var reading = await centre.OccupyAsync(WorkClass.ConfigRead);
 
-        var refused = fleet.ListAsync(centre.Store.For(caller: null), "unknown", "prod", Cancellation);
-        var listing = fleet.ListAsync(centre.Store.For(caller: null), "orders", "prod", Cancellation);
+        var refused = fleet.ListAsync(centre.Store, "unknown", "prod", Cancellation);
+        var listing = fleet.ListAsync(centre.Store, "orders", "prod", Cancellation);
 
         Assert.False(refused.IsCompleted || listing.IsCompleted);
-        fleet.Listing.Leave();
+        reading.Vacate();
         await Assert.ThrowsAsync<ConfigException>(() => refused);
         Assert.Empty((await listing).Instances);
     }

@@ -49,7 +49,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
 
         await _centre.Hub.RemoveAsync(leaving);
 
-        Assert.InRange(staying.Subscriptions[0].Entry.Subscribers.Capacity, 1, 12);
+        Assert.InRange(staying.Subscriptions[0].Group.Subscribers.Capacity, 1, 12);
     }
 
     [Fact]
@@ -65,19 +65,12 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
 
         for (var i = 0; i < 30; i++)
         {
-            _centre.Hub.Subscribe(
-                leaving,
-                _centre.Store,
-                i,
-                ConfigCentre.Key("orders", "prod", $"host=h{i}"),
-                "",
-                null
-            );
+            await _centre.SubscribeAsync(leaving, i, ConfigCentre.Key("orders", "prod", $"host=h{i}"));
         }
 
         await _centre.Hub.RemoveAsync(leaving);
 
-        Assert.InRange(staying.Subscriptions[0].Entry.Family.ViewCapacity, 1, 12);
+        Assert.InRange(_centre.Hub.Resolver.Cache.Capacity, 1, 12);
     }
 
     [Fact]
@@ -137,7 +130,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         Assert.InRange(_memory.Used, 1, _memory.Limit);
         Assert.True(greedy.LacksMemory && greedy.Completion.IsCompleted);
         Assert.False(modest.Completion.IsCompleted);
-        Assert.Equal(20_000, Assert.Single(modest.Subscriptions).Entry.Published.View.Settings[0].Value.Length);
+        Assert.Equal(20_000, Assert.Single(modest.Subscriptions).Group.Published.View.Settings[0].Value.Length);
         await _centre.Hub.RemoveAsync(greedy);
         await _centre.Hub.RemoveAsync(modest);
         _calls.ForEach(static call => call.Dispose());
@@ -148,32 +141,48 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     [Theory]
     [InlineData("orders/default")]
     [InlineData("orders/default@zone=eu")]
-    public async Task Views_that_take_too_long_end_only_the_connections_of_their_address(string path)
+    public async Task The_many_views_of_one_address_do_not_delay_the_refresh_for_another(string path)
     {
-        using var hub = new ConfigHub(_centre.Store, new SlowWork());
         await _centre.ReleaseAsync("orders/default", "a=1\n");
-        var (modest, greedy) = (Connect("there", hub: hub), Connect("here", hub: hub));
-        for (var i = 0; i < 60; i++)
+        await _centre.ReleaseAsync("orders/prod", "b=modest\n");
+        var (modest, greedy) = (Connect("there"), Connect("here"));
+        for (var i = 0; i < 40; i++)
         {
             await SubscribeAsync(greedy, i, $"e{i}");
         }
 
         await SubscribeAsync(modest, 0, "prod");
-
         await _centre.ReleaseAsync(path, "a=2\n");
-        hub.Refresh(null, _centre.Revision);
+        List<string> resolved = [];
+        _centre.OnValue(resolved.Add);
+        var scheduler = await _centre.OccupyAsync(WorkClass.ConfigRefresh with { Concurrency = 1 });
 
-        Assert.True(greedy.Completion.IsCompleted);
-        Assert.False(modest.Completion.IsCompleted);
-        Assert.Equal("2", Assert.Single(modest.Subscriptions).Entry.Published.View.Settings[0].Value);
-        await hub.RemoveAsync(greedy);
-        var again = Connect("here", hub: hub);
-        await SubscribeAsync(again, 0, "e59");
-        Assert.Equal("2", Assert.Single(again.Subscriptions).Entry.Published.View.Settings[0].Value);
-        await hub.RemoveAsync(again);
-        await hub.RemoveAsync(modest);
+        var refreshing = _centre.RefreshAsync();
+        await Wait.UntilAsync(() => scheduler.QueueLength == 41, "all views wait");
+        scheduler.Vacate();
+        await refreshing;
+
+        Assert.InRange(resolved.IndexOf("modest"), 1, 2);
+        Assert.Equal(40, greedy.Subscriptions.Count(static one => one.Group.Published.View.Settings[0].Value == "2"));
+    }
+
+    [Fact]
+    public async Task A_refresh_that_is_ended_closes_its_connections_so_that_they_miss_no_release()
+    {
+        await _centre.ReleaseAsync("orders/default", "a=1\n");
+        var connection = Connect("here");
+        await SubscribeAsync(connection, 0, "prod");
+        await _centre.ReleaseAsync("orders/default", "a=2\n");
+        var scheduler = await _centre.OccupyAsync(WorkClass.ConfigRefresh);
+
+        var refreshing = _centre.RefreshAsync();
+        _centre.BeforeLook = _centre.Admission.ReportHeapShortage;
+        scheduler.Vacate();
+        await refreshing;
+
+        Assert.True(connection.LacksMemory && connection.Completion.IsCompleted);
         _calls.ForEach(static call => call.Dispose());
-        Assert.Equal((0L, 0), (_memory.Used, hub.ViewCount));
+        Assert.Equal((0L, 0), (_memory.Used, _centre.Hub.ViewCount));
     }
 
     [Fact]
@@ -181,65 +190,19 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     {
         await _centre.ReleaseAsync("orders/default", "a=1\n");
         await SubscribeAsync(Connect("here"), 0, "prod");
-        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
-        {
-            await _centre.Hub.Resolving.EnterAsync("others", TestContext.Current.CancellationToken);
-        }
+        var resolving = await _centre.OccupyAsync(WorkClass.ConfigResolve);
 
         var first = SubscribeAsync(Connect("here"), 0, "test").AsTask();
         await SubscribeAsync(Connect("here"), 0, "prod");
 
         Assert.False(first.IsCompleted);
-        _centre.Hub.Resolving.Leave();
+        resolving.Vacate();
         await first;
         Assert.Equal(2, _centre.Hub.ViewCount);
     }
 
     [Fact]
-    public async Task Subscriptions_to_a_followed_view_take_turns()
-    {
-        await _centre.ReleaseAsync("orders/default", "a=1\n");
-        await SubscribeAsync(Connect("here"), 0, "prod");
-        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
-        {
-            await _centre.Hub.Joining.EnterAsync("others", TestContext.Current.CancellationToken);
-        }
-
-        var second = SubscribeAsync(Connect("here"), 0, "prod").AsTask();
-
-        Assert.False(second.IsCompleted);
-        _centre.Hub.Joining.Leave();
-        await second;
-        Assert.Equal(2, _centre.Hub.SubscriptionCount);
-    }
-
-    [Fact]
-    public async Task A_view_that_is_left_during_the_wait_is_resolved_as_a_new_one()
-    {
-        await _centre.ReleaseAsync("orders/default", "a=1\n");
-        var (hub, cancellation) = (_centre.Hub, TestContext.Current.CancellationToken);
-        var first = Connect("here");
-        await SubscribeAsync(first, 0, "prod");
-        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
-        {
-            await hub.Joining.EnterAsync("others", cancellation);
-            await hub.Resolving.EnterAsync("others", cancellation);
-        }
-
-        var second = SubscribeAsync(Connect("here"), 0, "prod").AsTask();
-        var next = hub.Joining.EnterAsync("others", cancellation);
-        hub.Unsubscribe(first.Subscriptions[0]);
-        hub.Joining.Leave();
-        await next;
-
-        Assert.Equal(0, hub.ViewCount);
-        hub.Resolving.Leave();
-        await second;
-        Assert.Equal(1, hub.ViewCount);
-    }
-
-    [Fact]
-    public async Task A_view_that_is_too_large_takes_only_one_turn_to_be_refused()
+    public async Task A_view_that_is_too_large_takes_only_one_permit_to_be_refused()
     {
         foreach (var label in "abcde")
         {
@@ -247,29 +210,15 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
             await _centre.ReleaseAsync($"orders/prod@{label}=1", string.Concat(keys));
         }
 
-        var (hub, cancellation) = (_centre.Hub, TestContext.Current.CancellationToken);
-        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
-        {
-            await hub.Resolving.EnterAsync("others", cancellation);
-        }
+        var resolving = await _centre.OccupyAsync(WorkClass.ConfigResolve);
 
         var key = ConfigCentre.Key("orders", "prod", "a=1,b=1,c=1,d=1,e=1");
-        var refused = hub.SubscribeAsync(
-            Connect("here"),
-            _centre.Store,
-            0,
-            key,
-            ResumePoint.Nothing,
-            null,
-            cancellation
-        );
-        var next = hub.Resolving.EnterAsync("others", cancellation);
-        hub.Resolving.Leave();
+        var refused = _centre.SubscribeAsync(Connect("here"), 0, key);
+        var next = resolving.OccupyAsync("others", default);
+        resolving.Vacate();
         await next;
 
-        var refusal = await Assert.ThrowsAsync<ConfigException>(() =>
-            refused.WaitAsync(TimeSpan.FromMinutes(1), cancellation)
-        );
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() => refused);
         Assert.Equal(ConfigErrorCode.TooLarge, refusal.Error.Code);
     }
 
@@ -291,21 +240,25 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         }
 
         var (large, small) = (Connect("here"), Connect("there"));
-        Subscribe(large, "a=1,b=1,c=1,d=1,e=1");
-        Subscribe(small, "e=1");
+        await JoinAsync(large, "a=1,b=1,c=1,d=1,e=1");
+        await JoinAsync(small, "e=1");
 
         await _centre.ReleaseAsync("orders/prod@e=1", Keys('e'));
-        _centre.Hub.Refresh(null, _centre.Revision);
+        await _centre.RefreshAsync();
 
         Assert.True(large.LacksMemory);
-        Assert.Equal(9_901, Assert.Single(small.Subscriptions).Entry.Published.View.Settings.Count);
-        Subscribe(Connect("there"), "");
-        ConfigErrors.Of(() => Subscribe(Connect("here"), "a=1,b=1,c=1,d=1,e=1"), ConfigErrorCode.TooLarge, "view");
+        Assert.Equal(9_901, Assert.Single(small.Subscriptions).Group.Published.View.Settings.Count);
+        await JoinAsync(Connect("there"), "");
+        await ConfigErrors.Of(
+            () => JoinAsync(Connect("here"), "a=1,b=1,c=1,d=1,e=1"),
+            ConfigErrorCode.TooLarge,
+            "view"
+        );
 
         static string Keys(char first) => string.Concat(Enumerable.Range(0, 9_900).Select(i => $"{first}{i}=1\n"));
 
-        void Subscribe(WatchConnection connection, string labels) =>
-            _centre.Hub.Subscribe(connection, _centre.Store, 0, ConfigCentre.Key("orders", "prod", labels), "", null);
+        Task JoinAsync(WatchConnection connection, string labels) =>
+            _centre.SubscribeAsync(connection, 0, ConfigCentre.Key("orders", "prod", labels));
     }
 
     [Fact]
@@ -314,17 +267,17 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         await _centre.ReleaseAsync("orders/default", "a=1\n");
         var connection = Connect("here");
         await SubscribeAsync(connection, 0, "prod");
-        var entry = connection.Subscriptions[0].Entry;
+        var subscription = connection.Subscriptions[0];
         var versions = new List<string>();
 
         foreach (var letter in "abcd")
         {
             await ReleaseAsync("orders/default", new string(letter, 40_000));
-            versions.Add(entry.Published.Version);
+            versions.Add(subscription.Group.Published.Version);
         }
 
-        Assert.IsType<WatchEvent.Delta>(entry.Published.From(versions[^2]));
-        Assert.IsType<WatchEvent.Full>(entry.Published.From(versions[^3]));
+        Assert.IsType<WatchEvent.Delta>(subscription.Group.Published.From(versions[^2]));
+        Assert.IsType<WatchEvent.Full>(subscription.Group.Published.From(versions[^3]));
     }
 
     [ResourceTest]
@@ -359,7 +312,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference ViewOf(WatchConnection connection) =>
-        new(connection.Subscriptions[0].Entry.Published.View);
+        new(connection.Subscriptions[0].Group.Published.View);
 
     private static ValueTask SubscribeAsync(GrpcWatchConnection connection, int number, string environment) =>
         connection.TakeAsync(
@@ -382,16 +335,21 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
     private async Task ReleaseAsync(string path, string value)
     {
         await _centre.ReleaseAsync(path, $"a={value}\n");
-        _centre.Hub.Refresh(null, _centre.Revision);
+        await _centre.RefreshAsync();
     }
 
-    private GrpcWatchConnection Connect(string address, Pipe? pipe = null, ConfigHub? hub = null)
+    private GrpcWatchConnection Connect(string address, Pipe? pipe = null)
     {
-        hub ??= _centre.Hub;
         _calls.Add(new(_memory, address));
-        var store = _centre.Store.For(null, _calls[^1]);
-        var connection = new GrpcWatchConnection(hub, store, TimeProvider.System, (pipe ?? new()).Writer);
-        hub.Add(connection);
+        var reader = _centre.ReaderFor(_memory, address);
+        var connection = new GrpcWatchConnection(
+            _centre.Hub,
+            reader,
+            _calls[^1],
+            TimeProvider.System,
+            (pipe ?? new()).Writer
+        );
+        _centre.Hub.Add(connection);
         return connection;
     }
 }

@@ -1,3 +1,4 @@
+using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -110,12 +111,13 @@ public sealed class ForeignDocumentTests
         await centre.PutAsync("orders/prod", "a=$${date}\n");
         await centre.PublishAsync("orders/default", "orders/prod");
 
-        var (_, explained) = await centre.Views.ExplainAsync(
-            new("orders", "prod", ["application"], Labels.Empty),
+        var (_, explained, _) = await centre.Reader.ExplainAsync(
+            new(new("orders", "prod", ["application"], Labels.Empty)),
             "",
+            SettingsPage.All,
             default
         );
-        var (found, _) = await centre.Views.SearchAsync("date", 0, default);
+        var (found, _) = await centre.Reader.SearchAsync("date", 0, default);
 
         Assert.Equal(["$${date}", "${date} $${x}"], explained.Select(static one => one.Source.Value));
         Assert.Equal("${date}", Assert.Single(explained[0].Hidden).Value);

@@ -47,12 +47,12 @@ public sealed class FullStoreTests
     public async Task A_list_of_applications_is_refused_before_all_names_are_read(string pattern)
     {
         await using var centre = await WithDraftsAsync(pattern);
-        using var call = new RequestMemory(new(50_000), "here");
-        var views = new ConfigViews(centre.Store.For(null, call));
+        var store = centre.Store.For(TestAdmission.Request(new(50_000), "here"));
         var steps = 0;
-        LongWork.Begin(() => steps++);
 
-        await Assert.ThrowsAsync<StoreException>(() => views.ApplicationsAsync(Page.All, Cancellation));
+        Assert.Throws<StoreException>(() =>
+            ConfigLists.Applications(store, store.State(centre.Keys, () => steps++), Page.All)
+        );
 
         Assert.InRange(steps, 1, Many / 4);
     }

@@ -18,10 +18,9 @@ public sealed class LongEventTests
     public async Task A_follower_without_room_gets_no_copy_of_a_long_event(bool isGrpc)
     {
         await using var centre = new ConfigCentre();
-        using var hub = new ConfigHub(centre.Store, TimeProvider.System);
         using var call = new RequestMemory(new(ValueBytes), "a");
         var pipe = new Pipe(new(pauseWriterThreshold: 0));
-        var connection = await FollowAsync(centre, hub, pipe, call, isGrpc);
+        var connection = await FollowAsync(centre, pipe, call, isGrpc);
 
         await connection.WriteAllAsync(TimeProvider.System);
 
@@ -37,11 +36,10 @@ public sealed class LongEventTests
     public async Task A_long_event_counts_whole_and_is_copied_as_fast_as_it_is_read(bool isGrpc)
     {
         await using var centre = new ConfigCentre();
-        using var hub = new ConfigHub(centre.Store, TimeProvider.System);
         var memory = new MemoryBudget(10 * ValueBytes);
         using var call = new RequestMemory(memory, "a");
         var pipe = new Pipe();
-        var connection = await FollowAsync(centre, hub, pipe, call, isGrpc);
+        var connection = await FollowAsync(centre, pipe, call, isGrpc);
 
         var writing = connection.WriteAllAsync(TimeProvider.System);
 
@@ -60,15 +58,14 @@ public sealed class LongEventTests
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("shop/prod", "a=" + new string('x', ValueBytes));
-        using var hub = new ConfigHub(centre.Store, TimeProvider.System);
         var memory = new MemoryBudget(5 * ValueBytes);
         var followers = new List<(RequestMemory Call, Pipe Pipe, SseConnection Connection, Task Writing)>();
         for (var i = 0; i < 20; i++)
         {
             var (call, pipe) = (new RequestMemory(memory, $"a{i % addresses}"), new Pipe());
             var connection = new SseConnection(pipe.Writer, call, CancellationToken.None);
-            hub.Add(connection);
-            hub.Subscribe(connection, centre.Store, 0, centre.View("shop", "prod").Key, "", null);
+            centre.Hub.Add(connection);
+            await centre.SubscribeAsync(connection, 0, centre.View("shop", "prod").Key);
             followers.Add((call, pipe, connection, connection.WriteAllAsync(TimeProvider.System)));
         }
 
@@ -105,7 +102,6 @@ public sealed class LongEventTests
 
     private static async Task<WatchConnection> FollowAsync(
         ConfigCentre centre,
-        ConfigHub hub,
         Pipe pipe,
         RequestMemory call,
         bool isGrpc
@@ -113,10 +109,10 @@ public sealed class LongEventTests
     {
         await centre.ReleaseAsync("shop/prod", "a=" + new string('x', ValueBytes));
         WatchConnection connection = isGrpc
-            ? new GrpcWatchConnection(hub, centre.Store.For(null, call), TimeProvider.System, pipe.Writer)
+            ? new GrpcWatchConnection(centre.Hub, centre.Reader, call, TimeProvider.System, pipe.Writer)
             : new SseConnection(pipe.Writer, call, CancellationToken.None);
-        hub.Add(connection);
-        hub.Subscribe(connection, centre.Store, 0, centre.View("shop", "prod").Key, "", null);
+        centre.Hub.Add(connection);
+        await centre.SubscribeAsync(connection, 0, centre.View("shop", "prod").Key);
         return connection;
     }
 }

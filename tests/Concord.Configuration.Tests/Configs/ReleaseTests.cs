@@ -25,7 +25,7 @@ public sealed class ReleaseTests
         Assert.Equal("b=2", centre.Settings("billing", "prod"));
         Assert.Equal("url=x", centre.Settings("orders", "prod", "", "db"));
         Assert.DoesNotContain(
-            (await centre.Views.ConfigurationsAsync("orders", "prod", Page.All, default)).Configurations,
+            (await centre.Reader.ListConfigurationsAsync("orders", "prod", Page.All, default)).Configurations,
             static entry => entry.HasDraft
         );
         var release = await centre.History.GetAsync(1, default);
@@ -282,7 +282,7 @@ public sealed class ReleaseTests
         Assert.Equal(4, outcome.Plan.Number);
         Assert.Equal("a=1", centre.Settings("orders", "prod"));
         Assert.Empty(centre.View("orders", "prod", "", "late").Settings);
-        var (release, document, _, _) = await centre.Views.ConfigurationAsync(
+        var (release, document, _, _) = await centre.Reader.GetDocumentAsync(
             ConfigCentre.Path("orders/prod"),
             0,
             default
@@ -428,7 +428,7 @@ public sealed class ReleaseTests
         Assert.Empty(centre.View("orders", "prod").Settings);
         Assert.Equal(
             "a=1\n",
-            (await centre.Views.ConfigurationAsync(ConfigCentre.Path("orders/prod"), 1, default)).Document!.Content
+            (await centre.Reader.GetDocumentAsync(ConfigCentre.Path("orders/prod"), 1, default)).Document!.Content
         );
         await ConfigErrors.Of(
             () => centre.Drafts.PutAsync(ConfigCentre.Path("orders/prod"), null, "ann", default),
@@ -607,7 +607,7 @@ public sealed class ReleaseTests
         await centre.PublishAsync("orders/prod");
 
         var error = await ConfigErrors.Of(
-            () => centre.Views.EffectiveAsync(ConfigCentre.Key("orders", "prod"), default),
+            () => centre.Reader.GetAsync(new(ConfigCentre.Key("orders", "prod")), default),
             ConfigErrorCode.UnknownConfiguration,
             "view.names"
         );

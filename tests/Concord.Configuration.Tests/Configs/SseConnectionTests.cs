@@ -11,12 +11,11 @@ public sealed class SseConnectionTests
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("shop/prod", "a=1");
-        using var hub = new ConfigHub(centre.Store, TimeProvider.System);
         var pipe = new Pipe();
         await pipe.Reader.CompleteAsync();
         var connection = new SseConnection(pipe.Writer, null, CancellationToken.None);
-        hub.Add(connection);
-        hub.Subscribe(connection, centre.Store, 0, centre.View("shop", "prod").Key, "", null);
+        centre.Hub.Add(connection);
+        await centre.SubscribeAsync(connection, 0, centre.View("shop", "prod").Key);
 
         await connection.WriteAllAsync(TimeProvider.System);
 

@@ -53,8 +53,8 @@ public sealed class StrayKeyTests
         await centre.StartHubAsync();
         var connection = new Connection();
         centre.Hub.Add(connection);
-        centre.Hub.Subscribe(connection, centre.Store, 1, ConfigCentre.Key("team", "prod"), "", null);
-        centre.Hub.Subscribe(connection, centre.Store, 2, ConfigCentre.Key("orders", "prod"), "", null);
+        await centre.SubscribeAsync(connection, 1, ConfigCentre.Key("team", "prod"));
+        await centre.SubscribeAsync(connection, 2, ConfigCentre.Key("orders", "prod"));
 
         foreach (var key in Keys)
         {
@@ -71,11 +71,11 @@ public sealed class StrayKeyTests
             await connection.ReachAsync(2, $"{i + 2}");
             Assert.Contains(
                 "orders",
-                (await centre.Views.ApplicationsAsync(Page.From(0, ""), default)).Applications.Select(static one =>
+                (await centre.Reader.ListApplicationsAsync(Page.From(0, ""), default)).Applications.Select(static one =>
                     one.Name
                 )
             );
-            Assert.Single((await centre.Views.SearchAsync("a", 0, default)).Found);
+            Assert.Single((await centre.Reader.SearchAsync("a", 0, default)).Found);
             ConfigErrors.Of(
                 () => Known.RequireApplication(centre.Store.State(), "order", ""),
                 ConfigErrorCode.UnknownApplication,

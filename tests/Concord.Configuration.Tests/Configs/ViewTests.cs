@@ -1,10 +1,11 @@
+using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
+using Concord.Store;
 
 namespace Concord.Tests.Configs;
 
@@ -123,11 +124,11 @@ public sealed class ViewTests
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "colour=red\n");
-        await centre.Store.Searching.EnterAsync("ann", default);
+        var searching = await centre.OccupyAsync(WorkClass.ConfigSearch);
 
-        var search = centre.Views.SearchAsync("red", 0, default);
+        var search = centre.Reader.SearchAsync("red", 0, default);
         Assert.False(search.IsCompleted);
-        centre.Store.Searching.Leave();
+        searching.Vacate();
 
         Assert.Equal("colour", Assert.Single((await search).Found).Key);
     }
@@ -136,13 +137,12 @@ public sealed class ViewTests
     public async Task Searches_without_a_user_take_turns_by_their_addresses()
     {
         await using var centre = new ConfigCentre();
-        using var call = new RequestMemory(new(1 << 20), "10.0.0.1");
-        await centre.Store.Searching.EnterAsync("ann", default);
+        var searching = await centre.OccupyAsync(WorkClass.ConfigSearch);
 
-        var search = new ConfigViews(centre.Store.For(null, call)).SearchAsync("red", 0, default);
-        Assert.False(centre.Store.Searching.HasWaitingBesides("10.0.0.1"));
-        Assert.True(centre.Store.Searching.HasWaitingBesides("10.0.0.2"));
-        centre.Store.Searching.Leave();
+        var search = centre.ReaderFor(new(1 << 20), "10.0.0.1").SearchAsync("red", 0, default);
+        Assert.False(searching.HasWaitingBesides("10.0.0.1"));
+        Assert.True(searching.HasWaitingBesides("10.0.0.2"));
+        searching.Vacate();
 
         Assert.Empty((await search).Found);
     }
@@ -154,22 +154,20 @@ public sealed class ViewTests
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "colour=red\n");
-        using var call = new RequestMemory(new(1 << 20), "10.0.0.1");
+        await centre.ReleaseAsync("shop/prod", "colour=blue\n");
         Task? next = null;
-        LongWork.Begin(() =>
+        centre.OnValue(_ =>
         {
-            next ??= WaitAsync();
-            centre.Time.Advance(2 * ConfigCallLimiter.WorkMax);
+            next ??= centre.Admission.Scheduler(WorkClass.ConfigSearch).OccupyAsync(waiting, default);
+            centre.Time.Advance(2 * WorkClass.ConfigSearch.WorkLimit!.Value);
         });
 
         var error = await Record.ExceptionAsync(() =>
-            new ConfigViews(centre.Store.For(null, call)).SearchAsync("red", 0, default)
+            centre.ReaderFor(new(1 << 20), "10.0.0.1").SearchAsync("red", 0, default)
         );
 
-        Assert.Equal(isEnded ? ConfigCallLimiter.TookTooLong().Message : null, error?.Message);
+        Assert.Equal(isEnded ? typeof(StoreException) : null, error?.GetType());
         await next!;
-
-        async Task WaitAsync() => await centre.Store.Searching.EnterAsync(waiting, default);
     }
 
     [Fact]
@@ -179,9 +177,8 @@ public sealed class ViewTests
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", string.Concat(Enumerable.Range(0, Keys).Select(i => $"k{i}=1\n")));
         var steps = 0;
-        LongWork.Begin(() => steps++);
 
-        await centre.Views.SearchAsync("red", 0, default);
+        ConfigSearch.From("red", 0).Run(centre.Store.State(centre.Keys, () => steps++));
 
         Assert.InRange(steps, Keys, int.MaxValue);
     }
@@ -203,7 +200,13 @@ public sealed class ViewTests
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "colour=red\n");
         await ConfigErrors.Of(
-            () => centre.Views.ExplainAsync(ConfigCentre.Key("orders", "prod"), new string('c', 1_000_000), default),
+            () =>
+                centre.Reader.ExplainAsync(
+                    new(ConfigCentre.Key("orders", "prod")),
+                    new string('c', 1_000_000),
+                    SettingsPage.All,
+                    default
+                ),
             ConfigErrorCode.UnknownKey,
             "key"
         );
@@ -264,7 +267,7 @@ public sealed class ViewTests
         Assert.Equal("a=2 d=1 s=2", await AtAsync(5));
         Assert.Equal("a=2 d=1 s=2", await AtAsync(6));
         Assert.Equal("a=2", await AtAsync(7));
-        var (_, explained) = await centre.Views.ExplainAsync(Key(4), "a", default);
+        var (_, explained, _) = await centre.Reader.ExplainAsync(new(Key(4)), "a", SettingsPage.All, default);
         Assert.Equal(("1", 3L), (explained.Single().Source.Value, explained.Single().Source.Release));
         await ConfigErrors.Of(() => AtAsync(1), ConfigErrorCode.UnknownRelease, "view.release");
         Assert.Equal(["orders/prod/application", "orders/prod/application@zone=eu"], await ListAsync(5));
@@ -280,12 +283,12 @@ public sealed class ViewTests
         static ViewKey Key(long release) => ConfigCentre.Key("orders", "prod", "zone=eu", release);
         async Task<IEnumerable<string>> ListAsync(long release, string? environment = "prod") =>
             (
-                await centre.Views.ConfigurationsAsync("orders", environment, Page.All, default, release)
+                await centre.Reader.ListConfigurationsAsync("orders", environment, Page.All, default, release)
             ).Configurations.Select(static entry => entry.Path.Text);
         async Task<string> AtAsync(long release) =>
             string.Join(
                 ' ',
-                (await centre.Views.EffectiveAsync(Key(release), default)).Settings.Select(static setting =>
+                (await centre.Reader.GetAsync(new(Key(release)), default)).Settings.Select(static setting =>
                     $"{setting.Key}={setting.Value}"
                 )
             );
@@ -321,7 +324,12 @@ public sealed class ViewTests
         await centre.ReleaseAsync("orders/default", "a.x=1\na.y=1\n");
         await centre.ReleaseAsync("orders/prod", "A.X=${a.y}2\n");
 
-        var (_, entries) = await centre.Views.ExplainAsync(ConfigCentre.Key("orders", "prod"), "a.x", default);
+        var (_, entries, _) = await centre.Reader.ExplainAsync(
+            new(ConfigCentre.Key("orders", "prod")),
+            "a.x",
+            SettingsPage.All,
+            default
+        );
 
         var entry = Assert.Single(entries);
         Assert.Equal(("A:X", "12", "${a.y}2"), (entry.Setting.Key, entry.Setting.Value, entry.Setting.Raw.Text));
@@ -334,7 +342,8 @@ public sealed class ViewTests
             entry.Hidden.Select(static hidden => (hidden.Layer.Head.Path.Text, hidden.Value))
         );
         var error = await ConfigErrors.Of(
-            () => centre.Views.ExplainAsync(ConfigCentre.Key("orders", "prod"), "a.yz", default),
+            () =>
+                centre.Reader.ExplainAsync(new(ConfigCentre.Key("orders", "prod")), "a.yz", SettingsPage.All, default),
             ConfigErrorCode.UnknownKey,
             "key"
         );
@@ -349,7 +358,7 @@ public sealed class ViewTests
         await centre.PutAsync("orders/dev", "a=1\n");
 
         Task Get(string app, string env, params string[] names) =>
-            centre.Views.EffectiveAsync(ConfigCentre.Key(app, env, "", names), default);
+            centre.Reader.GetAsync(new(ConfigCentre.Key(app, env, "", names)), default);
 
         Assert.Contains(
             "'orders'",

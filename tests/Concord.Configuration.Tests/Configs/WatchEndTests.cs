@@ -19,20 +19,23 @@ public sealed class WatchEndTests
     {
         await using var server = await AuthServer.StartAsync();
         var hub = server.Server.Services.GetRequiredService<ConfigHub>();
-        for (var i = 0; i < ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes); i++)
+        var resolving = server
+            .Server.Services.GetRequiredService<AdmissionControl>()
+            .Scheduler(WorkClass.ConfigResolve);
+        for (var i = 0; i < resolving.Class.Concurrency; i++)
         {
-            await hub.Resolving.EnterAsync("others", Cancellation);
+            await resolving.OccupyAsync("others", Cancellation);
         }
 
         using var call = new ConfigsClient(server.Anonymous).Watch(cancellationToken: Cancellation);
         var view = new ViewId { Application = "orders", Environment = "prod" };
         await call.RequestStream.WriteAsync(new() { Subscribe = new() { View = view } }, Cancellation);
-        await Wait.UntilAsync(() => hub.Resolving.HasWaitingBesides("others"), "the subscription waits");
+        await Wait.UntilAsync(() => resolving.HasWaitingBesides("others"), "the subscription waits");
 
         hub.Stop();
 
         var end = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Cancellation));
         Assert.Equal(StatusCode.Unavailable, end.StatusCode);
-        Assert.False(hub.Resolving.HasWaitingBesides("others"));
+        Assert.False(resolving.HasWaitingBesides("others"));
     }
 }

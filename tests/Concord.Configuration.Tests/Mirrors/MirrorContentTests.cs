@@ -25,11 +25,11 @@ public sealed class MirrorContentTests
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync(place, settings);
         var writer = new MirrorWriter(
-            centre.Store,
+            centre.Reader,
             "here",
             new(redis.Url, "orders", "prod", "orders", new string('_', separatorLength), Replaces: false),
             mirror,
-            new(1)
+            centre.Admission
         );
 
         var error = await Assert.ThrowsAsync<MirrorException>(() => writer.WriteAsync(false, default));

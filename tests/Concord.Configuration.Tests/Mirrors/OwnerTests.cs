@@ -91,11 +91,12 @@ public sealed class OwnerTests
         var record = new MirrorRecord(redis.Url, "orders", "prod", "orders", ":", Replaces: true);
         await first.Store.WriteAsync(Put(MirrorRecords.Prefix + "orders", MirrorRecords.Encode(record)), [], default);
         await first.Store.WriteAsync(Put(MirrorRecords.IdentityKey, [.. "first"u8]), [], default);
-        using var store = new ForgetfulStore();
+        using var store = new ForgetfulStore { Lagging = first.Keys };
         using var keeper = new MirrorKeeper(
             new(),
             store,
-            first.Store,
+            first.Reader,
+            first.Admission,
             TimeProvider.System,
             NullLogger<MirrorKeeper>.Instance
         );

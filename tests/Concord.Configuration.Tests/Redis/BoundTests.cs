@@ -423,11 +423,8 @@ public sealed class BoundTests
             Assert.True(subscriptions.Change(Encoding.UTF8.GetBytes($"*[s{(char)(0x100 + i)}]*"), true, true) > 0);
         }
 
-        var state = server.Server.Services.GetRequiredService<ConfigStore>().State();
-        Assert.Equal(StoreError.None, state.Store.Range(new(ConfigKeys.AllHeads), out var heads));
-        var names = server.Server.Services.GetRequiredService<RedisPort>().Names;
         var notices = new List<Notice>();
-        Assert.False(subscriptions.Tell(new(state, heads!.Items, names), static _ => true, notices));
+        Assert.False(subscriptions.Tell(AllChanges(server), static _ => true, notices));
         Assert.InRange(notices.Count, Outbox.WaitingMax, Outbox.WaitingMax + (2 * Subscriptions.CountMax));
 
         // These patterns match nothing, but they still take a long time.
@@ -439,7 +436,7 @@ public sealed class BoundTests
         }
 
         notices.Clear();
-        Assert.False(subscriptions.Tell(new(state, heads.Items, names), static _ => true, notices));
+        Assert.False(subscriptions.Tell(AllChanges(server), static _ => true, notices));
         Assert.Empty(notices);
     }
 
@@ -518,19 +515,24 @@ public sealed class BoundTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Subscribers_are_disconnected_when_their_address_or_the_list_of_keys_has_no_time(bool needsList)
+    public async Task Subscribers_are_disconnected_when_their_work_takes_too_long_while_others_wait(bool needsList)
     {
         await using var server = await RedisPortServer.StartAsync();
         await server.ReleaseAsync("orders/default", "a=1");
         var redisPort = server.Server.Services.GetRequiredService<RedisPort>();
-        var (clock, listeners) = (new FakeTimeProvider(), new RedisListeners());
-        var (slow, other) = (Subscriber("slow"), Subscriber("other"));
-        var time = new RefreshTime(clock);
-        time.TryRun(needsList ? null : new(redisPort.Memory, "slow"), () => clock.Advance(TimeSpan.FromMinutes(1)));
+        var clock = new FakeTimeProvider();
+        var admission = TestAdmission.Create(new SlowWork());
+        var scheduler = admission.Scheduler(WorkClass.RedisNotify with { WorkLimit = TimeSpan.Zero });
+        var listeners = new RedisListeners(admission);
+        Outbox[] subscribers = [Subscriber("one"), Subscriber("other")];
+        await scheduler.OccupyAsync("test", default);
 
-        listeners.Tell(AllChanges(server), redisPort.View().Auth, time);
+        var telling = listeners.TellAsync(AllChanges(server));
+        scheduler.Vacate();
+        await telling;
 
-        Assert.Equal((true, false, true), (slow.IsOver, other.IsOver, other.HasNotices));
+        // Nobody waits behind the second address.
+        Assert.True(Assert.Single(subscribers, static one => !one.IsOver).HasNotices);
 
         Outbox Subscriber(string address)
         {
@@ -543,11 +545,7 @@ public sealed class BoundTests
                 pipe.Writer,
                 default
             );
-            session.Subscriptions.Change(
-                "__keyspace@0__:orders"u8.ToArray(),
-                isPattern: needsList && address == "slow",
-                begins: true
-            );
+            session.Subscriptions.Change("__keyspace@0__:orders"u8.ToArray(), isPattern: needsList, begins: true);
             listeners.Set(session, listens: true);
             return outbox;
         }
@@ -601,6 +599,6 @@ public sealed class BoundTests
     {
         var state = server.Server.Services.GetRequiredService<ConfigStore>().State();
         Assert.Equal(StoreError.None, state.Store.Range(new(ConfigKeys.AllHeads), out var heads));
-        return new(state, heads!.Items, server.Server.Services.GetRequiredService<RedisPort>().Names);
+        return new(new(state.Store.Revision, heads!.Items), server.Server.Services.GetRequiredService<RedisPort>());
     }
 }

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Concord.Api.Redis;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -130,34 +131,14 @@ public sealed class ListeningTests
         await server.ReleaseAsync("orders/default", "c=1");
         await server.ReleaseAsync("orders/default/imports", "shared", ConfigFormat.Text);
         var store = server.Server.Services.GetRequiredService<ConfigStore>();
-        var names = server.Server.Services.GetRequiredService<RedisPort>().Names;
+        var port = server.Server.Services.GetRequiredService<RedisPort>();
 
         // The first release removes the setting. The second one removes the import that it came from.
         await server.ReleaseAsync("shared/default", "d=1");
         var first = store.View().Get(ConfigKeys.Head(ConfigPath.From("shared", "default", "", [], "id")).Span)!;
         await server.ReleaseAsync("orders/default/imports", null);
-        Assert.NotNull(new ReleaseChanges(store.State(), [first], names).Of("orders"u8));
-        Assert.Null(new ReleaseChanges(store.State(), [first], names).Of("other"u8));
-    }
-
-    /// <summary>This work has no time limit, and the messages of all clients wait for it.</summary>
-    [Fact]
-    public async Task The_changes_of_a_release_read_no_list_of_imports_until_a_client_asks_for_a_key()
-    {
-        await using var server = await RedisPortServer.StartAsync();
-        await server.ReleaseAsync("shared/default", "a=1");
-        await server.ReleaseAsync("orders/default", "c=1");
-        await server.ReleaseAsync("orders/default/imports", "shared", ConfigFormat.Text);
-        await server.ReleaseAsync("shared/default", "a=2");
-        var store = server.Server.Services.GetRequiredService<ConfigStore>();
-        var names = server.Server.Services.GetRequiredService<RedisPort>().Names;
-        var head = store.View().Get(ConfigKeys.Head(ConfigPath.From("shared", "default", "", [], "id")).Span)!;
-        Assert.NotNull(new ReleaseChanges(store.State(), [head], names).Of("orders"u8));
-
-        var steps = 0;
-        LongWork.Run(() => _ = new ReleaseChanges(store.State(), [head], names), () => steps++);
-
-        Assert.Equal(0, steps);
+        Assert.NotNull(new ReleaseChanges(new(first.ModRevision, [first]), port).Of("orders"u8));
+        Assert.Null(new ReleaseChanges(new(first.ModRevision, [first]), port).Of("other"u8));
     }
 
     /// <summary>A watch that is behind gets both in one notice, and a client may have read between them.</summary>
@@ -179,7 +160,10 @@ public sealed class ListeningTests
         }
 
         using var late = ActivatorUtilities.CreateInstance<RedisNotifier>(server.Server.Services, store);
-        late.Take(new WatchNotice.Events(0, store.View().Revision, heads[1..], 0));
+        foreach (var change in ConfigFeed.ChangesOf(new WatchNotice.Events(0, store.View().Revision, heads[1..], 0)))
+        {
+            await late.TakeAsync(change);
+        }
 
         Assert.EndsWith("hset\r\n", await client.ReadAsync(), StringComparison.Ordinal);
         Assert.EndsWith("hset\r\n", await client.ReadAsync(), StringComparison.Ordinal);

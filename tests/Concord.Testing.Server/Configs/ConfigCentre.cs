@@ -28,8 +28,8 @@ internal sealed class ConfigCentre : IAsyncDisposable
         Store = new(_store, Admission);
         Drafts = new(Store, Time);
         Releases = new(Store, Time, NullLogger<ConfigReleases>.Instance);
-        Views = new(Store);
         Hub = new(Store, Time);
+        Reader = new(Store, Hub);
     }
 
     public FakeTimeProvider Time { get; } = new(DateTimeOffset.UnixEpoch.AddDays(20_000));
@@ -44,7 +44,7 @@ internal sealed class ConfigCentre : IAsyncDisposable
 
     public ConfigReleases Releases { get; }
 
-    public ConfigViews Views { get; }
+    public ConfigReader Reader { get; }
 
     public ConfigHub Hub { get; }
 
@@ -142,6 +142,35 @@ internal sealed class ConfigCentre : IAsyncDisposable
             View(application, environment, labels, names).Settings.Select(setting => $"{setting.Key}={setting.Value}")
         );
 
+    /// <summary>The reader for a client whose lists and views are charged to a budget.</summary>
+    public ConfigReader ReaderFor(MemoryBudget budget, string address) =>
+        Reader.For(new(Admission) { Address = address, Memory = budget.Open(address) });
+
+    public Task<ViewSubscription> SubscribeAsync(
+        WatchConnection connection,
+        int number,
+        ViewKey key,
+        InstanceIdentity? instance = null
+    ) => Reader.SubscribeAsync(connection, number, new(key, instance), ResumePoint.Nothing, default);
+
+    /// <summary>Does the work of the feed, for a hub that was not started.</summary>
+    public Task RefreshAsync() => Hub.RefreshAsync(new(Revision, []) { IsReset = true });
+
+    /// <summary>Takes all permits of a class.</summary>
+    public async Task<FairScheduler> OccupyAsync(WorkClass work)
+    {
+        var scheduler = Admission.Scheduler(work);
+        for (var i = 0; i < scheduler.Class.Concurrency; i++)
+        {
+            await scheduler.OccupyAsync("others", default);
+        }
+
+        return scheduler;
+    }
+
+    /// <summary>Calls back in the middle of each resolution and search, with each value.</summary>
+    public void OnValue(Action<string> seen) => Store.Revealer = new Spy(seen);
+
     public async Task StartHubAsync()
     {
         _follower = new(Store, Hub, NullLogger<ConfigStoreFollower>.Instance);
@@ -163,4 +192,13 @@ internal sealed class ConfigCentre : IAsyncDisposable
     /// <summary>Writes directly to the store, as any user can who may write keys.</summary>
     public async Task WriteAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) =>
         Assert.True((await _store.ProposeAsync(new WriteCommand(new PutOperation(key, value)), default)).IsOk);
+
+    private sealed class Spy(Action<string> seen) : IValueRevealer
+    {
+        public string Reveal(ConfigPath source, string? key, string value, ConfigRights? viewer)
+        {
+            seen(value);
+            return value;
+        }
+    }
 }

@@ -12,12 +12,17 @@ namespace Concord.Api.Native.Configs;
 /// Gives the slice to a request, with the rights of its caller. gRPC and REST have no other access to the slice, so
 /// neither can forget the rights.
 /// </summary>
-public sealed class ConfigAccess(ConfigStore store, TimeProvider time, ILogger<ConfigReleases> logger)
+public sealed class ConfigAccess(
+    ConfigStore store,
+    ConfigReader reader,
+    TimeProvider time,
+    ILogger<ConfigReleases> logger
+)
 {
     public ConfigStore Store(HttpContext http) =>
         store.For(http.Caller(), http.Features.Get<RequestMemory>(), ForwardedClient.IsForPage(http));
 
-    public ConfigViews Views(HttpContext http) => new(InTurn(http));
+    public ConfigReader Reader(HttpContext http) => reader.For(http.Context());
 
     public ReleaseHistory History(HttpContext http) => new(InTurn(http));
 

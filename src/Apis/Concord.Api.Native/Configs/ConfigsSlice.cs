@@ -18,6 +18,7 @@ public static class ConfigsSlice
         services.AddSingleton<ConfigAccess>();
         services.AddSingleton<ConfigCallLimiter>();
         services.AddSingleton<ConfigHub>();
+        services.AddSingleton<ConfigReader>();
         services.AddSingleton<FleetInstances>();
         services.AddHostedService<ConfigStoreFollower>();
 

@@ -1,13 +1,9 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
-using Concord.Documents.Model;
-using Concord.Store;
 
 namespace Concord.Configuration.Delivery;
 
-/// <summary>
-/// Watches the heads in the store and tells the hub what has changed. It also runs the senders of the hub.
-/// </summary>
+/// <summary>Passes the feed and the changes of rights to the hub, and runs its senders.</summary>
 public sealed class ConfigStoreFollower(ConfigStore store, ConfigHub hub, ILogger<ConfigStoreFollower> logger)
     : BackgroundService
 {
@@ -27,34 +23,18 @@ public sealed class ConfigStoreFollower(ConfigStore store, ConfigHub hub, ILogge
         var changes = store.Follower(TimeProvider.System, _log.FollowFailed);
 
         // Followers that lose the right to read their view learn it at once, not only with its next change.
-        var checking = changes.FollowAuthAsync(hub.CheckAgain, stoppingToken);
-        await changes.FollowAsync([new(ConfigKeys.AllHeads, ProgressNotify: true)], Take, stoppingToken);
+        var checking = changes.FollowAuthAsync(hub.Reauthorize, stoppingToken);
+        await new ConfigFeed(store).FollowAsync(BeginRefresh, _log.FollowFailed, stoppingToken);
         hub.Stop();
         hub.Dispose();
         await checking;
         await Task.WhenAll(senders);
     }
 
-    private void Take(WatchNotice notice)
+    /// <summary>A slow view must not delay the next release for the others.</summary>
+    private Task BeginRefresh(ConfigChange change)
     {
-        var pause = notice switch
-        {
-            WatchNotice.Created => hub.Refresh(null, notice.Revision),
-            WatchNotice.Events events => hub.Refresh(
-                events
-                    .Changes.Select(ConfigKeys.PathOfHead)
-                    .OfType<ConfigPath>()
-                    .Select(static path => new Scope(path.Application, path.Environment))
-                    .ToHashSet(),
-                events.Changes[^1].ModRevision
-            ),
-            WatchNotice.Progress => hub.Refresh(new HashSet<Scope>(), notice.Revision),
-            _ => TimeSpan.Zero,
-        };
-        if (pause > TimeSpan.Zero)
-        {
-            // The refresh has just kept this thread for longer, so the pool does not depend on it.
-            Thread.Sleep(pause);
-        }
+        _ = hub.RefreshAsync(change);
+        return Task.CompletedTask;
     }
 }

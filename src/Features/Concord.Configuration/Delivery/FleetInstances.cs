@@ -3,7 +3,6 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Protocol.V1;
 using Concord.Store;
 using Google.Protobuf;
@@ -47,12 +46,6 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// <param name="Mark">It changes if the list has changed.</param>
     public sealed record Others(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent, int Mark);
 
-    /// <summary>
-    /// The places for lists of the instances of this member. Each list examines all subscriptions, so many at once
-    /// would keep all threads busy. They have places of their own, because they may have to wait for the hub.
-    /// </summary>
-    public FairPlaces Listing { get; } = new(ResourceLimits.ConfigCalls(ProcessLimits.MemoryBytes));
-
     /// <summary>What this member answers to the others.</summary>
     public ReadOnlyMemory<byte> Tell()
     {
@@ -78,70 +71,42 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         Page? page = null
     )
     {
-        var asked = page ?? Page.All;
+        // The answer is taken only with the permit. A queued list would otherwise keep an old one in memory.
         await OthersAsync();
-        var (wanted, hasOthers, own) = await FindInTurnAsync();
-        if (!hasOthers)
+        return await asker.RunAsync(WorkClass.ConfigRead, List, cancellation);
+
+        (IReadOnlyList<ConnectedInstance>, IReadOnlyList<string>) List(ConfigState state)
         {
-            return (own, _last!.Silent);
+            var others = _last!;
+            var wanted =
+                application is null || environment is null ? environment : state.Spelled(application, environment);
+            var visible = others
+                .Instances.Where(one =>
+                    IsOf(one.Status.View, application, wanted)
+                    && state.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
+                )
+                .ToList();
+            var found =
+                visible.Count > 0
+                    ? hub.Connected(state, application, wanted)
+                    : hub.Instances(asker, application, environment);
+            var own = found.Select(one => ConnectedInstance.Of(one, store.MemberName(), state.Rights));
+            var told = visible
+                .GroupBy(static one => one.Status.View.With(Labels.Empty))
+                .SelectMany(family => ByView(state, family))
+                .SelectMany(same =>
+                    MayRead(state, same.Key)
+                        ? same
+                        : same.Select(one => new ConnectedInstance(
+                            one.Status.WithoutContent(state.Rights),
+                            one.Labels,
+                            one.ConnectedUnixMs,
+                            one.Number,
+                            one.Server
+                        ))
+                );
+            return (First(own.Concat(told), page ?? Page.All, asker.Context), others.Silent);
         }
-
-        if (asker.Turn is { } turn)
-        {
-            // Their layers are read here, which can need tens of megabytes. The hub is asked first, because the call
-            // must not keep a place while it waits for the hub.
-            await turn.TakeAsync(isToServe: true, cancellation);
-        }
-
-        var (state, others) = (asker.State(), _last!);
-        var told = Visible(others, state, wanted)
-            .GroupBy(static one => one.Status.View.With(Labels.Empty))
-            .SelectMany(family => ByView(state, family))
-            .SelectMany(same =>
-                MayRead(state, same.Key)
-                    ? same
-                    : same.Select(one => new ConnectedInstance(
-                        one.Status.WithoutContent(state.Rights),
-                        one.Labels,
-                        one.ConnectedUnixMs,
-                        one.Number,
-                        one.Server
-                    ))
-            );
-        return (First(own.Concat(told), asked, asker.Call), others.Silent);
-
-        async Task<(string? Wanted, bool HasOthers, List<ConnectedInstance> Own)> FindInTurnAsync()
-        {
-            await Listing.EnterToWorkAsync(asker.UserOrAddress, cancellation);
-            try
-            {
-                return Find();
-            }
-            finally
-            {
-                Listing.Leave();
-            }
-        }
-
-        // The wait must keep only what is counted. A state has all values that the store drops meanwhile, an ended
-        // subscription has its view, and the other members give a new answer twice a second.
-        (string? Wanted, bool HasOthers, List<ConnectedInstance> Own) Find()
-        {
-            var now = asker.State();
-            var name = application is null || environment is null ? environment : now.Spelled(application, environment);
-            var hasSome = Visible(_last!, now, name).Any();
-            var found = hasSome
-                ? hub.Connected(now, application, name)
-                : hub.Instances(asker, application, environment);
-            var copies = found.Select(one => ConnectedInstance.Of(one, store.MemberName(), now.Rights));
-            return (name, hasSome, First(copies, asked, asker.Call));
-        }
-
-        IEnumerable<ConnectedInstance> Visible(Others answer, ConfigState now, string? name) =>
-            answer.Instances.Where(one =>
-                IsOf(one.Status.View, application, name)
-                && now.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
-            );
     }
 
     /// <summary>
@@ -190,7 +155,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// instances than another one has room for.
     /// </summary>
     /// <exception cref="StoreException">There is no room for them.</exception>
-    private static List<ConnectedInstance> First(IEnumerable<ConnectedInstance> all, Page page, RequestMemory? call)
+    private static List<ConnectedInstance> First(IEnumerable<ConnectedInstance> all, Page page, RequestContext? request)
     {
         var kept = new PriorityQueue<ConnectedInstance, string>(LastFirst);
         var bytes = 0L;
@@ -198,10 +163,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         {
             kept.Enqueue(one, one.Place);
             bytes += one.AnswerBytes - (kept.Count > page.Needed ? kept.Dequeue().AnswerBytes : 0);
-            if (call?.TryGrowList(bytes) == false)
-            {
-                throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
-            }
+            request?.Retain(bytes);
         }
 
         return
@@ -226,10 +188,10 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         IGrouping<ViewKey, ConnectedInstance> family
     )
     {
-        var asked = ViewLayers.Of(state.After(family.Key.Release), family.Key).AskedLabels;
-        return family.GroupBy(one => family.Key.With(one.Labels.Only(asked)));
+        var plain = new ViewSelection(state, new(family.Key));
+        return family.GroupBy(one => plain.KeyFor(new(family.Key.With(one.Labels), one.Status.Instance)));
     }
 
     private static bool MayRead(ConfigState state, ViewKey view) =>
-        ViewLayers.Of(state.After(view.Release), view).Layers.All(layer => state.Rights.MayRead(layer.Head.Path));
+        ViewLayers.Of(state, view).Access.IsGrantedTo(state.Rights);
 }

@@ -30,13 +30,13 @@ public sealed record InstanceStatus(
     /// <param name="rights">The rights of the caller; null may see everything.</param>
     public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
-        var current = subscription.Entry.Published.View;
+        var current = subscription.Group.Published.View;
         var report = subscription.Report;
         var sent = subscription.SentVersion ?? "";
         var last = subscription.LastApplied;
         var status = new InstanceStatus(
             subscription.Instance!,
-            subscription.Entry.Key,
+            subscription.Key,
             sent,
             sent == current.Version ? current.Release : subscription.SentRelease,
             last?.Version ?? "",
@@ -47,7 +47,7 @@ public sealed record InstanceStatus(
             report is { Applied: false } ? report.Reason : "",
             report?.TimeUnixMs ?? 0
         );
-        return rights is null || rights.MayReadView(current) ? status : status.WithoutContent(rights);
+        return rights is null || current.Layers.Access.IsGrantedTo(rights) ? status : status.WithoutContent(rights);
     }
 
     /// <summary>

@@ -51,8 +51,8 @@ public static class LocalInstances
         string? environment
     ) =>
         hub.Find(application, environment)
-            .Where(one => state.Rights.MayReadSome(one.Entry.Key.Application, one.Entry.Key.Environment))
-            .OrderBy(static one => one.Entry.Key.Text, StringComparer.Ordinal)
+            .Where(one => state.Rights.MayReadSome(one.Key.Application, one.Key.Environment))
+            .OrderBy(static one => one.Key.Text, StringComparer.Ordinal)
             .ThenBy(static one => one.Instance!.Id, StringComparer.Ordinal)
             .ThenBy(static one => (one.ConnectedUnixMs, one.Number))
             .ToList();

@@ -1,6 +1,5 @@
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
-using Concord.Http.Calls;
 using Concord.Store;
 
 namespace Concord.Configuration.Delivery;

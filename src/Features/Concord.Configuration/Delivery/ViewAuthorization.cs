@@ -28,7 +28,7 @@ public sealed class ViewAuthorization(ConfigStore store)
 
         try
         {
-            store.Rights(state).RequireView(view);
+            view.Layers.Access.Require(store.Rights(state));
         }
         catch (ConfigException refusal)
         {

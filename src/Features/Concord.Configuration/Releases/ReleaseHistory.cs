@@ -137,7 +137,7 @@ public sealed class ReleaseHistory(ConfigStore store)
                 }
 
                 var count = changes.Count;
-                changes.AddRange(KeyDiff.Of(path, before, after));
+                changes.AddRange(KeyDiff.Of(path, before, after).Select(state.Reveal));
                 characters += changes.Skip(count).Sum(static change => change.Characters);
 
                 if (changes.Count == count)
@@ -198,7 +198,7 @@ public sealed class ReleaseHistory(ConfigStore store)
     {
         var path = item.ConfigPath;
         var before = item.PreviousRelease == 0 ? null : state.Document(path, item.PreviousRelease);
-        return KeyDiff.Of(path, before, state.Document(path, record.Number));
+        return KeyDiff.Of(path, before, state.Document(path, record.Number)).Select(state.Reveal);
     }
 
     private static IEnumerable<(ConfigPath Path, ConfigDocument? Before, ConfigDocument? After)> Drafts(

@@ -32,7 +32,11 @@ public sealed record ReleasePlan(
             context.Number,
             change.Fingerprint(),
             [.. change.Paths],
-            [.. context.Differences.Where(one => rights.MayRead(one.Path) && rights.MayReadDraft(one.Path))],
+            [
+                .. context
+                    .Differences.Where(one => rights.MayRead(one.Path) && rights.MayReadDraft(one.Path))
+                    .Select(context.Before.Reveal),
+            ],
             [.. change.Paths.Except(context.Differences.Select(static one => one.Path))],
             [.. context.Others.Where(one => rights.MayReadDraft(one.Path))],
             [.. context.Affected.Where(scope => rights.MayReadSome(scope.Application, scope.Environment))]

@@ -151,16 +151,8 @@ public static class Known
             .ToList();
         foreach (var name in key.Names)
         {
-            // A configuration that may not be read is refused in the same way whether it exists or not.
-            var (own, defaults) = (
-                new ConfigPath(key.Application, environment, name, Labels.Empty),
-                new ConfigPath(key.Application, ConfigNames.DefaultEnvironment, name, Labels.Empty)
-            );
-            if (!state.Rights.MayRead(defaults))
-            {
-                state.Rights.RequireRead(own);
-            }
-
+            var own = new ConfigPath(key.Application, environment, name, Labels.Empty);
+            RequireRightToAsk(state.Rights, own);
             if (!published.Exists(path => path.Name == name))
             {
                 var names = published.Where(state.Rights.MayRead).Select(static path => path.Name).ToHashSet();
@@ -182,24 +174,29 @@ public static class Known
         }
     }
 
-    /// <summary>As <see cref="ConfigStore.ReadToServeAsync"/>, for a view that must exist.</summary>
-    /// <exception cref="ConfigException">It does not exist, or this member cannot tell.</exception>
-    public static async ValueTask<ConfigState> ReadWithViewAsync(
-        this ConfigStore store,
-        ViewKey key,
-        CancellationToken cancellation
-    )
+    /// <summary>
+    /// <see cref="RequireView"/> for a current selection, without reading the store. False if something is missing.
+    /// </summary>
+    internal static bool TryRequireView(ViewSelection selection, ConfigRights rights)
     {
-        var state = await store.ReadToServeAsync(cancellation);
-        try
+        var (key, environment) = (selection.Key, selection.Environment);
+        rights.RequireSomeView(key.Application, environment);
+        if (TrafficDocuments.IsJudged(key.Application))
         {
-            RequireView(state, key, "view");
-            return state;
+            return true;
         }
-        catch (ConfigException e) when (state.IsStale && IsMissing(e.Error))
+
+        if (!selection.Layers.IsComplete)
         {
-            throw Uncertain(key, e.Error);
+            return false;
         }
+
+        foreach (var name in key.Names)
+        {
+            RequireRightToAsk(rights, new(key.Application, environment, name, Labels.Empty));
+        }
+
+        return true;
     }
 
     /// <summary>True if the error says that a view does not exist. Only the newest state can tell that.</summary>
@@ -247,6 +244,15 @@ public static class Known
         }
 
         return string.Join(", ", first);
+    }
+
+    /// <summary>A configuration that may not be read is refused in the same way whether it exists or not.</summary>
+    private static void RequireRightToAsk(ConfigRights rights, ConfigPath path)
+    {
+        if (!rights.MayRead(path with { Environment = ConfigNames.DefaultEnvironment }))
+        {
+            rights.RequireRead(path);
+        }
     }
 
     private static string SelectorText(ConfigPath path) =>

@@ -27,7 +27,7 @@ public sealed class ResolvedView
     /// <summary>Memory for one group or setting in addition to its text, in the tree and in the list.</summary>
     private const int NodeBytes = 256;
 
-    /// <summary>Memory of a followed view without settings: its lists, and its places in the hub.</summary>
+    /// <summary>Memory of a followed view without settings: its lists, and its entries in the hub.</summary>
     private const int EmptyBytes = 4096;
 
     /// <summary>The key is kept in its parts and in several texts.</summary>
@@ -70,7 +70,7 @@ public sealed class ResolvedView
     public ViewLayers Layers { get; }
 
     /// <summary>The merged tree, before interpolation.</summary>
-    public ConfigNode Tree { get; }
+    internal ConfigNode Tree { get; }
 
     /// <summary>In byte order of the keys.</summary>
     public IReadOnlyList<ResolvedSetting> Settings { get; }
@@ -111,7 +111,7 @@ public sealed class ResolvedView
     /// <param name="isForeign">Says whether this configuration may refer to all others anyway.</param>
     /// <param name="withoutHidden">True leaves out the keys of configurations that may not be seen. Then nothing in the
     /// result depends on them.</param>
-    public static ResolvedView Of(
+    internal static ResolvedView Of(
         ConfigState state,
         ViewKey key,
         Func<ConfigPath, bool>? maySee = null,
@@ -120,7 +120,48 @@ public sealed class ResolvedView
     )
     {
         state = state.After(key.Release);
-        var layers = ViewLayers.Of(state, key);
+        return Merge(state, key, ViewLayers.Of(state, key), maySee, isForeign, withoutHidden);
+    }
+
+    internal static ResolvedView Of(ConfigState state, ViewSelection selection) =>
+        Merge(state.After(selection.Key.Release), selection.Key, selection.Layers, null, null, withoutHidden: false);
+
+    /// <summary>The view with the values that leave the server. It is this object if none of them differs.</summary>
+    /// <param name="viewer">As in <see cref="IValueRevealer.Reveal"/>.</param>
+    internal ResolvedView Revealed(IValueRevealer revealer, ConfigRights? viewer)
+    {
+        ResolvedSetting[]? revealed = null;
+        for (var i = 0; i < Settings.Count; i++)
+        {
+            var (key, stored, raw) = Settings[i];
+            var source = Layers.Layers[raw.Layer].Head.Path;
+            var value = revealer.Reveal(source, key, stored, viewer);
+            var written = raw.Text == stored ? value : revealer.Reveal(source, key, raw.Text, viewer);
+            if (value != stored || written != raw.Text)
+            {
+                revealed ??= [.. Settings];
+                revealed[i] = new(key, value, raw with { Text = written });
+            }
+        }
+
+        if (revealed is null)
+        {
+            return this;
+        }
+
+        var bytes = revealed.Sum(static setting => (long)KeyText.Bytes(setting.Key) + KeyText.Bytes(setting.Value));
+        return new(Key, Layers, Tree, revealed, bytes, [.. Problems]) { ProblemsOfMerge = ProblemsOfMerge };
+    }
+
+    private static ResolvedView Merge(
+        ConfigState state,
+        ViewKey key,
+        ViewLayers layers,
+        Func<ConfigPath, bool>? maySee,
+        Func<ConfigPath, bool>? isForeign,
+        bool withoutHidden
+    )
+    {
         var problems = layers.Problems.ToList();
         if (IsMisspelt(state, key))
         {
@@ -169,7 +210,7 @@ public sealed class ResolvedView
     /// </summary>
     /// <param name="maySee">False for the configurations that are hidden.</param>
     /// <param name="isForeign">True for the configurations that may refer to hidden ones anyway.</param>
-    public ResolvedView Hiding(Func<ConfigPath, bool> maySee, Func<ConfigPath, bool>? isForeign = null) =>
+    internal ResolvedView Hiding(Func<ConfigPath, bool> maySee, Func<ConfigPath, bool>? isForeign = null) =>
         FilledIn(
             Key,
             Layers,

@@ -37,6 +37,11 @@ public sealed class ViewLayers
 
     public IReadOnlyList<Layer> Layers => _layers;
 
+    public ViewAccess Access => field ??= new(_layers.Select(static layer => layer.Head.Path));
+
+    /// <summary>Each configuration that the key names is published, at least as an overlay.</summary>
+    public bool IsComplete { get; private set; } = true;
+
     /// <summary>The imports that exist, at least as overlays.</summary>
     public IReadOnlyList<Import> FoundImports => _imports;
 
@@ -64,14 +69,14 @@ public sealed class ViewLayers
 
     /// <param name="now">The state is not kept: it holds all keys and values of the store, and layers live as long as
     /// somebody follows the view.</param>
-    public static ViewLayers Of(ConfigState now, ViewKey key)
+    internal static ViewLayers Of(ConfigState now, ViewKey key)
     {
         var layers = new ViewLayers(key);
         var state = now.After(key.Release);
         layers.AddImports(state);
         foreach (var name in key.Names)
         {
-            layers.Add(state, key.Application, name, LayerKind.Default);
+            layers.IsComplete &= layers.Add(state, key.Application, name, LayerKind.Default);
         }
 
         return layers;
@@ -184,6 +189,12 @@ public sealed class ViewLayers
         {
             _selectors.Add(overlay.Path.Selector);
             _askedLabels.UnionWith(overlay.Path.Selector.Items.Select(static label => (label.Key, label.Value)));
+        }
+
+        foreach (var unreadable in overlays.Where(static overlay => overlay.IsUnreadable))
+        {
+            // Its instances must keep what they have, so they cannot share the view of the others.
+            _askedLabels.UnionWith(unreadable.Path.Selector.Items.Select(static label => (label.Key, label.Value)));
         }
 
         foreach (var withdrawn in overlays.Where(static overlay => overlay is { Removed: true, IsUnreadable: false }))

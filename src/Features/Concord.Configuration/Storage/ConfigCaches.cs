@@ -13,6 +13,9 @@ public sealed class ConfigCaches
     /// <inheritdoc cref="ConfigLimits.MergedBytes"/>
     public long MergedBytes { get; init; } = ConfigLimits.MergedBytes;
 
+    /// <summary>Cached views contain its results, so it must be set before the first read.</summary>
+    public IValueRevealer Revealer { get; set; } = new PlainValues();
+
     public DocumentCache Documents { get; } = new();
 
     public KeyHistory History { get; } = new();

@@ -34,6 +34,15 @@ public sealed class ConfigStore : CallerStore
 
     public TimeProvider Time => Store.Time;
 
+    public AdmissionControl Admission => _admission;
+
+    /// <inheritdoc cref="ConfigCaches.Revealer"/>
+    internal IValueRevealer Revealer
+    {
+        get => _caches.Revealer;
+        set => _caches.Revealer = value;
+    }
+
     /// <summary>The name of the user. Empty if there is none.</summary>
     public string User => Caller?.User ?? "";
 

@@ -1,5 +1,7 @@
 using System.IO.Pipelines;
+using Concord.Admission;
 using Concord.Http.Grpc;
+using Concord.Store;
 
 namespace Concord.Http.Calls;
 
@@ -15,6 +17,15 @@ public static class SharedMessage
     /// </summary>
     public static bool TryHold(ReadOnlyMemory<byte> message, RequestMemory? call) =>
         message.Length <= LeanCall.SmallBytes || call?.TryHoldShared(message) != false;
+
+    /// <summary>As <see cref="TryHold"/>, but it throws the refusal.</summary>
+    public static void Hold(ReadOnlyMemory<byte> message, RequestMemory? call)
+    {
+        if (!TryHold(message, call))
+        {
+            throw StoreException.Overloaded(MemoryBudget.ExhaustedMessage);
+        }
+    }
 
     /// <summary>Call it after <see cref="TryHold"/>. A long message is written as fast as it is read.</summary>
     public static ValueTask<FlushResult> WriteAsync(

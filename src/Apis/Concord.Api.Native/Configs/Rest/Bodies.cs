@@ -258,12 +258,12 @@ public sealed record EffectiveBody(
     IReadOnlyList<string> Problems
 )
 {
-    public static EffectiveBody Of(ResolvedView view) =>
+    public static EffectiveBody Of(ViewKey key, ResolvedView view) =>
         new(
-            view.Key.Application,
-            view.Key.Environment,
-            view.Key.Names,
-            view.Key.Labels.Text,
+            key.Application,
+            key.Environment,
+            key.Names,
+            key.Labels.Text,
             view.Release,
             view.Revision,
             view.TextVersion,

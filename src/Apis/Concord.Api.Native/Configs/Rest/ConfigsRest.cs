@@ -33,8 +33,8 @@ public static class ConfigsRest
     )
     {
         var (applications, next) = await access
-            .Views(http)
-            .ApplicationsAsync(Page.From(limit ?? 0, after ?? ""), http.RequestAborted);
+            .Reader(http)
+            .ListApplicationsAsync(Page.From(limit ?? 0, after ?? ""), http.RequestAborted);
         return TypedResults.Ok(new ApplicationList(applications, next.Length == 0 ? null : next));
     }
 }

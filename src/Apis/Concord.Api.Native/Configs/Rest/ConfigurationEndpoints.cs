@@ -84,8 +84,8 @@ public static class ConfigurationEndpoints
     )
     {
         var (entries, next) = await access
-            .Views(http)
-            .ConfigurationsAsync(
+            .Reader(http)
+            .ListConfigurationsAsync(
                 ConfigNames.Application(app, "app"),
                 ConfigNames.Environment(env, "env"),
                 Page.From(limit ?? 0, after ?? ""),
@@ -109,8 +109,8 @@ public static class ConfigurationEndpoints
     {
         var path = RestRequests.Path(app, env, name, selector);
         var (number, document, draft, mark) = await access
-            .Views(http)
-            .ConfigurationAsync(path, release ?? 0, cancellation);
+            .Reader(http)
+            .GetDocumentAsync(path, release ?? 0, cancellation);
         Tag(http, mark);
         return TypedResults.Ok(
             new ConfigurationBody(

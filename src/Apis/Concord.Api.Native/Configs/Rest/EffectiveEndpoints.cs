@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
-using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Http.Calls;
@@ -61,9 +60,8 @@ public static class EffectiveEndpoints
     )
     {
         ConfigFormat? render = format is null or "" or "keys" ? null : ConfigFormats.Parse(format, "format");
-        var view = await access
-            .Views(http)
-            .EffectiveAsync(RestRequests.View(app, env, name, label, release), http.RequestAborted);
+        var key = RestRequests.View(app, env, name, label, release);
+        var view = await access.Reader(http).GetAsync(new(key), http.RequestAborted);
 
         var rendered = render is { } kind ? ViewRenderer.Render(view, kind) : null;
 
@@ -81,7 +79,7 @@ public static class EffectiveEndpoints
         }
 
         return rendered is null
-            ? TypedResults.Ok(EffectiveBody.Of(view))
+            ? TypedResults.Ok(EffectiveBody.Of(key, view))
             : TypedResults.Text(rendered, render!.Value.MediaType() + "; charset=utf-8");
     }
 
@@ -102,7 +100,7 @@ public static class EffectiveEndpoints
             RestRequests.View(app, env, name, label, release),
             Resume(from, http.Request),
             hub,
-            access.Store(http),
+            access.Reader(http),
             http,
             leader.Lost
         );
@@ -112,22 +110,25 @@ public static class EffectiveEndpoints
         ViewKey key,
         ResumePoint from,
         ConfigHub hub,
-        ConfigStore store,
+        ConfigReader reader,
         HttpContext http,
         CancellationToken leaderLost
     )
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, leaderLost);
-        var connection = new SseConnection(http.Response.BodyWriter, store.Call, http.RequestAborted);
+        var connection = new SseConnection(
+            http.Response.BodyWriter,
+            http.Features.Get<RequestMemory>(),
+            http.RequestAborted
+        );
         http.Response.ContentType = "text/event-stream";
         http.Response.Headers.CacheControl = "no-store";
         http.Response.Headers["X-Accel-Buffering"] = "no";
         http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
-        await hub.Gate.PassAsync();
         hub.Add(connection);
         try
         {
-            await hub.SubscribeAsync(connection, store, 0, key, from, null, http.RequestAborted);
+            await reader.SubscribeAsync(connection, 0, new(key), from, http.RequestAborted);
             await connection.Completion.WaitAsync(ending.Token);
             if (connection.LacksMemory && !http.Response.HasStarted)
             {
@@ -160,9 +161,14 @@ public static class EffectiveEndpoints
         HttpContext http
     )
     {
-        var (view, explained) = await access
-            .Views(http)
-            .ExplainAsync(RestRequests.View(app, env, name, label, release), key ?? "", http.RequestAborted);
+        var (view, explained, _) = await access
+            .Reader(http)
+            .ExplainAsync(
+                new(RestRequests.View(app, env, name, label, release)),
+                key ?? "",
+                SettingsPage.All,
+                http.RequestAborted
+            );
         return TypedResults.Ok(ExplainBody.Of(view, explained));
     }
 

@@ -25,7 +25,7 @@ public sealed class SseConnection(PipeWriter output, RequestMemory? call, Cancel
 
     private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool isLast)
     {
-        Hold(bytes, call);
+        SharedMessage.Hold(bytes, call);
         var result = await SharedMessage.WriteAsync(output, bytes, call, aborted);
         if (result.IsCompleted || isLast)
         {

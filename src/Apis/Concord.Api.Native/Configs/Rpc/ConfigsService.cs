@@ -31,8 +31,8 @@ public sealed class ConfigsService(
     )
     {
         var (applications, next) = await access
-            .Views(context.GetHttpContext())
-            .ApplicationsAsync(Page.From(request.Limit, request.After), context.CancellationToken);
+            .Reader(context.GetHttpContext())
+            .ListApplicationsAsync(Page.From(request.Limit, request.After), context.CancellationToken);
         return new()
         {
             Next = next,
@@ -61,7 +61,7 @@ public sealed class ConfigsService(
     public override async Task<SearchResponse> Search(SearchRequest request, ServerCallContext context)
     {
         var (found, more) = await access
-            .Views(context.GetHttpContext())
+            .Reader(context.GetHttpContext())
             .SearchAsync(request.Text, request.Limit, context.CancellationToken);
         return new()
         {
@@ -88,8 +88,8 @@ public sealed class ConfigsService(
         var environment =
             request.Environment.Length == 0 ? null : ConfigNames.Environment(request.Environment, "environment");
         var (entries, next) = await access
-            .Views(context.GetHttpContext())
-            .ConfigurationsAsync(
+            .Reader(context.GetHttpContext())
+            .ListConfigurationsAsync(
                 application,
                 environment,
                 Page.From(request.Limit, request.After),
@@ -121,8 +121,8 @@ public sealed class ConfigsService(
     {
         var path = Requests.Path(request.Id);
         var (release, document, draft, mark) = await access
-            .Views(context.GetHttpContext())
-            .ConfigurationAsync(path, request.Release, context.CancellationToken);
+            .Reader(context.GetHttpContext())
+            .GetDocumentAsync(path, request.Release, context.CancellationToken);
         return new()
         {
             Published = document is null
@@ -249,8 +249,8 @@ public sealed class ConfigsService(
     {
         var render = Requests.OptionalFormat(request.Render, "render");
         var view = await access
-            .Views(context.GetHttpContext())
-            .EffectiveAsync(Requests.View(request.View, "view"), context.CancellationToken);
+            .Reader(context.GetHttpContext())
+            .GetAsync(new(Requests.View(request.View, "view")), context.CancellationToken);
         var message = Messages.Effective(view);
         message.Rendered = render is { } format ? ViewRenderer.Render(view, format) : "";
         return message;
@@ -260,8 +260,8 @@ public sealed class ConfigsService(
     {
         var page = SettingsPage.From(request.Contains, request.Skip, request.Limit);
         var (view, explained, found) = await access
-            .Views(context.GetHttpContext())
-            .ExplainAsync(Requests.View(request.View, "view"), request.Key, page, context.CancellationToken);
+            .Reader(context.GetHttpContext())
+            .ExplainAsync(new(Requests.View(request.View, "view")), request.Key, page, context.CancellationToken);
         CountIds(
             context,
             explained.SelectMany(static one => one.Hidden.Append(one.Source)).Select(static one => one.Layer.Head.Path)
@@ -314,8 +314,13 @@ public sealed class ConfigsService(
         var leaderLost = leader.Lost;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leaderLost);
         var http = context.GetHttpContext();
-        var connection = new GrpcWatchConnection(hub, access.Store(http), time, DirectBody.For(http));
-        await hub.Gate.PassAsync();
+        var connection = new GrpcWatchConnection(
+            hub,
+            access.Reader(http),
+            http.Features.Get<RequestMemory>(),
+            time,
+            DirectBody.For(http)
+        );
         hub.Add(connection);
         var reading = ReadAsync(requestStream, connection, ending.Token);
         try

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Concord.Configuration.Delivery;
-using Concord.Configuration.Storage;
+using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
@@ -16,8 +16,13 @@ namespace Concord.Api.Native.Configs.Rpc;
 /// One Watch call. It takes subscriptions and reports, and writes encoded events. These go directly into the pipe of
 /// the response, because the writer of the stream would encode each message again.
 /// </summary>
-public sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, TimeProvider time, PipeWriter output)
-    : WatchConnection
+public sealed class GrpcWatchConnection(
+    ConfigHub hub,
+    ConfigReader reader,
+    RequestMemory? call,
+    TimeProvider time,
+    PipeWriter output
+) : WatchConnection
 {
     /// <summary>The objects of a refusal, without its texts.</summary>
     private const int RefusalBytes = 256;
@@ -35,7 +40,6 @@ public sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, TimePr
             case WatchConfigRequest.RequestOneofCase.Unsubscribe:
                 if (Find(request.Unsubscribe.Subscription) is { } over)
                 {
-                    await hub.Gate.PassAsync();
                     hub.Unsubscribe(over);
                 }
 
@@ -55,7 +59,7 @@ public sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, TimePr
                 );
         }
 
-        if (store.Call?.TryHoldList(Subscriptions.Sum(static one => one.HeldBytes) + WaitingBytes()) == false)
+        if (call?.TryHoldList(Subscriptions.Sum(static one => one.HeldBytes) + WaitingBytes()) == false)
         {
             throw RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message));
         }
@@ -64,14 +68,14 @@ public sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, TimePr
     protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {
         var message = next.Proto;
-        Hold(message, store.Call);
+        SharedMessage.Hold(message, call);
         WatchFrame.Begin(output, subscription, message.Length);
         return SendAsync(message);
     }
 
     /// <summary>If the client is gone, the token of the call says so.</summary>
     private async ValueTask SendAsync(ReadOnlyMemory<byte> message) =>
-        await SharedMessage.WriteAsync(output, message, store.Call, CancellationToken.None);
+        await SharedMessage.WriteAsync(output, message, call, CancellationToken.None);
 
     protected override (int Subscription, WatchEvent Event)? TakeExtra()
     {
@@ -85,7 +89,6 @@ public sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, TimePr
     {
         if (Find(subscribe.Subscription) is { } replaced)
         {
-            await hub.Gate.PassAsync();
             hub.Unsubscribe(replaced);
         }
 
@@ -104,13 +107,11 @@ public sealed class GrpcWatchConnection(ConfigHub hub, ConfigStore store, TimePr
             }
 
             var key = Requests.View(subscribe.View, "subscribe.view");
-            await hub.SubscribeAsync(
+            await reader.SubscribeAsync(
                 this,
-                store,
                 subscribe.Subscription,
-                key,
+                new(key, Identity(subscribe.Instance)),
                 new(subscribe.KnownRevision, Cut(subscribe.KnownVersion, ConfigLimits.LabelCharacters)),
-                Identity(subscribe.Instance),
                 cancellation
             );
         }

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Connectors;
 using Concord.Mirrors;
 using Concord.Tests.Client;
@@ -6,21 +7,24 @@ using Concord.Tests.Configs;
 namespace Concord.Tests.Mirrors;
 
 /// <summary>One release can make many mirrors large, and they must not all have their copies at once.</summary>
-public sealed class MirrorPlacesTests
+public sealed class MirrorPermitTests
 {
     private static readonly string Large = string.Join('\n', Enumerable.Range(0, 3000).Select(static i => $"k{i}=1"));
 
-    private readonly MirrorPlaces _places = new(1);
+    private readonly AdmissionControl _admission = TestAdmission.Create();
+    private readonly FairScheduler _writing;
+
+    public MirrorPermitTests() => _writing = _admission.Scheduler(WorkClass.MirrorWrite with { Concurrency = 1 });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_large_mirror_waits_for_a_place_and_a_small_one_does_not(bool wasSmall)
+    public async Task A_large_mirror_waits_for_a_permit_and_a_small_one_does_not(bool wasSmall)
     {
         await using var centre = new ConfigCentre();
         await using var store = new MemoryStore();
         var writer = Writer(centre, store);
-        await _places.Large.EnterAsync("other", default);
+        await _writing.OccupyAsync("other", default);
         if (wasSmall)
         {
             await centre.ReleaseAsync("orders/prod", "a=1");
@@ -29,18 +33,18 @@ public sealed class MirrorPlacesTests
 
         await centre.ReleaseAsync("orders/prod", Large);
         var writing = writer.WriteAsync(wasSmall, default);
-        await Wait.UntilAsync(() => writing.IsCompleted || _places.Large.HasWaitingBesides("other"), "it waits");
+        await Wait.UntilAsync(() => writing.IsCompleted || _writing.HasWaitingBesides("other"), "it waits");
         Assert.False(writing.IsCompleted);
         Assert.Equal(wasSmall ? 1 : 0, store.Settings?.Values.Count ?? 0);
 
-        _places.Large.Leave();
+        _writing.Vacate();
         await writing.WaitAsync(Wait.Bound);
         Assert.Equal(3000, store.Settings!.Values.Count);
         Assert.False(store.KeepsRead);
     }
 
     [Fact]
-    public async Task A_mirror_that_has_failed_leaves_the_places_to_healthy_ones()
+    public async Task A_mirror_that_has_failed_leaves_the_permits_to_healthy_ones()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", Large);
@@ -48,7 +52,7 @@ public sealed class MirrorPlacesTests
         var writer = Writer(centre, store);
         await Assert.ThrowsAsync<MirrorException>(() => writer.WriteAsync(false, default));
 
-        await _places.Large.EnterAsync("other", default).WaitAsync(Wait.Bound);
+        await _writing.OccupyAsync("other", default).WaitAsync(Wait.Bound);
         store.IsAway = false;
         await writer.WriteAsync(false, default).WaitAsync(Wait.Bound);
 
@@ -63,7 +67,7 @@ public sealed class MirrorPlacesTests
     [InlineData("etcd", 4000, 1)]
     [InlineData("zookeeper", 4, 100_000)]
     [InlineData("zookeeper", 4000, 1)]
-    public async Task A_small_mirror_needs_a_place_to_read_a_store_that_holds_much(string kind, int count, int length)
+    public async Task A_small_mirror_needs_a_permit_to_read_a_store_that_holds_much(string kind, int count, int length)
     {
         await using var real = await RealStore.StartAsync(kind, kind == "etcd" ? ["--max-txn-ops", "5000"] : []);
         await using var other = MirrorStores.Open(real.Url, "orders");
@@ -72,15 +76,15 @@ public sealed class MirrorPlacesTests
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "a=1");
         await using var store = MirrorStores.Open(real.Url, "orders");
-        await _places.Large.EnterAsync("other", default);
+        await _writing.OccupyAsync("other", default);
 
         var writing = Writer(centre, store).WriteAsync(true, default);
-        await Wait.UntilAsync(() => writing.IsCompleted || _places.Large.HasWaitingBesides("other"), "it waits");
+        await Wait.UntilAsync(() => writing.IsCompleted || _writing.HasWaitingBesides("other"), "it waits");
 
-        // The read without a place had this limit, and the store is beyond it.
+        // The read without a permit had this limit, and the store is beyond it.
         other.Limit = store.Limit;
         Assert.True((await Assert.ThrowsAsync<MirrorException>(() => other.ReadAsync(default))).IsTooLarge);
-        _places.Large.Leave();
+        _writing.Vacate();
         await writing.WaitAsync(Wait.Bound);
         Assert.Equal("a", Assert.Single(await other.ReadValuesAsync(default)).Key);
     }
@@ -102,11 +106,11 @@ public sealed class MirrorPlacesTests
 
     private MirrorWriter Writer(ConfigCentre centre, IMirrorStore store) =>
         new(
-            centre.Store,
+            centre.Reader,
             "here",
             new("redis://store", "orders", "prod", "orders", ":", Replaces: false),
             store,
-            _places
+            _admission
         );
 
     private sealed class MemoryStore : IMirrorStore

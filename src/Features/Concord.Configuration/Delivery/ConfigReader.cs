@@ -1,0 +1,263 @@
+using Concord.Admission;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+using Concord.Store;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// The one way to read configuration, with the rights of one caller. It decides how fresh a read is and which permit it
+/// takes. Every view passes the stages of <see cref="ViewResolver"/>.
+/// </summary>
+/// <remarks>
+/// A single read catches up with the leader first. Without a leader it serves this member's state, because services
+/// must be able to start during an outage. A subscription catches up only if it has a reason to.
+/// </remarks>
+public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
+{
+    /// <summary>
+    /// About 2,500 usual settings. The response for a larger view takes so much memory that even a cache hit needs a
+    /// permit.
+    /// </summary>
+    private const int SmallViewBytes = 1 << 20;
+
+    private const string SubscribeField = "subscribe.view";
+
+    /// <summary>For background work that follows all configurations. It is not filtered by rights.</summary>
+    public ConfigFeed Feed => new(store);
+
+    public ConfigReader For(RequestContext request) => new(store.For(request), hub);
+
+    /// <summary>The effective configuration, with its layers. Its key has only the labels that matter.</summary>
+    /// <exception cref="ConfigException">There is no such view, or the caller may not read it.</exception>
+    public async Task<ResolvedView> GetAsync(ConfigQuery query, CancellationToken cancellation)
+    {
+        var isNewest = await store.TryCatchUpAsync(cancellation);
+        return Cached() ?? await ReadViewAsync(query, isNewest, static (_, view) => view.Delivered, cancellation);
+
+        ResolvedView? Cached() =>
+            hub.Resolver.TryGet(store.State(), query) is { HeldBytes: <= SmallViewBytes } hit ? hit.Delivered : null;
+    }
+
+    /// <summary>One configuration as it is written: what is published, and its draft.</summary>
+    /// <param name="release">The document after this release. 0 is the newest.</param>
+    public Task<StoredConfiguration> GetDocumentAsync(ConfigPath path, long release, CancellationToken cancellation) =>
+        store.ReadAsync(state => StoredConfiguration.Of(state, path, release), cancellation);
+
+    public Task<(IReadOnlyList<ApplicationEntry> Applications, string Next)> ListApplicationsAsync(
+        Page page,
+        CancellationToken cancellation
+    ) => store.ReadAsync(state => ConfigLists.Applications(store, state, page), cancellation);
+
+    /// <param name="environment">Null is every environment.</param>
+    /// <param name="release">The state after this release, without drafts. 0 is the present state with drafts.</param>
+    public Task<(IReadOnlyList<ConfigurationEntry> Configurations, string Next)> ListConfigurationsAsync(
+        string application,
+        string? environment,
+        Page page,
+        CancellationToken cancellation,
+        long release = 0
+    ) =>
+        store.ReadAsync(
+            state => ConfigLists.Configurations(store, state, application, environment, page, release),
+            cancellation
+        );
+
+    /// <inheritdoc cref="ConfigSearch"/>
+    public async Task<(IReadOnlyList<FoundSetting> Found, bool More)> SearchAsync(
+        string text,
+        int limit,
+        CancellationToken cancellation
+    )
+    {
+        var search = ConfigSearch.From(text, limit);
+        await store.TryCatchUpAsync(cancellation);
+        return await store.RunAsync(WorkClass.ConfigSearch, search.Run, cancellation);
+    }
+
+    /// <summary>Shows where each key comes from, and which values it hides.</summary>
+    /// <param name="prefix">
+    /// A key in ':' or '.' form. It selects that key and the keys below it. Empty selects every key.
+    /// </param>
+    public async Task<Explanation> ExplainAsync(
+        ConfigQuery query,
+        string prefix,
+        SettingsPage page,
+        CancellationToken cancellation
+    )
+    {
+        Explanation.CheckPrefix(prefix);
+        return await ReadViewAsync(
+            query,
+            await store.TryCatchUpAsync(cancellation),
+            (state, view) => Explanation.Of(state, view.Stored, prefix, page),
+            cancellation
+        );
+    }
+
+    /// <summary>
+    /// A long poll: returns the view as soon as its version differs from the known one. It is a subscription for one
+    /// event, with the errors of <see cref="SubscribeAsync"/>, and holds no permit while it waits.
+    /// </summary>
+    public async Task<ResolvedView> WaitForChangeAsync(
+        ConfigQuery query,
+        ResumePoint known,
+        CancellationToken cancellation
+    )
+    {
+        var waiter = new ChangeWaiter(known.Version);
+        hub.Add(waiter);
+        try
+        {
+            await SubscribeAsync(waiter, 0, query, known, cancellation);
+            await waiter.Completion.WaitAsync(cancellation);
+            return waiter.Changed
+                ?? throw (
+                    waiter.LacksMemory
+                        ? ViewMemory.NoRoom()
+                        : new StoreException(StoreFailure.Stopped, "The server is stopping; use another member.")
+                );
+        }
+        finally
+        {
+            await hub.RemoveAsync(waiter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Begins to follow a view. The first event is being sent when this completes.</summary>
+    /// <param name="connection">A connection that was added to the hub.</param>
+    /// <param name="known">What the client holds. A member that is behind it catches up before it answers.</param>
+    /// <exception cref="ConfigException">There is no such view, or the caller may not see it. If a member that may be
+    /// behind cannot find out, the code is <see cref="ConfigErrorCode.NoLeader"/>. That ends only this subscription,
+    /// because the client needs its other views while no member has a leader.</exception>
+    /// <exception cref="StoreException">The client has something newer, and without a leader this member cannot catch
+    /// up. The client keeps what it has and asks another member.</exception>
+    public async Task<ViewSubscription> SubscribeAsync(
+        WatchConnection connection,
+        int number,
+        ConfigQuery query,
+        ResumePoint known,
+        CancellationToken cancellation
+    )
+    {
+        var before = Position();
+        bool? isNewest = known.Revision > before.Revision ? await CatchUpAsync() : null;
+        try
+        {
+            try
+            {
+                return await GetSharedAsync(query, known, Join, cancellation);
+            }
+            catch (ConfigException) when (isNewest is null)
+            {
+                // The view may have been published, or the right granted, through another member a moment ago.
+                isNewest = await CatchUpAsync();
+                if (Position() == before)
+                {
+                    throw;
+                }
+            }
+
+            return await GetSharedAsync(query, known, Join, cancellation);
+        }
+        catch (ConfigException) when (IsBehindClient())
+        {
+            throw StoreFailures.BehindClient();
+        }
+        catch (ConfigException e) when (isNewest == false && Known.IsMissing(e.Error))
+        {
+            throw Known.Uncertain(query.Key, e.Error);
+        }
+
+        ValueTask<bool> CatchUpAsync() => hub.CatchUp.TryCatchUpAsync(store, cancellation);
+
+        // A client that is ahead of the leader has followed another store, which this one has replaced.
+        bool IsBehindClient() => isNewest == false && known.Revision > before.Revision;
+
+        ViewSubscription Join(CachedView view) =>
+            IsBehindClient() && view.Delivered.Version != known.Version
+                ? throw StoreFailures.BehindClient()
+                : hub.Join(connection, number, query, known.Version, view, store);
+    }
+
+    /// <summary>Reads from a state that the caller has chosen, such as that of a transaction.</summary>
+    /// <param name="deadline">That of the caller's permit.</param>
+    public ConfigSnapshot At(KeySpaceView state, WorkDeadline deadline) =>
+        new(store.State(state, deadline.Check), hub.Resolver);
+
+    /// <summary>A linearizable read for background work, which must never use an old state.</summary>
+    /// <param name="client">The fairness key for the permit under which <paramref name="read"/> runs.</param>
+    /// <exception cref="StoreException">This member cannot get the newest state.</exception>
+    public async ValueTask<T> ReadNewestAsync<T>(
+        string client,
+        Func<ConfigSnapshot, T> read,
+        CancellationToken cancellation
+    )
+    {
+        await store.Read(cancellation);
+        return await store.RunAsync(
+            WorkClass.ConfigRefresh,
+            state => read(new(state, hub.Resolver)),
+            cancellation,
+            client
+        );
+    }
+
+    private async ValueTask<T> ReadViewAsync<T>(
+        ConfigQuery query,
+        bool isNewest,
+        Func<ConfigState, CachedView, T> read,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            return await store.RunAsync(
+                WorkClass.ConfigRead,
+                state => read(state, hub.Resolver.Get(state, query, "view")),
+                cancellation
+            );
+        }
+        catch (ConfigException e) when (!isNewest && store.Context?.IsForPage != true && Known.IsMissing(e.Error))
+        {
+            // A page says itself that its server has no leader.
+            throw Known.Uncertain(query.Key, e.Error);
+        }
+    }
+
+    private async ValueTask<ViewSubscription> GetSharedAsync(
+        ConfigQuery query,
+        ResumePoint known,
+        Func<CachedView, ViewSubscription> join,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            var mayBeWithdrawn = known.Version.Length > 0;
+            return await hub.Resolver.GetSharedAsync(store, query, SubscribeField, mayBeWithdrawn, join, cancellation);
+        }
+        catch (Exception reason) when (reason is not (ConfigException or StoreException or OperationCanceledException))
+        {
+            // The other views of the connection must not end because of it.
+            hub.Failed?.Invoke(query.Key, reason);
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.Unreadable,
+                    $"{query.Key.Application}/{query.Key.Environment} cannot be resolved.",
+                    SubscribeField,
+                    "The server's log names the stored data that it cannot read."
+                )
+            );
+        }
+    }
+
+    /// <summary>Changes of users and rights do not raise the revision.</summary>
+    private (long Revision, long AuthChanges) Position()
+    {
+        var view = store.View();
+        return (view.Revision, view.Auth.Changes);
+    }
+}

@@ -1,0 +1,48 @@
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// Synchronous reads from one state of the store, through the same stages as all other reads. It is for one thread that
+/// holds a permit, and it keeps that state in memory.
+/// </summary>
+public sealed class ConfigSnapshot
+{
+    private readonly ConfigState _state;
+    private readonly ViewResolver _resolver;
+
+    internal ConfigSnapshot(ConfigState state, ViewResolver resolver) => (_state, _resolver) = (state, resolver);
+
+    /// <summary>The first stage alone. A protocol that caches its encoding of a view may need nothing more.</summary>
+    /// <exception cref="InvalidDataException">A stored record of the view cannot be read.</exception>
+    public ViewSelection Select(ConfigQuery query) => new(_state, query);
+
+    /// <summary>The view as services get it. It is empty if nothing is published.</summary>
+    /// <param name="selection">A selection from this snapshot.</param>
+    /// <exception cref="ConfigException">The view is too large, or the caller may not read it.</exception>
+    public ResolvedView Get(ViewSelection selection) => _resolver.Resolve(_state, selection).Delivered;
+
+    /// <summary>The applications in which the caller may see something, in order.</summary>
+    public IEnumerable<string> Applications() => _state.VisibleApplications();
+
+    /// <summary>The published configurations that the caller may read.</summary>
+    /// <param name="release">Lists the state after this release. 0 is the newest.</param>
+    public IEnumerable<ConfigPath> Published(string application, long release = 0) =>
+        _state
+            .After(release)
+            .AllHeads(application)
+            .Where(head => !head.Removed && _state.Rights.MayRead(head.Path))
+            .Select(static head => head.Path);
+
+    /// <summary>The applications that import from this one, or did so earlier.</summary>
+    public IEnumerable<string> Importers(string application, long release) =>
+        _state.After(release).MayBeImporting(application).Select(static list => list.Application);
+
+    /// <summary>The name that the application uses for an environment with two names.</summary>
+    public string Spelled(string application, string environment) => _state.Spelled(application, environment);
+
+    /// <summary>When the newest release of a view was published, in Unix milliseconds.</summary>
+    public long? PublishedAt(ViewSelection selection) => _state.Release(selection.Layers.Release)?.Record.TimeUnixMs;
+}

@@ -1,0 +1,130 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>The value that one layer has for a key.</summary>
+/// <param name="Release">The release that gave the key this value in the layer.</param>
+/// <param name="Author">The author of that release.</param>
+public sealed record ValueOrigin(Layer Layer, string Value, long Release, string Author);
+
+/// <param name="Hidden">The same key in lower layers, highest first.</param>
+public sealed record ExplainedSetting(ResolvedSetting Setting, ValueOrigin Source, IReadOnlyList<ValueOrigin> Hidden);
+
+/// <summary>Where the keys of a view come from, and which values they hide.</summary>
+/// <param name="Found">The number of settings on all pages.</param>
+public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetting> Settings, int Found)
+{
+    internal static void CheckPrefix(string prefix)
+    {
+        if (prefix.Length > ConfigLimits.KeyCharacters)
+        {
+            // Such a long prefix would be compared with every setting.
+            throw NoKey(prefix, null);
+        }
+    }
+
+    internal static Explanation Of(ConfigState state, ResolvedView stored, string prefix, SettingsPage page)
+    {
+        var view = stored.Revealed(state.Revealer, state.Rights);
+
+        // ToList would collect the settings in pooled arrays, and each thread would keep megabytes of them.
+        var found = new List<ResolvedSetting>();
+        found.AddRange(
+            view.Settings.Where(setting => IsBelow(setting.Key, prefix) && page.Includes(setting, state.Checkpoint))
+        );
+        var asked = page.Of(found);
+        if (found.Count == 0 && prefix.Length > 0 && page == SettingsPage.All)
+        {
+            throw NoKey(
+                prefix,
+                NearestName.Of(
+                    KeyText.Normalise(prefix),
+                    view.Settings.Select(static setting => setting.Key),
+                    state.Checkpoint
+                )
+            );
+        }
+
+        return new(view, asked.Count == 0 ? [] : Explain(state, view, asked), found.Count);
+    }
+
+    /// <summary>It reads one layer at a time, because all of them together may be too large for the memory.</summary>
+    private static List<ExplainedSetting> Explain(ConfigState state, ResolvedView view, List<ResolvedSetting> asked)
+    {
+        var authors = new Dictionary<long, string>();
+        var sources = new ValueOrigin[asked.Count];
+        var hidden = asked.ConvertAll(static _ => new List<ValueOrigin>());
+        var (hiddenCount, characters) = (0, 0L);
+        for (var number = view.Layers.Layers.Count - 1; number >= 0; number--)
+        {
+            var layer = view.Layers.Layers[number];
+            var values = ValuesOf(state, layer);
+            var changes = state.LastChanges(layer.Head);
+            var asWritten = WrittenValues.Of(state, layer.Head);
+            for (var i = 0; i < asked.Count; i++)
+            {
+                var (key, _, raw) = asked[i];
+                if (raw.Layer == number)
+                {
+                    sources[i] = Origin(layer, changes, key, asWritten(raw.Text));
+                }
+                else if (raw.Layer > number && values.TryGetValue(key, out var value))
+                {
+                    hidden[i].Add(Origin(layer, changes, key, asWritten(state.Reveal(layer.Head.Path, key, value))));
+                    hiddenCount++;
+                    characters += value.Length;
+                }
+            }
+
+            if (hiddenCount > ConfigLimits.HiddenValues || characters > ConfigLimits.DifferenceCharacters)
+            {
+                throw new ConfigException(
+                    new ConfigError(
+                        ConfigErrorCode.TooLarge,
+                        $"These keys hide more than {ConfigLimits.HiddenValues} values of lower layers, "
+                            + $"or more than {ConfigLimits.DifferenceCharacters} characters.",
+                        "key",
+                        "Ask for fewer keys, or for a view with fewer configurations and labels."
+                    )
+                );
+            }
+        }
+
+        return [.. asked.Select((setting, i) => new ExplainedSetting(setting, sources[i], hidden[i]))];
+
+        ValueOrigin Origin(Layer layer, IReadOnlyDictionary<string, long> changes, string key, string value)
+        {
+            var release = changes.GetValueOrDefault(key, layer.Head.Release);
+            if (!authors.TryGetValue(release, out var author))
+            {
+                author = state.Release(release)?.Record.Author ?? "";
+                authors.Add(release, author);
+            }
+
+            return new(layer, value, release, author);
+        }
+    }
+
+    private static ConfigException NoKey(string key, string? nearest) =>
+        new(
+            new ConfigError(
+                ConfigErrorCode.UnknownKey,
+                $"The view has no key "
+                    + $"'{ConfigNames.Shorten(key)}'.{(nearest is null ? "" : $" Did you mean '{nearest}'?")}",
+                "key",
+                "Leave the key out to see all keys."
+            )
+        );
+
+    private static Dictionary<string, string> ValuesOf(ConfigState state, Layer layer) =>
+        FlatSettings
+            .Of(state.Tree(layer.Head))
+            .ToDictionary(static setting => setting.Key, static setting => setting.Value.Text, KeyText.Identity);
+
+    private static bool IsBelow(string key, string prefix) =>
+        prefix.Length == 0 || KeyText.IsAtOrBelow(key, prefix) || KeyText.IsAtOrBelow(key, KeyText.Normalise(prefix));
+}

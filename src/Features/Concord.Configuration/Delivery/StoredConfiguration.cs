@@ -1,0 +1,60 @@
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>One configuration as it is written. Parts that the caller may not read are null.</summary>
+/// <param name="Release">The release that wrote <paramref name="Document"/>.</param>
+public sealed record StoredConfiguration(long Release, ConfigDocument? Document, StoredDraft? Draft, ConfigETag Mark)
+{
+    internal static StoredConfiguration Of(ConfigState state, ConfigPath path, long release)
+    {
+        path = state.Spelled(path);
+        var mayRead = state.Rights.MayRead(path);
+        if (!mayRead && (release != 0 || !state.Rights.MayReadDraft(path)))
+        {
+            state.Rights.RequireRead(path);
+        }
+
+        // The published part and the draft need different rights.
+        var head = mayRead ? state.Head(path) : null;
+        var draft = state.Rights.MayReadDraft(path) ? state.Draft(path) : null;
+        if (head is null && draft is null)
+        {
+            throw Known.Configuration(state, path, "id");
+        }
+
+        if (release == 0)
+        {
+            return Revealed(head?.Release ?? 0, head is null ? null : state.Document(head), ConfigETag.Of(head, draft));
+        }
+
+        Known.RequireRelease(state, release, "release");
+        var (touched, document) = state.At(path, release);
+        return touched == 0
+            ? throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.UnknownRelease,
+                    $"{path} was not published before release {release}.",
+                    "release",
+                    "Choose a later release (see the history)."
+                )
+            )
+            : Revealed(touched, document, new(touched, 0));
+
+        StoredConfiguration Revealed(long number, ConfigDocument? published, ConfigETag mark) =>
+            new(
+                number,
+                published is null ? null : published with { Content = state.Reveal(path, null, published.Content) },
+                draft?.Record.Content is { } text
+                    ? draft with
+                    {
+                        Record = draft.Record with { Content = state.Reveal(path, null, text) },
+                    }
+                    : draft,
+                mark
+            );
+    }
+}

@@ -1,0 +1,144 @@
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>What an instance did with a version.</summary>
+public sealed record ApplyReport(string Version, long Release, bool Applied, string Reason, long TimeUnixMs);
+
+/// <summary>
+/// One view that one stream follows. Only the version that was sent last is kept for it. If a client is slow, it later
+/// gets one update from that version to the newest one.
+/// </summary>
+public sealed class ViewSubscription(
+    WatchConnection connection,
+    int number,
+    ConfigQuery query,
+    ViewAuthorization authorization,
+    long connectedUnixMs
+)
+{
+    /// <summary>The objects of a subscription and its entries in the tables, without texts.</summary>
+    private const int EmptyBytes = 512;
+
+    /// <summary>A label is kept as name and value, and in one text.</summary>
+    private const int LabelBytes = 64;
+
+    private volatile ViewGroup? _group;
+    private volatile string? _sentVersion;
+    private volatile bool _isAnswered;
+    private volatile ApplyReport? _report;
+    private long _changed;
+    private volatile ApplyReport? _lastApplied;
+    private volatile bool _isRefused;
+    private volatile bool _hasEnded;
+
+    public WatchConnection Connection => connection;
+
+    public int Number => number;
+
+    public ConfigQuery Query => query;
+
+    public Labels Labels => query.Key.Labels;
+
+    public InstanceIdentity? Instance => query.Instance;
+
+    /// <summary>The key of the shared view, which has only the labels that matter.</summary>
+    public ViewKey Key => Group.Key;
+
+    /// <summary>The memory of the subscription without its view, roughly. The client chooses its texts.</summary>
+    public long HeldBytes =>
+        EmptyBytes
+        + (LabelBytes * Labels.Count)
+        + (sizeof(char) * ((2L * Labels.Text.Length) + (_sentVersion?.Length ?? 0)))
+        + (Instance is null ? 0 : sizeof(char) * (Instance.Id.Length + Instance.Host.Length + Instance.Client.Length))
+        + BytesOf(_report)
+        + BytesOf(_lastApplied);
+
+    public long ConnectedUnixMs => connectedUnixMs;
+
+    /// <summary>The group of its present view. Each release in its scopes moves it to another one.</summary>
+    internal ViewGroup Group
+    {
+        get => _group!;
+        set => _group = value;
+    }
+
+    /// <summary>Null if nothing was sent yet and the client had nothing.</summary>
+    public string? SentVersion
+    {
+        get => _sentVersion;
+        init => _sentVersion = value;
+    }
+
+    public long SentRelease { get; private set; }
+
+    /// <summary>The last report of the instance.</summary>
+    public ApplyReport? Report => _report;
+
+    /// <summary>The version that the instance uses. After a rejection it is the one before.</summary>
+    public ApplyReport? LastApplied => _lastApplied;
+
+    /// <summary>
+    /// True if the client got the refusal that it may no longer see the view. Nothing else is sent then.
+    /// </summary>
+    public bool IsRefused => _isRefused;
+
+    internal bool HasEnded => _hasEnded;
+
+    /// <summary>
+    /// Stops all sending, also by a write in progress, because the client may use the number for another view now.
+    /// </summary>
+    public void End() => _hasEnded = true;
+
+    /// <summary>Notes the time since when there is something to send, unless there is an earlier one.</summary>
+    public void Changed(long now) => Interlocked.CompareExchange(ref _changed, now, 0);
+
+    /// <summary>The time since when the sent change had waited. 0 if it was the first answer.</summary>
+    public long TakeChanged() => Interlocked.Exchange(ref _changed, 0);
+
+    public void Take(ApplyReport report)
+    {
+        _report = report;
+        if (report.Applied)
+        {
+            _lastApplied = report;
+        }
+
+        Connection.Told(report);
+    }
+
+    /// <summary>The event to send now, or null. Called by the one writer of the connection.</summary>
+    public WatchEvent? Next()
+    {
+        var published = Group.Published;
+        if (_isRefused || _hasEnded)
+        {
+            return null;
+        }
+
+        if (authorization.Refusal(published.View) is { } refusal)
+        {
+            _isRefused = true;
+            return new WatchEvent.Refusal(refusal);
+        }
+
+        if (_isAnswered && _sentVersion == published.Version)
+        {
+            return null;
+        }
+
+        var next = published.From(_sentVersion);
+        _isAnswered = true;
+        _sentVersion = published.Version;
+        SentRelease = published.View.Release;
+        return next;
+    }
+
+    /// <summary>A heartbeat must not claim a change that is still being resolved.</summary>
+    internal WatchEvent.Heartbeat Heartbeat(WatchEvent.Heartbeat shared) =>
+        Group is { Refresh: not null } behind ? new(behind.View.Version.VerifiedAt) : shared;
+
+    private static long BytesOf(ApplyReport? report) =>
+        report is null ? 0 : sizeof(char) * (report.Version.Length + report.Reason.Length);
+}

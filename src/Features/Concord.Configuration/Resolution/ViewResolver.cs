@@ -1,0 +1,132 @@
+using System.Collections.Concurrent;
+using Concord.Admission;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Resolution;
+
+/// <summary>
+/// Runs the stages of every read: select the release (<see cref="ViewSelection"/>), resolve and cache
+/// (<see cref="ViewCache"/>), authorize (<see cref="ViewAccess"/>), reveal (<see cref="IValueRevealer"/>). Thread-safe.
+/// </summary>
+internal sealed class ViewResolver(ViewCache cache)
+{
+    /// <summary>
+    /// How many resolutions by others a caller waits for. The first tells which labels matter, the second is for the
+    /// caller's labels, and one may lose its client. Errors are not shared, because they depend on the caller's rights.
+    /// </summary>
+    private const int SharedWaitsMax = 3;
+
+    private readonly ConcurrentDictionary<ViewKey, Task<CachedView?>> _inFlight = new();
+    private long _resolutions;
+
+    public ViewCache Cache => cache;
+
+    /// <summary>The number of cache misses.</summary>
+    public long Resolutions => Interlocked.Read(ref _resolutions);
+
+    /// <summary>A cache hit, which needs no permit. Null if the caller must use <see cref="Get"/>.</summary>
+    /// <exception cref="ConfigException">The caller may not read the view.</exception>
+    public CachedView? TryGet(ConfigState state, ConfigQuery query) =>
+        Authorized(cache.Find(query, state.Store), state.Rights);
+
+    /// <summary>The view for a query. The caller holds a permit.</summary>
+    /// <param name="field">The field of the request that errors name.</param>
+    /// <param name="mayBeWithdrawn">A caller that had the view before gets its withdrawal as an empty view.</param>
+    /// <exception cref="ConfigException">There is no such view, or the caller may not read it.</exception>
+    public CachedView Get(ConfigState state, ConfigQuery query, string field, bool mayBeWithdrawn = false)
+    {
+        Known.RequireView(state, query.Key, field, mayBeWithdrawn);
+        return Resolve(state, new(state, query));
+    }
+
+    /// <summary>The view for a selection from the same state. It may be empty. The caller holds a permit.</summary>
+    /// <exception cref="ConfigException">The view is too large, or the caller may not read it.</exception>
+    public CachedView Resolve(ConfigState state, ViewSelection selection)
+    {
+        var view = cache.Find(selection.Key, state.Store);
+        if (view is null)
+        {
+            Interlocked.Increment(ref _resolutions);
+            var stored = ResolvedView.Of(state, selection);
+            view = new(selection, stored, stored.Revealed(state.Revealer, viewer: null));
+            cache.Add(view);
+
+            // If two threads have resolved it at once, all subscribers should still share one.
+            view = cache.Find(selection.Key, state.Store) ?? view;
+        }
+
+        view.Stored.Layers.Access.Require(state.Rights);
+        return view;
+    }
+
+    /// <summary>
+    /// As <see cref="Get"/>, for a caller without a permit. Of all callers that miss the cache at once, only one takes
+    /// a permit and resolves. The view is at least as new as this member's state at the time of the call.
+    /// </summary>
+    /// <param name="retain">Runs before the permit is released, so that no new view is outside all limits.</param>
+    public async ValueTask<T> GetSharedAsync<T>(
+        ConfigStore store,
+        ConfigQuery query,
+        string field,
+        bool mayBeWithdrawn,
+        Func<CachedView, T> retain,
+        CancellationToken cancellation
+    )
+    {
+        var arrival = store.View().Revision;
+        CachedView? shared = null;
+        for (var waits = 0; ; waits++)
+        {
+            if (Find(store.State()) is { } hit)
+            {
+                return retain(hit);
+            }
+
+            shared = null;
+            var key = cache.LikelyKey(query);
+            var own = new TaskCompletionSource<CachedView?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var flight = _inFlight.GetOrAdd(key, own.Task);
+            if (flight != own.Task && waits < SharedWaitsMax)
+            {
+                shared = await flight.WaitAsync(cancellation);
+                continue;
+            }
+
+            try
+            {
+                return await store.RunAsync(
+                    WorkClass.ConfigResolve,
+                    state => retain(shared = Get(state, query, field, mayBeWithdrawn)),
+                    cancellation
+                );
+            }
+            finally
+            {
+                _inFlight.TryRemove(KeyValuePair.Create(key, own.Task));
+                own.SetResult(shared);
+            }
+        }
+
+        // A release during the wait does not matter. Otherwise frequent releases would starve a slow view's callers.
+        CachedView? Find(ConfigState state) =>
+            TryGet(state, query)
+            ?? (
+                shared?.Version.VerifiedAt >= arrival && shared.Selection.Serves(query)
+                    ? Authorized(shared, state.Rights)
+                    : null
+            );
+    }
+
+    /// <summary>Null also for a view with missing configurations, because only the store can explain those.</summary>
+    private static CachedView? Authorized(CachedView? view, ConfigRights rights)
+    {
+        if (view is null || !Known.TryRequireView(view.Selection, rights))
+        {
+            return null;
+        }
+
+        view.Stored.Layers.Access.Require(rights);
+        return view;
+    }
+}
