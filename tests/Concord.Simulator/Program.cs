@@ -54,14 +54,17 @@ string nodes =
     + (arguments.HasUpgrades ? " --upgrades" : "")
     + (arguments.IsBusy ? " --busy" : "")
     + (arguments.Spills ? " --spill" : "");
+
+// The seeds of a canary are chosen for runs without these two modes.
+bool? unlessGiven = canary is null ? null : false;
 var series = new RunSeries(
     new()
     {
         Members = arguments.Nodes ?? canary?.Members,
         HasStore = arguments.HasStore || canary is { HasStore: true },
         HasUpgrades = arguments.HasUpgrades || canary is { HasUpgrades: true },
-        IsBusy = arguments.IsBusy,
-        Spills = arguments.Spills,
+        IsBusy = arguments.IsBusy ? true : unlessGiven,
+        Spills = arguments.Spills ? true : unlessGiven,
         Trace = arguments.IsTraced ? Console.Out : null,
         Rules = canary?.Rules ?? (static () => new()),
     },

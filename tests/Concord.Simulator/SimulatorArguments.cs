@@ -20,8 +20,8 @@ internal sealed record SimulatorArguments
           --nodes N         members that found the cluster, 1 to 7 (default: drawn from the seed)
           --store           a store outside of the cluster has the only vote
           --upgrades        operators update the members one by one in every run (default: in one of four)
-          --busy            members act as under heavy load: commands wait for others, and snapshots come later
-          --spill           members move nearly all history and applied entries out of the memory
+          --busy            members delay commits and snapshots as under heavy load (default: in one of four runs)
+          --spill           members move history and applied entries out of memory (default: in one of four runs)
           --canary NAME     breaks a rule on purpose; the run must fail (without NAME: lists them)
           --trace           writes everything that happens, for one seed
           --verbose         a line per run, not only for those that fail

@@ -46,6 +46,8 @@ public sealed class SimulationTests
             all.TrimsAtOnce,
             all.FollowerWaits,
             all.LeaderWaits,
+            all.Gatherings,
+            all.Spills,
         ];
         Assert.True(rare.All(static count => count > 0), all.ToString());
     }
@@ -90,6 +92,17 @@ public sealed class SimulationTests
         }
 
         Assert.True(all is { Spills: > 1000, LogReads: > 10 }, all.ToString());
+    }
+
+    [Fact]
+    public void A_forced_member_may_refuse_writes_until_its_snapshot_is_finished()
+    {
+        using var trace = new StringWriter();
+
+        RunReport.Of(1014901699, new() { IsBusy = false, Spills = false, Trace = trace }).ThrowIfFailed();
+
+        // If the seed no longer leads to this refusal, the test needs another one.
+        Assert.Contains("answers TooManyRequests", trace.ToString().Split("all members but")[1], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -225,6 +225,8 @@ internal sealed record Canary(
                     Members = Members,
                     HasStore = HasStore,
                     HasUpgrades = HasUpgrades,
+                    IsBusy = false,
+                    Spills = false,
                 }
             );
             if (report.Failure is not null)

@@ -41,12 +41,7 @@ internal sealed class ForcedRecovery(Simulation world)
                 + $"the cluster was at {revision}"
         );
 
-        ClientAnswer? answer = null;
-        survivor.Process.Request(
-            new ClientRequest.Propose(new WriteCommand(new PutOperation("alone"u8.ToArray(), "yes"u8.ToArray()))),
-            given => answer = given
-        );
-        Until(() => answer is { Kind: AnswerKind.Done }, $"{survivor.Identity.Name} leads alone and takes no write");
+        Write(survivor);
 
         var added = world.AddHost(Membership.Empty);
         added.Start();
@@ -58,6 +53,28 @@ internal sealed class ForcedRecovery(Simulation world)
         world.StateChecks.Compare(survivor);
         world.StateChecks.Compare(added);
         world.Figures.Forced++;
+    }
+
+    /// <summary>
+    /// A member refuses writes while its replayed log is over the limit and the snapshot is not finished. Only a
+    /// refusal is retried, so the write is applied exactly once.
+    /// </summary>
+    private void Write(SimulatedHost survivor)
+    {
+        var put = new WriteCommand(new PutOperation("alone"u8.ToArray(), "yes"u8.ToArray()));
+        AnswerKind? outcome = AnswerKind.Refused;
+        Until(IsWritten, $"{survivor.Identity.Name} leads alone and takes no write");
+
+        bool IsWritten()
+        {
+            if (outcome == AnswerKind.Refused)
+            {
+                outcome = null;
+                survivor.Process!.Request(new ClientRequest.Propose(put), answer => outcome = answer.Kind);
+            }
+
+            return outcome == AnswerKind.Done;
+        }
     }
 
     private void Until(Func<bool> isSo, string otherwise)

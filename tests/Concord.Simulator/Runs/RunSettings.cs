@@ -32,9 +32,9 @@ internal sealed record RunSettings
     /// <summary>Null if the members have memory for any history.</summary>
     private readonly long? _untrimmedBytes;
 
-    public RunSettings(Dice dice, int? members)
+    public RunSettings(Dice dice, SimulationOptions options)
     {
-        Members = members ?? dice.Pick([1, 1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 7]);
+        Members = options.Members ?? dice.Pick([1, 1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 7]);
         Network = new()
         {
             DelayMean = dice.Pick<long>([100, 300, 300, 1_000, 5_000, 20_000]),
@@ -74,6 +74,10 @@ internal sealed record RunSettings
         Network = Network with { DamagesOneIn = dice.Pick([0, 0, 0, 2_000]) };
         (_queueBytes, BlockedWritesPerMille) = dice.Below(4) == 0 ? (1_000, 5) : (32 << 20, 0);
         _untrimmedBytes = dice.Below(4) == 0 ? dice.Pick([100, 500, 3_000]) : null;
+
+        // Both are always drawn, so that setting one does not change the other.
+        var (isBusy, spills) = (dice.Below(4) == 0, dice.Below(4) == 0);
+        (IsBusy, Spills) = (options.IsBusy ?? isBusy, options.Spills ?? spills);
     }
 
     /// <summary>The number of founding members.</summary>
@@ -130,10 +134,10 @@ internal sealed record RunSettings
     public long Patience { get; init; }
 
     /// <summary>The members act as under heavy load, which the few clients of a run cannot make.</summary>
-    public bool IsBusy { get; init; }
+    public bool IsBusy { get; }
 
     /// <summary>The members move history and applied entries out of the memory, although they have few.</summary>
-    public bool Spills { get; init; }
+    public bool Spills { get; }
 
     /// <summary>It is the mean pause of a client, so only some of the expected clients come in time.</summary>
     public TimeSpan GatheringTime => TimeSpan.FromMicroseconds(IsBusy ? ThinkTime : 0);
@@ -217,5 +221,7 @@ internal sealed record RunSettings
         + $"pre-vote {(_preVote ? "on" : "off")}, {Clients} clients with {Patience / 1000} "
         + $"ms of patience on {Keys} keys, {FaultPhase / Second} s of faults, "
         + $"threads held up {HoldUpPerMille}‰ for {HoldUpMean} µs"
+        + (IsBusy ? ", busy" : "")
+        + (Spills ? ", spilling" : "")
         + (_untrimmedBytes is { } bytes ? $", room for {bytes} bytes of compacted history" : "");
 }

@@ -23,11 +23,11 @@ internal sealed record SimulationOptions
     /// <summary>Operators update the cluster (<see cref="Upgrades"/>). Otherwise the seed determines it.</summary>
     public bool HasUpgrades { get; init; }
 
-    /// <inheritdoc cref="RunSettings.IsBusy"/>
-    public bool IsBusy { get; init; }
+    /// <summary>See <see cref="RunSettings.IsBusy"/>. Null means that the seed determines it.</summary>
+    public bool? IsBusy { get; init; }
 
-    /// <inheritdoc cref="RunSettings.Spills"/>
-    public bool Spills { get; init; }
+    /// <summary>See <see cref="RunSettings.Spills"/>. Null means that the seed determines it.</summary>
+    public bool? Spills { get; init; }
 
     public TextWriter? Trace { get; init; }
 
@@ -57,11 +57,7 @@ internal sealed class Simulation
         _seed = seed;
         _options = options;
         _dice = new Dice(seed);
-        RunSettings = new RunSettings(_dice.Fork(), options.Members)
-        {
-            IsBusy = options.IsBusy,
-            Spills = options.Spills,
-        };
+        RunSettings = new RunSettings(_dice.Fork(), options);
         Rules = options.Rules();
         ClusterId = _dice.Next() | 1;
         Events = new EventQueue();
