@@ -10,7 +10,7 @@ public sealed class ConcordCacheOptions
 
     public bool Enabled { get; set; } = true;
 
-    /// <summary>Default: <see cref="ConfigCacheFile.DefaultDirectory"/>. Must not be writable by other users.</summary>
+    /// <summary>Default: <see cref="ConfigCacheFile.DefaultDirectory"/>. A shared one gets a subdirectory.</summary>
     public string? Directory { get; set; }
 
     internal ConfigCacheProtector? Protector { get; private set; }

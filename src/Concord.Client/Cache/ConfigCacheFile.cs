@@ -20,7 +20,8 @@ public sealed class ConfigCacheFile
     private readonly ConfigurationView _view;
 
     /// <param name="directory">The directory of the file. It is created on first use and readable only by this user.
-    /// <see cref="DefaultDirectory"/> is a good one.</param>
+    /// If other users may write to it, a private subdirectory is used. <see cref="DefaultDirectory"/> is a good one.
+    /// </param>
     public ConfigCacheFile(
         string directory,
         ConfigurationView view,
@@ -33,13 +34,16 @@ public sealed class ConfigCacheFile
         _view = view;
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(view.Key)))[..12];
         _file = new(
-            System.IO.Path.Combine(directory, $"{view.Application}.{view.Environment}.{hash}.lkg"),
+            directory, $"{view.Application}.{view.Environment}.{hash}.lkg",
             log,
             protector
         );
     }
 
     public string Path => _file.Path;
+
+    /// <summary>Why the last <see cref="TryLoad"/> ignored the file. Null if it was valid or missing.</summary>
+    public string? Problem => _file.Problem;
 
     /// <summary>
     /// The user's local application data. Some containers have no home directory. There, root uses a directory under

@@ -9,27 +9,31 @@ namespace Concord.Client.Cache;
 /// foreign or unreadable file is ignored with a warning, and a failed write is only a warning too: with a server,
 /// everything works without this file.
 /// </summary>
-internal sealed class LastKnownGoodFile(string path, ILogger log, ConfigCacheProtector? protector = null)
+internal sealed class LastKnownGoodFile(
+    string directory,
+    string name,
+    ILogger log,
+    ConfigCacheProtector? protector = null
+)
 {
     /// <summary>Larger files are not read. The server's messages are much smaller.</summary>
     private const int BytesMax = 64 * 1024 * 1024;
 
-    public string Path { get; } = path;
+    /// <summary>Where the file was last read or written: see <see cref="PrivateDirectory"/>.</summary>
+    public string Path { get; private set; } = System.IO.Path.Combine(directory, name);
+
+    /// <summary>Why the last read ignored the file. Null if it was valid or missing.</summary>
+    public string? Problem { get; private set; }
 
     /// <summary>Reads the file. False if there is no valid one.</summary>
     public bool TryRead([NotNullWhen(true)] out byte[]? content)
     {
-        content = null;
+        (content, Problem) = (null, null);
         try
         {
-            if (!File.Exists(Path))
+            if (!Directory.Exists(directory) || !File.Exists(Locate()))
             {
                 return false;
-            }
-
-            if (DirectoryFault() is { } fault)
-            {
-                return Ignore(fault);
             }
 
             if (new FileInfo(Path).Length > BytesMax)
@@ -71,17 +75,11 @@ internal sealed class LastKnownGoodFile(string path, ILogger log, ConfigCachePro
     /// <summary>Replaces the file. A failure is logged; the service does not depend on it.</summary>
     public void Write(byte[] content)
     {
-        var temporary =
-            $"{Path}.{Environment.ProcessId}-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}.tmp";
+        string? temporary = null;
         try
         {
-            CreateDirectory();
-            if (DirectoryFault() is { } fault)
-            {
-                ClientLog.CacheNotWritten(log, Path, fault);
-                return;
-            }
-
+            var unique = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4));
+            temporary = $"{Locate()}.{Environment.ProcessId}-{unique}.tmp";
             Write(
                 temporary,
                 ConfigCacheFormat.Wrap(protector is null ? content : protector.Protect(content), protector is not null)
@@ -91,13 +89,17 @@ internal sealed class LastKnownGoodFile(string path, ILogger log, ConfigCachePro
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
             ClientLog.CacheNotWritten(log, Path, error.Message);
-            DeleteQuietly(temporary);
+            if (temporary is not null)
+            {
+                DeleteQuietly(temporary);
+            }
         }
     }
 
     /// <summary>Logs why the file is not used. Always returns false.</summary>
     public bool Ignore(string reason)
     {
+        Problem = reason;
         ClientLog.CacheIgnored(log, Path, reason);
         return false;
     }
@@ -116,53 +118,7 @@ internal sealed class LastKnownGoodFile(string path, ILogger log, ConfigCachePro
         file.Flush(flushToDisk: true);
     }
 
-    private void CreateDirectory()
-    {
-        var directory = System.IO.Path.GetDirectoryName(Path)!;
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(directory);
-        }
-        else
-        {
-            Directory.CreateDirectory(
-                directory,
-                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
-            );
-        }
-    }
-
-    /// <summary>If everybody may write to the directory, another user could place a configuration there.</summary>
-    private string? DirectoryFault()
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            return null;
-        }
-
-        var directory = System.IO.Path.GetDirectoryName(Path)!;
-        var mode = File.GetUnixFileMode(directory);
-        if ((mode & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0)
-        {
-            return $"other users may write to {directory}: remove that permission or choose another directory";
-        }
-        // The directory belongs to this user if only its owner may write to it and this process can. This test fails
-        // for a directory that another user has created.
-        var probe = System.IO.Path.Combine(
-            directory,
-            $".{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}"
-        );
-        new FileStream(
-            probe,
-            new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew,
-                Access = FileAccess.Write,
-                Options = FileOptions.DeleteOnClose,
-            }
-        ).Dispose();
-        return null;
-    }
+    private string Locate() => Path = System.IO.Path.Combine(PrivateDirectory.Prepare(directory), name);
 
     private static void DeleteQuietly(string path)
     {

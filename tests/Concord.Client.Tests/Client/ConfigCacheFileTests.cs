@@ -185,6 +185,50 @@ public sealed class ConfigCacheFileTests : IDisposable
         Assert.False(File().TryLoad(out _));
     }
 
+    [Theory]
+    [InlineData("777")]
+    [InlineData("2775")]
+    [InlineData("700")]
+    [UnsupportedOSPlatform("windows")]
+    public void The_file_survives_the_remount_of_a_Kubernetes_volume(string mode)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Unix file modes.");
+        Directory.CreateDirectory(_directory);
+        Run("chmod", mode, _directory);
+        File().Save(Snapshot);
+        Assert.Equal((UnixFileMode)Convert.ToInt32(mode, 8), System.IO.File.GetUnixFileMode(_directory));
+
+        // This is what fsGroup does. Its group usually has no name.
+        Run("chmod", "-R", "g+rwX", _directory);
+        if (Environment.IsPrivilegedProcess)
+        {
+            Run("chgrp", "-R", "54321", _directory);
+        }
+
+        var file = File();
+        Assert.True(file.TryLoad(out var loaded), file.Problem);
+        Assert.Equal(Snapshot.Settings, loaded.Settings);
+        Assert.False(Directory.GetParent(file.Path)!.UnixFileMode.HasFlag(UnixFileMode.GroupWrite));
+    }
+
+    [Theory]
+    [InlineData("chmod", "777")]
+    [InlineData("chown", "54321")]
+    public void A_subdirectory_that_another_user_controls_is_not_trusted(string command, string argument)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Unix file modes.");
+        Assert.SkipWhen(command == "chown" && !Environment.IsPrivilegedProcess, "Only root can change an owner.");
+        Directory.CreateDirectory(_directory);
+        Run("chmod", "777", _directory);
+        var file = File();
+        file.Save(Snapshot);
+
+        Run(command, argument, Directory.GetDirectories(_directory).Single());
+
+        Assert.False(file.TryLoad(out _));
+        Assert.StartsWith("other users may write to", file.Problem, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_directory_that_cannot_be_written_causes_no_failure()
     {
@@ -198,6 +242,13 @@ public sealed class ConfigCacheFileTests : IDisposable
     }
 
     private static ConfigCacheProtector Xor { get; } = new(Flip, Flip);
+
+    private static void Run(string command, params string[] arguments)
+    {
+        using var process = System.Diagnostics.Process.Start(command, arguments);
+        process.WaitForExit();
+        Assert.Equal(0, process.ExitCode);
+    }
 
     private static byte[] Flip(byte[] bytes) => [.. bytes.Select(b => (byte)(b ^ 0x5A))];
 

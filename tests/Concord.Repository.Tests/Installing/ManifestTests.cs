@@ -73,6 +73,20 @@ public sealed class ManifestTests
         Assert.Equal(set.Spec.Replicas, options.InitialCluster.Count);
     }
 
+    [Theory]
+    [InlineData("deploy/kubernetes/cluster.yaml")]
+    [InlineData("docs/install.md")]
+    public void The_recommended_endpoints_are_reachable_without_a_quorum(string page)
+    {
+        var all = Read("cluster.yaml");
+        var set = all.OfType<V1StatefulSet>().Single();
+        var service = all.OfType<V1Service>().Single(one => one.Spec.PublishNotReadyAddresses == true);
+        var port = service.Spec.Ports.Single(one => one.Name == "client").Port;
+        var members = Enumerable.Range(0, set.Spec.Replicas!.Value).Select(i => $"http://{set.Metadata.Name}-{i}.{service.Metadata.Name}:{port}");
+
+        Assert.Contains($"CONCORD_ENDPOINTS={string.Join(',', members)}", Repository.Read(page), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Three_members_survive_the_loss_of_a_node()
     {

@@ -27,7 +27,7 @@ internal sealed class InstanceCacheFile
         var name = string.Concat(
             service.Take(80).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.' ? c : '_')
         );
-        _file = new(System.IO.Path.Combine(directory, $"{name}.{hash}.instances.lkg"), log);
+        _file = new(directory, $"{name}.{hash}.instances.lkg", log);
     }
 
     public string Path => _file.Path;
