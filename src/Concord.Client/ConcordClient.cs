@@ -39,6 +39,7 @@ public sealed partial class ConcordClient : IAsyncDisposable
         Options = options;
         _ring = new EndpointRing(options);
         _channels = new ChannelSet(options);
+        _ring.Failed += _channels.Drain;
         var log = GuardedLogger.Create(options.LoggerFactory, "Concord.Client");
         var pulse = _ring.Count > 1 ? new EndpointProbe(_ring, at => _channels[at], options, log) : null;
         var nobody = new FailoverInvoker(_ring, at => _channels[at], tokens: null, pulse, options, log);

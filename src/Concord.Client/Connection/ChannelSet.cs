@@ -6,8 +6,7 @@ using Grpc.Net.Client;
 namespace Concord.Client.Connection;
 
 /// <summary>
-/// One channel per endpoint, all over one HTTP handler. A channel connects on its first call, so a healthy client has
-/// one connection.
+/// One channel per endpoint. A channel connects on its first call.
 /// </summary>
 /// <remarks>
 /// The library's own resolver and pick-first balancer are not used, for three reasons. They leave an endpoint only when
@@ -17,7 +16,8 @@ namespace Concord.Client.Connection;
 /// </remarks>
 internal sealed class ChannelSet : IDisposable
 {
-    private readonly SocketsHttpHandler _handler;
+    private readonly SocketsHttpHandler _template;
+    private readonly EndpointConnections[] _connections;
     private readonly GrpcChannel[] _channels;
     private readonly CallInvoker[] _invokers;
 
@@ -27,7 +27,7 @@ internal sealed class ChannelSet : IDisposable
     public ChannelSet(ConcordClientOptions options)
     {
         _tls = options.Tls.IsSet ? new ClientTls(options.Tls) : null;
-        _handler = new SocketsHttpHandler
+        _template = new SocketsHttpHandler
         {
             ConnectTimeout = options.ConnectTimeout,
             // With a connect callback the gRPC library leaves connecting to the handler and adds no state of its own.
@@ -44,22 +44,27 @@ internal sealed class ChannelSet : IDisposable
             UseCookies = false,
             UseProxy = false,
         };
-        options.ConfigureHandler?.Invoke(_handler);
+        options.ConfigureHandler?.Invoke(_template);
         if (!options.Tls.DownloadIssuers)
         {
-            var tls = _handler.SslOptions;
+            var tls = _template.SslOptions;
             tls.CertificateChainPolicy ??= ClientTls.PolicyOf(options.Tls, tls.CertificateRevocationCheckMode);
         }
 
-        ConnectAttempts.Observe(_handler);
+        ConnectAttempts.Observe(_template);
+        var wrap = options.WrapHandler ?? (static handler => handler);
+        _connections = [.. options.Endpoints.Select(_ => new EndpointConnections(() => wrap(CopyTemplate()), options.TimeProvider))];
         _channels =
         [
-            .. options.Endpoints.Select(endpoint => GrpcChannel.ForAddress(endpoint, ChannelOptions(options))),
+            .. options.Endpoints.Zip(_connections, (endpoint, handler) => GrpcChannel.ForAddress(endpoint, ChannelOptions(options, handler))),
         ];
         _invokers = [.. _channels.Select(channel => channel.CreateCallInvoker())];
     }
 
     public CallInvoker this[int index] => _invokers[index];
+
+    /// <inheritdoc cref="EndpointConnections.Drain"/>
+    public void Drain(int index) => _connections[index].Drain();
 
     public void Dispose()
     {
@@ -68,13 +73,18 @@ internal sealed class ChannelSet : IDisposable
             channel.Dispose();
         }
 
-        _handler.Dispose();
+        foreach (var connections in _connections)
+        {
+            connections.Dispose();
+        }
+
+        _template.Dispose();
     }
 
-    private GrpcChannelOptions ChannelOptions(ConcordClientOptions options) =>
+    private static GrpcChannelOptions ChannelOptions(ConcordClientOptions options, HttpMessageHandler handler) =>
         new()
         {
-            HttpHandler = new ConnectAttempts(options.WrapHandler?.Invoke(_handler) ?? _handler),
+            HttpHandler = new ConnectAttempts(handler),
             DisposeHttpClient = false,
             MaxReceiveMessageSize = options.MaxReceiveBytes,
             MaxSendMessageSize = null,
@@ -82,6 +92,43 @@ internal sealed class ChannelSet : IDisposable
             UnsafeUseInsecureChannelCallCredentials = true,
             // There is no logger factory, because the library logs each failed attempt with a stack trace at the level
             // "information". The client logs the important part itself, in one line.
+        };
+
+    /// <summary><see cref="ConcordClientOptions.ConfigureHandler"/> is called only once, so its result is copied.</summary>
+    private SocketsHttpHandler CopyTemplate() =>
+        new()
+        {
+            ActivityHeadersPropagator = _template.ActivityHeadersPropagator,
+            AllowAutoRedirect = _template.AllowAutoRedirect,
+            AutomaticDecompression = _template.AutomaticDecompression,
+            ConnectCallback = _template.ConnectCallback,
+            ConnectTimeout = _template.ConnectTimeout,
+            CookieContainer = _template.CookieContainer,
+            Credentials = _template.Credentials,
+            DefaultProxyCredentials = _template.DefaultProxyCredentials,
+            EnableMultipleHttp2Connections = _template.EnableMultipleHttp2Connections,
+            EnableMultipleHttp3Connections = _template.EnableMultipleHttp3Connections,
+            Expect100ContinueTimeout = _template.Expect100ContinueTimeout,
+            InitialHttp2StreamWindowSize = _template.InitialHttp2StreamWindowSize,
+            KeepAlivePingDelay = _template.KeepAlivePingDelay,
+            KeepAlivePingPolicy = _template.KeepAlivePingPolicy,
+            KeepAlivePingTimeout = _template.KeepAlivePingTimeout,
+            MaxAutomaticRedirections = _template.MaxAutomaticRedirections,
+            MaxConnectionsPerServer = _template.MaxConnectionsPerServer,
+            MaxResponseDrainSize = _template.MaxResponseDrainSize,
+            MaxResponseHeadersLength = _template.MaxResponseHeadersLength,
+            MeterFactory = _template.MeterFactory,
+            PlaintextStreamFilter = _template.PlaintextStreamFilter,
+            PooledConnectionIdleTimeout = _template.PooledConnectionIdleTimeout,
+            PooledConnectionLifetime = _template.PooledConnectionLifetime,
+            PreAuthenticate = _template.PreAuthenticate,
+            Proxy = _template.Proxy,
+            RequestHeaderEncodingSelector = _template.RequestHeaderEncodingSelector,
+            ResponseDrainTimeout = _template.ResponseDrainTimeout,
+            ResponseHeaderEncodingSelector = _template.ResponseHeaderEncodingSelector,
+            SslOptions = _template.SslOptions,
+            UseCookies = _template.UseCookies,
+            UseProxy = _template.UseProxy,
         };
 
     private async Task<Stream> ConnectAsync(

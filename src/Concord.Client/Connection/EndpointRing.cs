@@ -55,6 +55,9 @@ internal sealed class EndpointRing
         _next = _current;
     }
 
+    /// <summary>Raised with the index of an endpoint each time a call or a stream blames it.</summary>
+    public event Action<int>? Failed;
+
     public int Count => _endpoints.Length;
 
     public IReadOnlyList<Uri> All => _endpoints;
@@ -148,6 +151,7 @@ internal sealed class EndpointRing
     /// <summary>Avoids an endpoint that has failed. The streams leave it, unless they have already done so.</summary>
     public void MoveOnFrom(int failed)
     {
+        Failed?.Invoke(failed);
         lock (_gate)
         {
             var now = _options.TimeProvider.GetTimestamp();

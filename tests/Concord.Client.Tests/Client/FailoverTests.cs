@@ -10,6 +10,34 @@ namespace Concord.Tests.Client;
 public sealed class FailoverTests
 {
     [Fact]
+    public async Task Behind_one_address_a_call_reconnects_with_the_configured_handler()
+    {
+        await using var server = await FakeConfigServer.StartAsync();
+        await using var other = await FakeConfigServer.StartAsync();
+        await using var balancer = new FreezingProxy(server.Endpoint);
+        var (configured, connections) = (0, new List<Stream>());
+        await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = [balancer.Endpoint], ConfigureHandler = Configure });
+        await client.Configs.ListApplicationsAsync(TestContext.Current.CancellationToken);
+
+        server.FailCalls(StatusCode.Unavailable, "no leader", detail: null);
+        balancer.Divert(other.Endpoint);
+        await client.Configs.ListApplicationsAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal((1, 1, 2), (other.ListCalls, configured, connections.Count));
+        await Wait.UntilAsync(() => !connections[0].CanRead, "the drained connection is closed");
+
+        void Configure(SocketsHttpHandler handler)
+        {
+            configured++;
+            handler.PlaintextStreamFilter = (context, _) =>
+            {
+                connections.Add(context.PlaintextStream);
+                return new(context.PlaintextStream);
+            };
+        }
+    }
+
+    [Fact]
     public async Task A_call_goes_on_to_the_next_endpoint_when_the_first_is_dead_and_stays_there()
     {
         await using var server = await FakeConfigServer.StartAsync();

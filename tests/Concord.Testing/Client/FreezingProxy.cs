@@ -30,6 +30,9 @@ internal sealed class FreezingProxy : IAsyncDisposable
 
     public void Freeze() => _isFrozen = true;
 
+    /// <summary>New connections lead to this server. The present ones stay, as with a load balancer.</summary>
+    public void Divert(Uri server) => Volatile.Write(ref _server, server);
+
     /// <summary>Breaks all connections. New ones lead to this server.</summary>
     public void LeadTo(Uri server)
     {
