@@ -79,6 +79,7 @@ public sealed class EtcdKeys : IMirrorStore
                 // Both reads use the same revision. A single transaction would be simpler, but a full etcd 3.4 refuses
                 // every transaction.
                 var settings = await ListAsync(keys, options).ConfigureAwait(false);
+                EngineData.RefuseInEtcd(settings.Kvs.Select(static pair => pair.Key.ToStringUtf8()));
                 var mark = (
                     await keys.RangeAsync(new() { Key = _mark, Revision = settings.Header.Revision }, options)
                 ).Kvs;

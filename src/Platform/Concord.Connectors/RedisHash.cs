@@ -61,6 +61,7 @@ public sealed class RedisHash : IMirrorStore
         _connection.ReadAsync(
             async (client, stop) =>
             {
+                EngineData.RefuseInRedis(_key);
                 Restrict(client);
 
                 // The eviction policy is checked each time, because operators can change it while Redis runs.

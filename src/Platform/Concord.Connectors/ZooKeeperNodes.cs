@@ -67,6 +67,10 @@ public sealed class ZooKeeperNodes : IMirrorStore
                     after = await client.ExistsAsync(_mark, stop).ConfigureAwait(false);
                 } while (after?.ModifiedId != _foundMark?.Stat.ModifiedId);
 
+                var parents = _found.Where(static node => node.Value.Stat.Children > 0).Select(static node => node.Key);
+                await EngineData
+                    .RefuseInZooKeeperAsync(client, ZooKeeperPath.Above(_root).Concat(parents), stop)
+                    .ConfigureAwait(false);
                 if (_foundMark is null)
                 {
                     var values = Values(isOurs: false);

@@ -17,6 +17,35 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
     private static readonly MemberId Store = new(MemberId.FirstStore);
 
     [Theory]
+    [InlineData("redis", "{concord:c}:record {concord:c}:log {concord:c}:snapshot:s")]
+    [InlineData("etcd", "concord concord/engine concord/engine/c/ concord/engine/c/snapshot")]
+    [InlineData("zookeeper", "concord concord/c concord/c/record concord/c/log concord/c/snapshots/s")]
+    public async Task A_mirror_never_replaces_the_data_of_an_engine(string kind, string keys)
+    {
+        await using var real = await OpenAsync(kind);
+        using var engine = Open(real.Url);
+        await AskAsync(engine, new StoreRequest.Write(0, StoreRecord.New(7, Store), null));
+        await Task.Run(() => engine.SavePiece("s", 0, new byte[] { 1 }), TestContext.Current.CancellationToken);
+        var settings = new MirroredSettings(
+            1,
+            "shop",
+            new Dictionary<string, string> { ["record"] = "on", ["log"] = "off" }
+        );
+
+        foreach (var key in keys.Split(' '))
+        {
+            await using var mirror = MirrorStores.Open(real.Url, key);
+            var refusal = await Assert.ThrowsAsync<MirrorException>(() => mirror.ReplaceAsync(settings));
+            Assert.Contains("as its engine", refusal.Message, StringComparison.Ordinal);
+        }
+
+        await using var beside = MirrorStores.Open(real.Url, "concord/shop");
+        Assert.True(await beside.ReplaceAsync(settings));
+        Assert.True(await beside.ReplaceAsync(settings with { Revision = 2 }));
+        Assert.NotNull(Assert.IsType<StoreAnswer.Found>(await AskAsync(engine, new StoreRequest.Read())).Record);
+    }
+
+    [Theory]
     [InlineData("redis")]
     [InlineData("etcd")]
     [InlineData("zookeeper")]
