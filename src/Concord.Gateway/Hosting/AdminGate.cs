@@ -1,6 +1,7 @@
 using System.Net;
 using Concord.Gateway.Admission;
 using Concord.Routing;
+using Concord.Transport;
 
 namespace Concord.Gateway.Hosting;
 
@@ -33,6 +34,7 @@ internal sealed class AdminGate(Uri url, InstanceSockets instances)
             var host = PrivateNames.Plain(request.Host.Host);
             var isKnown =
                 request.IsHttps
+                || !request.IsFromBrowser()
                 || host.Length == 0
                 || PrivateNames.Include(host)
                 || _names.Contains(host, StringComparer.OrdinalIgnoreCase);

@@ -24,7 +24,7 @@ internal static class WebFlags
             "host-whitelist",
             "HOST,…",
             "Host names allowed in HTTP requests without TLS; * for all. "
-                + "Default: IP addresses, names of private networks, and those in the advertised URLs",
+                + "Default: all for programs; for browsers IP addresses, private names and the advertised URLs",
             o => string.Join(',', o.HostWhitelist),
             static (ref o, text) => Hosts(text, ref o)
         ),

@@ -594,14 +594,21 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
     [InlineData("Origin", "https://evil.example", 403)]
     [InlineData("Sec-Fetch-Site", "cross-site", 403)]
     [InlineData("Host", "evil.example", 421)]
+    [InlineData("Host", "gateway.example", 200, "Prometheus/3.5.0")]
     [InlineData("Host", "gateway-1:8081", 200)]
-    public async Task Web_pages_get_no_health_and_no_metrics(string header, string value, int status)
+    public async Task Web_pages_get_no_health_and_no_metrics(
+        string header,
+        string value,
+        int status,
+        string agent = "Gecko/20100101"
+    )
     {
         await using var gateway = await TestGateway.StartAsync(server, "pages");
         foreach (var path in (string[])["/livez", "/metrics"])
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, path);
             request.Headers.Add(header, value);
+            request.Headers.Add("User-Agent", agent);
             using var answer = await gateway.Admin.SendAsync(request, Patience);
             Assert.Equal(status, (int)answer.StatusCode);
         }

@@ -95,6 +95,7 @@ public sealed partial class ConsoleTests(RestServer server) : IClassFixture<Rest
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/console/");
         request.Headers.Host = $"evil.example:{server.Url.Port}";
+        request.Headers.Add("Accept-Language", "en");
         using var answer = await server.Http.SendAsync(request, _cancellation);
 
         Assert.Equal(HttpStatusCode.MisdirectedRequest, answer.StatusCode);

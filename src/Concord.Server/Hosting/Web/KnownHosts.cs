@@ -31,7 +31,8 @@ internal sealed class KnownHosts
 
     /// <param name="host">The host name in the request without the port. Empty if there is none, which browsers never
     /// do.</param>
-    public bool IsKnown(string host)
+    /// <param name="isBrowser">Other programs may use any name, unless the operator has listed the names.</param>
+    public bool Accepts(string host, bool isBrowser)
     {
         if (_isAnyKnown || host.Length == 0)
         {
@@ -39,6 +40,6 @@ internal sealed class KnownHosts
         }
 
         var name = PrivateNames.Plain(host);
-        return _names.Contains(name) || (!_isListComplete && PrivateNames.Include(name));
+        return _names.Contains(name) || (!_isListComplete && (!isBrowser || PrivateNames.Include(name)));
     }
 }

@@ -2,6 +2,7 @@ using Concord.Api;
 using Concord.Http.Errors;
 using Concord.Server.CommandLine;
 using Concord.Settings;
+using Concord.Transport;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace Concord.Server.Hosting.Web;
@@ -57,7 +58,14 @@ internal sealed class WebGate(ServerOptions options, AdmissionMiddleware admissi
             }
 
             var host = HostOf(request);
-            if (host is null || (!isGrpc && http.Features.Get<ITlsHandshakeFeature>() is null && !_hosts.IsKnown(host)))
+            if (
+                host is null
+                || (
+                    !isGrpc
+                    && http.Features.Get<ITlsHandshakeFeature>() is null
+                    && !_hosts.Accepts(host, request.IsFromBrowser())
+                )
+            )
             {
                 return RefuseAsync(
                     http,

@@ -61,6 +61,54 @@ public sealed class WebGateTests
     }
 
     [Fact]
+    public async Task Programs_may_use_any_host_name()
+    {
+        await using var server = await StartAsync();
+        (string, string)[][] programs =
+        [
+            [],
+            [("User-Agent", "python-requests/2.32"), ("Accept-Encoding", "gzip, deflate")],
+            [("User-Agent", "Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.5.0")],
+            [("User-Agent", "node"), ("Accept-Language", "*"), ("Sec-Fetch-Mode", "cors")],
+        ];
+        foreach (var headers in programs)
+        {
+            Assert.Equal(HttpStatusCode.OK, await StatusAsync(server, [("Host", "concord.prod"), .. headers]));
+            using var write = await SendAsync(
+                server,
+                "POST",
+                "/v3/kv/put",
+                Put,
+                Json,
+                [("Host", "concord.example.com"), .. headers]
+            );
+            Assert.Equal(HttpStatusCode.OK, write.StatusCode);
+        }
+    }
+
+    [Fact]
+    public async Task One_sign_of_a_browser_is_enough_to_refuse_an_unknown_host_name()
+    {
+        await using var server = await StartAsync();
+        (string, string)[] signs =
+        [
+            ("Origin", "null"),
+            ("Referer", "http://evil.example/"),
+            ("Sec-Fetch-Site", "same-origin"),
+            ("Accept-Language", "*"),
+            ("Accept-Language", ""),
+            ("User-Agent", "Mozilla/5.0 AppleWebKit/537.36 (KHTML, like Gecko)"),
+        ];
+        foreach (var sign in signs)
+        {
+            Assert.Equal(
+                (sign, HttpStatusCode.MisdirectedRequest),
+                (sign, await StatusAsync(server, ("Host", "evil.example"), sign))
+            );
+        }
+    }
+
+    [Fact]
     public async Task A_page_of_another_origin_opens_no_web_socket_and_a_program_does()
     {
         await using var server = await StartAsync();
@@ -110,7 +158,15 @@ public sealed class WebGateTests
         );
         foreach (var path in new[] { "/v1/apps", "/metrics", "/health", "/docs/", "/openapi/v1.json", "/version" })
         {
-            using var answer = await SendAsync(server, "GET", path, null, null, ("Host", $"{host}:2379"));
+            using var answer = await SendAsync(
+                server,
+                "GET",
+                path,
+                null,
+                null,
+                ("Host", $"{host}:2379"),
+                ("Accept-Language", "en")
+            );
             Assert.Equal(
                 (path, isKnown ? HttpStatusCode.OK : HttpStatusCode.MisdirectedRequest),
                 (path, answer.StatusCode)
@@ -159,7 +215,7 @@ public sealed class WebGateTests
         );
 
         await using var any = await StartAsync(o => o with { HostWhitelist = ["*"] });
-        Assert.Equal(HttpStatusCode.OK, await StatusAsync(any, ("Host", "evil.example")));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(any, ("Host", "evil.example"), ("Accept-Language", "en")));
     }
 
     [Fact]
