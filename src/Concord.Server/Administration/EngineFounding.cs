@@ -145,10 +145,11 @@ internal static class EngineFounding
         {
             Context = MemberDirectory.Empty.With(record.Id, new(engine.Address.ToString(), [], [])).Encode(),
         };
-        return (
-            new(new(record.ClusterId, id.Value, options.Name), ClusterEngine.Add(alone, id, info), null),
-            engine.VoterFor(id, info)
-        );
+        var identity = new MemberIdentity(record.ClusterId, id.Value, options.Name)
+        {
+            HasDefaultRetention = known?.HasDefaultRetention ?? true,
+        };
+        return (new(identity, ClusterEngine.Add(alone, id, info), null), engine.VoterFor(id, info));
     }
 
     /// <summary>The data directory of this server does not fit the store any more.</summary>

@@ -53,7 +53,7 @@ internal static class MemberFounding
             CheckNeverStarted(founded, options, peers(founded), cancellation);
         }
 
-        return new(founded, Founders(options), null);
+        return new(founded with { HasDefaultRetention = true }, Founders(options), null);
     }
 
     internal static MemberIdentity Found(ServerOptions options)
@@ -230,7 +230,11 @@ internal static class MemberFounding
             }
 
             problem = null;
-            return new(new(cluster.Key, self.Value, options.Name), Membership.Empty, null);
+            var identity = new MemberIdentity(cluster.Key, self.Value, options.Name)
+            {
+                HasDefaultRetention = cluster.All(static facts => facts.HasDefaultRetention),
+            };
+            return new(identity, Membership.Empty, null);
         }
 
         return null;

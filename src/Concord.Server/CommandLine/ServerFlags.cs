@@ -250,17 +250,29 @@ internal static class ServerFlags
         new(
             "auto-compaction-retention",
             "TIME|N",
-            "How much history is kept: hours, a time such as 30m, or a number of revisions. 0 keeps all",
-            o => o.AutoCompactionRetention,
+            "How much history is kept: hours, a time such as 30m, or a number of revisions. 0 keeps all. "
+                + "Default: --history-retention applies",
+            o =>
+                o is { AutoCompactionRetention: "0", HistoryRetention: not AutoCompaction.KeepAll }
+                    ? ""
+                    : o.AutoCompactionRetention,
             static (ref o, text) =>
                 FlagValue.NotEmpty(text, ref o, static (o, v) => o with { AutoCompactionRetention = v })
         ),
         new(
             "history-retention",
             "TIME",
-            "How much history is kept if --auto-compaction-retention is not set: a time such as 30m. 0 keeps all",
+            "How much history is kept if --auto-compaction-retention is not set: a time such as 30m. 0 keeps all. "
+                + "The default is for new clusters; upgraded or restored data keeps its history until it nears the quota",
             o => o.HistoryRetention,
-            static (ref o, text) => FlagValue.NotEmpty(text, ref o, static (o, v) => o with { HistoryRetention = v })
+            static (ref o, text) =>
+                FlagValue.NotEmpty(text, ref o, static (o, v) =>
+                    o with
+                    {
+                        HistoryRetention = v,
+                        IsHistoryRetentionGiven = true,
+                    }
+                )
         ),
         new(
             "max-learners",

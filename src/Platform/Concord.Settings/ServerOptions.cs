@@ -160,6 +160,9 @@ public sealed record ServerOptions
     /// </summary>
     public string HistoryRetention { get; init; } = "5m";
 
+    /// <summary>The operator has set <see cref="HistoryRetention"/>, so it applies to data of any origin.</summary>
+    public bool IsHistoryRetentionGiven { get; init; }
+
     /// <summary>The largest command, in bytes of its log form. One write must not delay all others.</summary>
     public int MaxRequestBytes { get; init; } = 1_572_864;
 

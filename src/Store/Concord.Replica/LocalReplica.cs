@@ -628,6 +628,8 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         }
     }
 
+    public bool HasDefaultRetention => _options.Identity.HasDefaultRetention;
+
     public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(false);
 
     private ValueTask<T> Submit<T>(

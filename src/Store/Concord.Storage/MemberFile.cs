@@ -62,7 +62,8 @@ public static class MemberFile
             Hex(identity.ClusterId),
             Hex(identity.MemberId),
             identity.Name,
-            Checksum(identity)
+            Checksum(identity),
+            identity.HasDefaultRetention
         );
         if (disk.Exists(TemporaryPath))
         {
@@ -117,7 +118,10 @@ public static class MemberFile
             throw new StorageDamagedException(Path, 0, "clusterId and memberId must be hexadecimal numbers.");
         }
 
-        var identity = new MemberIdentity(cluster, member, document.Name);
+        var identity = new MemberIdentity(cluster, member, document.Name)
+        {
+            HasDefaultRetention = document.HasDefaultRetention,
+        };
         return document.Checksum == Checksum(identity)
             ? identity
             : throw new StorageDamagedException(
@@ -140,12 +144,14 @@ public static class MemberFile
 }
 
 /// <summary>The fields of the file. Loading .NET's serializer for them would take a twentieth of a start.</summary>
+/// <param name="HasDefaultRetention">Optional and outside the checksum, so that older versions read the file.</param>
 internal sealed record MemberDocument(
     int FormatVersion,
     string? ClusterId,
     string? MemberId,
     string? Name,
-    string? Checksum
+    string? Checksum,
+    bool HasDefaultRetention
 )
 {
     /// <exception cref="InvalidOperationException">A value has the wrong type, or a text is not UTF-8.</exception>
@@ -157,7 +163,9 @@ internal sealed record MemberDocument(
             Text("clusterId"),
             Text("memberId"),
             Text("name"),
-            Text("checksum")
+            Text("checksum"),
+            json.TryGetProperty("defaultRetention", out JsonElement retention)
+                && retention.ValueKind == JsonValueKind.True
         );
 
         string? Text(string name) => json.TryGetProperty(name, out JsonElement text) ? text.GetString() : null;
@@ -174,6 +182,11 @@ internal sealed record MemberDocument(
             json.WriteString("memberId", MemberId);
             json.WriteString("name", Name);
             json.WriteString("checksum", Checksum);
+            if (HasDefaultRetention)
+            {
+                json.WriteBoolean("defaultRetention", true);
+            }
+
             json.WriteEndObject();
         }
 

@@ -33,6 +33,9 @@ public interface IStore
     /// <summary>The clock for deadlines.</summary>
     TimeProvider Time { get; }
 
+    /// <summary>False if the data is older than the default retention of history, or of unknown origin.</summary>
+    bool HasDefaultRetention => false;
+
     /// <summary>Returns a view with every write that was acknowledged before this call (linearizable read).</summary>
     /// <exception cref="StoreException">There is no leader, the server stops, or the call timed out.</exception>
     ValueTask<KeySpaceView> ReadAsync(CancellationToken cancellation);

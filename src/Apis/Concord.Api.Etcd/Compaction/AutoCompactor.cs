@@ -14,16 +14,7 @@ namespace Concord.Api.Etcd.Compaction;
 public sealed class AutoCompactor(IStore store, ServerOptions options, ILogger<AutoCompactor> logger)
     : BackgroundService
 {
-    /// <summary>
-    /// If the history was never compacted before the start, it is kept for this time. Earlier versions kept the whole
-    /// history by default. So people who rely on that have time to set the flag.
-    /// </summary>
-    internal static readonly TimeSpan OldHistoryGrace = TimeSpan.FromHours(1);
-
     private readonly CompactionLog _log = new(logger);
-
-    /// <summary>This is read before the ports open. A client may write before the background work begins.</summary>
-    private readonly bool _hasOldHistory = store.View is { CompactedRevision: 0, Revision: > 1 };
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -51,10 +42,10 @@ public sealed class AutoCompactor(IStore store, ServerOptions options, ILogger<A
 
     private async Task KeepAsync(AutoCompaction compaction, CancellationToken stop)
     {
-        if (_hasOldHistory)
+        if (!options.IsHistoryRetentionGiven && !store.HasDefaultRetention)
         {
-            _log.KeepsOldHistory((int)OldHistoryGrace.TotalMinutes, options.HistoryRetention);
-            await Task.Delay(OldHistoryGrace, store.Time, stop).ConfigureAwait(false);
+            _log.KeepsOldHistory();
+            return;
         }
 
         await RunAsync(PolicyOf(compaction), stop).ConfigureAwait(false);

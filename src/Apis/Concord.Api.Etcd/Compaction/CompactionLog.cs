@@ -16,10 +16,10 @@ public sealed partial class CompactionLog(ILogger logger)
     [LoggerMessage(
         1312,
         LogLevel.Warning,
-        "The data holds history that was never compacted. It stays for {Minutes} minutes; after that history "
-            + "is kept for {Retention}. To keep all of it, start the server with --auto-compaction-retention=0"
+        "The data is from an earlier version or a backup, so its key history is kept until it nears the quota. "
+            + "Choose a retention: --history-retention=5m as in a new cluster, or 0 to keep everything"
     )]
-    public partial void KeepsOldHistory(int minutes, string retention);
+    public partial void KeepsOldHistory();
 
     [LoggerMessage(
         1313,

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Concord.Node;
@@ -20,6 +21,9 @@ internal sealed record ClusterInfo(
     /// <summary>The names and addresses are by far the largest part.</summary>
     private const int BytesMax = 2 * MembershipCodec.MaxContextBytes;
 
+    /// <summary>See <see cref="Storage.MemberIdentity.HasDefaultRetention"/>. A member that joins inherits it.</summary>
+    public bool HasDefaultRetention { get; init; }
+
     public void Encode(FrameBuffer output)
     {
         output.Begin();
@@ -29,6 +33,11 @@ internal sealed record ClusterInfo(
         writer.UInt64(Leader.Value);
         writer.Int64(Applied.Value);
         writer.Bytes(Membership.Voters.Count > 0 ? MembershipCodec.Encode(Membership) : []);
+        output.End();
+
+        // Older versions refuse a longer first frame. They neither send nor read this second one.
+        output.Begin();
+        output.Write([HasDefaultRetention ? (byte)1 : (byte)0]);
         output.End();
     }
 
@@ -69,9 +78,15 @@ internal sealed record ClusterInfo(
                 []
             );
             using var connection = PeerConnection.Open(url, hello, options, cancellation);
-            return connection.Reader.TryRead(out var payload, BytesMax)
-                ? (Decode(payload), null)
-                : (null, "it closed the connection");
+            if (!connection.Reader.TryRead(out var payload, BytesMax))
+            {
+                return (null, "it closed the connection");
+            }
+
+            // The next read reuses the buffer.
+            var facts = Decode(payload.ToArray());
+            var hasDefault = connection.Reader.TryRead(out var more, BytesMax) && more.Span is [1, ..];
+            return (facts with { HasDefaultRetention = hasDefault }, null);
         }
         catch (Exception error)
             when (error

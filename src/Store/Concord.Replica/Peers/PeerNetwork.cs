@@ -236,7 +236,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
         switch (hello.Lane)
         {
             case PeerConnectionKind.Question:
-                _facts.Encode(answer);
+                (_facts with { HasDefaultRetention = _options.Identity.HasDefaultRetention }).Encode(answer);
                 return null;
             case PeerConnectionKind.Inquiry:
                 // Clients decide how long the answer is. If it does not fit, this member counts as silent.

@@ -1,7 +1,10 @@
+using System.Text.Json.Nodes;
 using Concord.Api.Etcd.Compaction;
+using Concord.Mvcc;
 using Concord.Server.CommandLine;
 using Concord.Server.Hosting;
 using Concord.Settings;
+using Concord.Tests.Administration;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Tls;
@@ -39,6 +42,7 @@ public sealed class HistoryTests
         var (options, problems) = ServerOptionsReader.Read(flags, _ => null);
         Assert.Empty(problems);
         Assert.Equal(retention, options.HistoryRetention);
+        Assert.Equal(own is not null, options.IsHistoryRetentionGiven);
         Assert.Null(
             AutoCompaction.Parse(options.AutoCompactionMode, options.AutoCompactionRetention, out var compaction)
         );
@@ -60,11 +64,11 @@ public sealed class HistoryTests
         var last = 0L;
         for (var i = 0; server.Replica.View.CompactedRevision < 10; i++)
         {
-            var put = new Concord.Mvcc.PutOperation(
+            var put = new PutOperation(
                 EtcdServer.Bytes($"k{i % 5}").ToByteArray(),
                 EtcdServer.Bytes($"{i}").ToByteArray()
             );
-            last = (await server.Replica.ProposeAsync(new Concord.Mvcc.WriteCommand(put), patience.Token)).Revision;
+            last = (await server.Replica.ProposeAsync(new WriteCommand(put), patience.Token)).Revision;
         }
 
         Assert.Equal(5, server.Replica.View.KeyCount);
@@ -72,30 +76,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task A_write_before_the_first_step_of_the_compactor_is_not_taken_for_old_history()
-    {
-        var options = new ServerOptions { ListenClientUrls = [new("http://127.0.0.1:0")], HistoryRetention = "0" };
-        await using var server = await ConcordServer.StartAsync(options, NullLoggerFactory.Instance);
-        using var patience = new CancellationTokenSource(EtcdServer.Patience);
-        using var compactor = new AutoCompactor(
-            server.Replica,
-            options with
-            {
-                HistoryRetention = "1s",
-            },
-            NullLogger<AutoCompactor>.Instance
-        );
-        var put = new Concord.Mvcc.WriteCommand(new Concord.Mvcc.PutOperation("k"u8.ToArray(), default));
-
-        await server.Replica.ProposeAsync(put, patience.Token);
-        await compactor.StartAsync(patience.Token);
-
-        await Wait.UntilAsync(() => server.Replica.View.CompactedRevision == 2, "the history is compacted");
-        await compactor.StopAsync(patience.Token);
-    }
-
-    [Fact]
-    public async Task History_that_was_never_compacted_gets_its_hour_after_a_restart()
+    public async Task Compacted_data_of_an_earlier_version_keeps_its_history_until_a_retention_is_chosen()
     {
         var directory = Directory.CreateTempSubdirectory("concord-test-");
         var options = new ServerOptions
@@ -105,22 +86,64 @@ public sealed class HistoryTests
         };
         await using (var first = await ConcordServer.StartAsync(options, NullLoggerFactory.Instance))
         {
-            var put = new Concord.Mvcc.WriteCommand(new Concord.Mvcc.PutOperation("k"u8.ToArray(), default));
+            var put = new WriteCommand(new PutOperation("k"u8.ToArray(), default));
+            await first.Replica.ProposeAsync(put, TestContext.Current.CancellationToken);
+            await first.Replica.ProposeAsync(new CompactCommand(2), TestContext.Current.CancellationToken);
             await first.Replica.ProposeAsync(put, TestContext.Current.CancellationToken);
         }
 
+        WriteAsEarlierVersion(directory.FullName);
+        options = options with { HistoryRetention = "1s" };
         using var log = new RecordedLog();
         using var logging = new LoggerFactory([log]);
-        await using (await ConcordServer.StartAsync(options, logging))
+        await using (var upgraded = await ConcordServer.StartAsync(options, logging))
         {
-            await Wait.UntilAsync(
-                () => log.Warnings.Any(static line => line.Contains("stays for 60 minutes", StringComparison.Ordinal)),
-                "the server says that it keeps the history"
-            );
+            // A new cluster with the same default shows when a compaction would be overdue.
+            await A_server_with_default_compaction_drops_old_history_and_keeps_every_key();
+            Assert.Equal(2, upgraded.Replica.View.CompactedRevision);
+            Assert.Contains(log.Warnings, static line => line.Contains("Choose a retention", StringComparison.Ordinal));
+        }
+
+        await using (
+            var chosen = await ConcordServer.StartAsync(options with { IsHistoryRetentionGiven = true }, logging)
+        )
+        {
+            await Wait.UntilAsync(() => chosen.Replica.View.CompactedRevision == 3, "the history is compacted");
         }
 
         directory.Delete(recursive: true);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_member_that_joins_keeps_as_much_history_as_its_cluster(bool isOld)
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        var directory = cluster.Server(0).DataDirectory;
+        await cluster.StopAsync(0);
+        if (isOld)
+        {
+            WriteAsEarlierVersion(directory);
+        }
+
+        await cluster.StartAsync(0);
+        await cluster.LeaderAsync();
+        var added = cluster.Add();
+        await cluster
+            .Cluster(0)
+            .MemberAddAsync(
+                new() { PeerURLs = { cluster.PeerUrl(added) }, IsLearner = true },
+                cancellationToken: TestContext.Current.CancellationToken
+            );
+        await cluster.StartAsync(added, "existing");
+
+        Assert.Equal(!isOld, cluster.Server(added).Replica.HasDefaultRetention);
+    }
+
+    [Fact]
+    public void The_help_does_not_claim_that_all_history_is_kept_by_default() =>
+        Assert.Empty(ServerFlags.All.Single(static flag => flag.Name == "auto-compaction-retention").Show(new()));
 
     [Fact]
     public async Task Old_history_is_forgotten_while_access_is_checked_too()
@@ -189,5 +212,13 @@ public sealed class HistoryTests
             [.. Enumerable.Range(60, 10).Select(static look => (look, (look - 40) * 10L)), (70, 700L)],
             compacted
         );
+    }
+
+    private static void WriteAsEarlierVersion(string directory)
+    {
+        var path = Path.Combine(directory, "member.json");
+        var member = JsonNode.Parse(File.ReadAllText(path))!.AsObject();
+        member.Remove("defaultRetention");
+        File.WriteAllText(path, member.ToJsonString());
     }
 }
