@@ -6,11 +6,12 @@ using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Store;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace Concord.Api.Etcd;
 
 /// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
-public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimits limits, PutCheck? checkPut = null)
+public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimits limits, PutCheck? checkPut = null, LeaderMonitor? leader = null)
 {
     /// <summary>The indexes into <see cref="_reads"/>.</summary>
     private const int Ranges = 0,
@@ -56,16 +57,31 @@ public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimi
             ? last
             : _sharedHeader = Header(revision);
 
-    /// <summary>Refuses a call that requires a leader if there is none.</summary>
+    /// <summary>Refuses a call that requires a leader if there has been none for longer than an election.</summary>
     public void CheckLeader(ServerCallContext context) => CheckLeader(context.GetHttpContext());
 
     private void CheckLeader(HttpContext http)
     {
         // Reading the headers costs more than reading the leader, and there is almost always a leader.
-        if (store.LeaderId == 0 && RequiresLeader(http))
+        if (store.LeaderId == 0 && leader?.IsOutage != false && RequiresLeader(http))
         {
-            throw EtcdErrors.NoLeader();
+            throw SendAway(http);
         }
+    }
+
+    /// <summary>
+    /// Returns the error "no leader" and drains the connection (GOAWAY). Behind a load balancer, the client would
+    /// otherwise retry at this member for ever.
+    /// </summary>
+    public static RpcException SendAway(HttpContext http)
+    {
+        // All clients of the JSON gateway share its connection, which has no socket.
+        if (http.Features.Get<IConnectionSocketFeature>() is not null)
+        {
+            http.Connection.RequestClose();
+        }
+
+        return EtcdErrors.NoLeader();
     }
 
     /// <summary>

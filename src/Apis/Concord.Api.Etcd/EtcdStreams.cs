@@ -53,7 +53,9 @@ public sealed class EtcdStreams(AdmissionControl admission, LeaderMonitor leader
         catch (OperationCanceledException)
             when (!context.CancellationToken.IsCancellationRequested && ending.IsCancellationRequested)
         {
-            throw leaderLost.IsCancellationRequested ? EtcdErrors.NoLeader() : EtcdErrors.Stopped();
+            throw leaderLost.IsCancellationRequested
+                ? EtcdStore.SendAway(context.GetHttpContext())
+                : EtcdErrors.Stopped();
         }
     }
 }

@@ -63,6 +63,12 @@ public sealed class LeaderMonitor(IStore store, ServerOptions options) : Backgro
             : new DateTimeOffset(Volatile.Read(ref _ledUntil), TimeSpan.Zero)
                 - (options.ElectionTimeout * SilenceElections);
 
+    /// <summary>
+    /// False during an ordinary election. A member notices a dead leader at once, by its closed connection. etcd
+    /// notices it only when the election begins, so its clients do not expect a refusal in between.
+    /// </summary>
+    public bool IsOutage => Volatile.Read(ref _looksWithout) >= LooksPerAbsence;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var interval = options.ElectionTimeout * AbsenceElections / LooksPerAbsence;
