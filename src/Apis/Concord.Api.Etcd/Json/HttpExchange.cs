@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using Concord.Http.Calls;
 using Google.Protobuf;
@@ -44,10 +43,13 @@ public sealed class HttpExchange(HttpContext http, bool hasRequestStream = false
         SetHeaders(isOfStream);
         await http.Response.StartAsync(cancellation);
         var output = http.Response.BodyWriter;
-        JsonAnswers.Write(answer, isOfStream, output);
         if (isOfStream)
         {
-            output.Write("\n"u8);
+            JsonAnswers.WriteLine(answer, output);
+        }
+        else
+        {
+            JsonAnswers.Write(answer, isOfStream: false, output);
         }
 
         await output.FlushAsync(cancellation);

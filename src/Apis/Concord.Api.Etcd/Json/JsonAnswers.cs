@@ -8,9 +8,29 @@ namespace Concord.Api.Etcd.Json;
 /// <summary>Writes messages as JSON in UTF-8. As a string, a long answer would be in memory ten times.</summary>
 public static class JsonAnswers
 {
+    /// <summary>A longer message is not copied into one buffer, so it is split over HTTP chunks.</summary>
+    private const int SingleChunkBytesMax = 256 << 10;
+
     public static readonly JsonFormatter Formatter = new(
         JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true)
     );
+
+    /// <summary>
+    /// Writes a message of a stream with its newline, and empties it. Kestrel sends each buffer as an HTTP chunk, and
+    /// clients such as etcd3gw parse each chunk as a whole message.
+    /// </summary>
+    public static void WriteLine(IMessage message, IBufferWriter<byte> output)
+    {
+        var line = message.CalculateSize() <= SingleChunkBytesMax ? new ArrayBufferWriter<byte>() : null;
+        var target = line ?? output;
+        Write(message, isOfStream: true, target);
+        target.Write("\n"u8);
+        if (line is not null)
+        {
+            line.WrittenSpan.CopyTo(output.GetSpan(line.WrittenCount));
+            output.Advance(line.WrittenCount);
+        }
+    }
 
     /// <summary>Writes a message and empties it.</summary>
     /// <param name="isOfStream">The messages of a stream are wrapped, to distinguish them from errors.</param>
