@@ -54,6 +54,38 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
+    public async Task An_instance_stays_passing_if_it_reconnects_after_a_proxy_has_reset_its_stream()
+    {
+        await using var watch = Registry.WatchAsync(InstanceFilter.Of("reset"), Patience).GetAsyncEnumerator(Patience);
+        await NextAsync<ServiceWatchEvent.Full>(watch);
+        using var channel = GrpcChannel.ForAddress(server.Url);
+        var raw = new Concord.Protocol.V1.Registry.RegistryClient(channel);
+        long generation;
+        using (var call = raw.Register(cancellationToken: Patience))
+        {
+            generation = await PutAsync(call, "reset", "back", 0);
+            await PutAsync(call, "reset", "gone", 0);
+        }
+
+        using var again = raw.Register(cancellationToken: Patience);
+        await PutAsync(again, "reset", "later", 0);
+        var meanwhile = await Registry.ListInstancesAsync(InstanceFilter.Of("reset"), Patience);
+        Assert.Equal(3, meanwhile.Instances.Count(static one => one.State == InstanceState.Passing));
+        await PutAsync(again, "reset", "back", generation);
+
+        List<string> critical = [];
+        while (critical.Count == 0)
+        {
+            var change = await NextAsync<ServiceWatchEvent.Changed>(watch);
+            critical.AddRange(
+                change.Set.Where(static one => one.State == InstanceState.Critical).Select(static one => one.Id)
+            );
+        }
+
+        Assert.Equal(["gone"], critical);
+    }
+
+    [Fact]
     public async Task A_registration_is_listed_updated_drained_and_removed()
     {
         await using var watch = Registry.WatchAsync(InstanceFilter.Of("held"), Patience).GetAsyncEnumerator(Patience);
@@ -83,7 +115,7 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
-    public async Task A_connection_that_breaks_makes_critical_at_once_and_coming_back_makes_passing()
+    public async Task A_stream_that_stays_away_makes_critical_and_coming_back_makes_passing()
     {
         await using var watch = Registry.WatchAsync(InstanceFilter.Of("broken"), Patience).GetAsyncEnumerator(Patience);
         await NextAsync<ServiceWatchEvent.Full>(watch);
@@ -99,7 +131,7 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
             );
         }
 
-        // Disposing resets the stream, as the end of a process does.
+        // Disposing resets the stream.
         Assert.Equal(
             InstanceState.Critical,
             Assert.Single((await NextAsync<ServiceWatchEvent.Changed>(watch)).Set).State

@@ -47,6 +47,9 @@ public sealed class RegistrationSession(
     /// <summary>Pause before an instance that could not be removed is tried again.</summary>
     private static readonly TimeSpan RemovalRetry = TimeSpan.FromSeconds(1);
 
+    /// <summary>The time that a client gets to continue its instances after a proxy has reset their stream.</summary>
+    private static readonly TimeSpan ResetGrace = TimeSpan.FromSeconds(2);
+
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Service, string Id), long> _held = [];
@@ -107,6 +110,18 @@ public sealed class RegistrationSession(
         if (!_lease.IsNone)
         {
             await store.RevokeAsync(_lease, cancellation);
+        }
+    }
+
+    /// <summary>
+    /// Gives the client time to open another stream. A process that dies closes its connection, whereas a proxy with a
+    /// timeout resets only the stream.
+    /// </summary>
+    public async Task AwaitReconnectAsync(CancellationToken connectionClosed)
+    {
+        if (Held().Length > 0)
+        {
+            await Task.Delay(ResetGrace, time, connectionClosed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

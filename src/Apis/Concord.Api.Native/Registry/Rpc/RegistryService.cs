@@ -10,6 +10,7 @@ using Concord.Registry.Model;
 using Concord.Registry.Push;
 using Concord.Store;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace Concord.Api.Native.Registry.Rpc;
 
@@ -45,6 +46,10 @@ public sealed class RegistryService(
             context.CancellationToken,
             lifetime.ApplicationStopping
         );
+
+        // An agent resets the stream of a process that has died, and keeps its own connection.
+        var isOfAgent = context.GetHttpContext().Request.Headers.ContainsKey(ConcordHeaders.Node);
+        var closed = context.GetHttpContext().Features.Get<IConnectionLifetimeFeature>()?.ConnectionClosed ?? default;
         try
         {
             await session.RunAsync(requestStream, ending.Token);
@@ -64,6 +69,11 @@ public sealed class RegistryService(
                 && context.CancellationToken.IsCancellationRequested
             )
         {
+            if (!isOfAgent)
+            {
+                await session.AwaitReconnectAsync(closed);
+            }
+
             await session.LoseAsync("the connection of the instance broke");
             return;
         }
