@@ -11,7 +11,13 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace Concord.Api.Etcd;
 
 /// <summary>The store for the services of etcd's API, with etcd's headers and errors.</summary>
-public sealed class EtcdStore(AdmissionControl admission, IStore store, EtcdLimits limits, PutCheck? checkPut = null, LeaderMonitor? leader = null)
+public sealed class EtcdStore(
+    AdmissionControl admission,
+    IStore store,
+    EtcdLimits limits,
+    PutCheck? checkPut = null,
+    LeaderMonitor? leader = null
+)
 {
     /// <summary>The indexes into <see cref="_reads"/>.</summary>
     private const int Ranges = 0,

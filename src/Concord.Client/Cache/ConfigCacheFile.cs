@@ -33,11 +33,7 @@ public sealed class ConfigCacheFile
         ArgumentNullException.ThrowIfNull(view);
         _view = view;
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(view.Key)))[..12];
-        _file = new(
-            directory, $"{view.Application}.{view.Environment}.{hash}.lkg",
-            log,
-            protector
-        );
+        _file = new(directory, $"{view.Application}.{view.Environment}.{hash}.lkg", log, protector);
     }
 
     public string Path => _file.Path;

@@ -32,7 +32,11 @@ internal static class PrivateDirectory
         }
 
         // Cache files show that the directory was private. Any other one keeps its mode, because others may need it.
-        if (!mode.HasFlag(UnixFileMode.OtherWrite) && Directory.EnumerateFiles(directory, "*.lkg").Any() && TryRestrict(directory))
+        if (
+            !mode.HasFlag(UnixFileMode.OtherWrite)
+            && Directory.EnumerateFiles(directory, "*.lkg").Any()
+            && TryRestrict(directory)
+        )
         {
             return directory;
         }

@@ -53,10 +53,15 @@ internal sealed class ChannelSet : IDisposable
 
         ConnectAttempts.Observe(_template);
         var wrap = options.WrapHandler ?? (static handler => handler);
-        _connections = [.. options.Endpoints.Select(_ => new EndpointConnections(() => wrap(CopyTemplate()), options.TimeProvider))];
+        _connections =
+        [
+            .. options.Endpoints.Select(_ => new EndpointConnections(() => wrap(CopyTemplate()), options.TimeProvider)),
+        ];
         _channels =
         [
-            .. options.Endpoints.Zip(_connections, (endpoint, handler) => GrpcChannel.ForAddress(endpoint, ChannelOptions(options, handler))),
+            .. options.Endpoints.Zip(_connections, (endpoint, handler) =>
+                GrpcChannel.ForAddress(endpoint, ChannelOptions(options, handler))
+            ),
         ];
         _invokers = [.. _channels.Select(channel => channel.CreateCallInvoker())];
     }
@@ -94,7 +99,7 @@ internal sealed class ChannelSet : IDisposable
             // "information". The client logs the important part itself, in one line.
         };
 
-    /// <summary><see cref="ConcordClientOptions.ConfigureHandler"/> is called only once, so its result is copied.</summary>
+    /// <summary><see cref="ConcordClientOptions.ConfigureHandler"/> runs once, so its result is copied.</summary>
     private SocketsHttpHandler CopyTemplate() =>
         new()
         {

@@ -6,9 +6,10 @@ namespace Concord.Client.Connection;
 /// The connections to one endpoint. The endpoint may be a load balancer, where only a new connection can lead to
 /// another member. An HTTP handler cannot drain its connections, so <see cref="Drain"/> replaces the handler.
 /// </summary>
-internal sealed class EndpointConnections(Func<HttpMessageHandler> createHandler, TimeProvider time) : HttpMessageHandler
+internal sealed class EndpointConnections(Func<HttpMessageHandler> createHandler, TimeProvider time)
+    : HttpMessageHandler
 {
-    /// <summary>Many calls report the same failure, and an overloaded server must not get a handshake for each.</summary>
+    /// <summary>Many calls report the same failure, and a busy server must not get a handshake for each.</summary>
     internal static readonly TimeSpan DrainInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -31,7 +32,10 @@ internal sealed class EndpointConnections(Func<HttpMessageHandler> createHandler
         }
     }
 
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         Pool pool;
         lock (_gate)
@@ -101,7 +105,8 @@ internal sealed class EndpointConnections(Func<HttpMessageHandler> createHandler
 
         protected override Task<Stream> CreateContentReadStreamAsync() => _inner.ReadAsStreamAsync();
 
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => _inner.CopyToAsync(stream, context);
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            _inner.CopyToAsync(stream, context);
 
         protected override bool TryComputeLength(out long length)
         {

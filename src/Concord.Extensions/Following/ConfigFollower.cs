@@ -337,9 +337,10 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
     private string CannotStart(TimeSpan budget)
     {
-        var file = _file is null
-            ? "The last known good file is switched off."
-            : _file.Problem is { } problem ? $"There is no usable last known good file at {_file.Path}: {problem.TrimEnd('.')}."
+        var file =
+            _file is null ? "The last known good file is switched off."
+            : _file.Problem is { } problem
+                ? $"There is no usable last known good file at {_file.Path}: {problem.TrimEnd('.')}."
             : $"There is no usable last known good file at {_file.Path}.";
         if (State.Refusal is { } refusal)
         {

@@ -263,7 +263,7 @@ internal static class ServerFlags
             "history-retention",
             "TIME",
             "How much history is kept if --auto-compaction-retention is not set: a time such as 30m. 0 keeps all. "
-                + "The default is for new clusters; upgraded or restored data keeps its history until it nears the quota",
+                + "The default is for new clusters; upgraded or restored data keeps all until it nears the quota",
             o => o.HistoryRetention,
             static (ref o, text) =>
                 FlagValue.NotEmpty(text, ref o, static (o, v) =>

@@ -14,7 +14,7 @@ public interface IMirrorStore : IAsyncDisposable
     Task<IReadOnlyDictionary<string, string>> ReadValuesAsync(CancellationToken cancellation);
 
     /// <summary>Reads the settings and their release before a mirror writes. Null if there are none.</summary>
-    /// <exception cref="MirrorException">The store is unusable, could lose settings, or has engine data there.</exception>
+    /// <exception cref="MirrorException">The store is unusable, could lose settings, or has engine data.</exception>
     Task<MirroredSettings?> ReadAsync(CancellationToken cancellation);
 
     /// <summary>Replaces the settings that <see cref="ReadAsync"/> has found last, all in one step.</summary>

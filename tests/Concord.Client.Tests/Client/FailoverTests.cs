@@ -16,7 +16,9 @@ public sealed class FailoverTests
         await using var other = await FakeConfigServer.StartAsync();
         await using var balancer = new FreezingProxy(server.Endpoint);
         var (configured, connections) = (0, new List<Stream>());
-        await using var client = new ConcordClient(new ConcordClientOptions { Endpoints = [balancer.Endpoint], ConfigureHandler = Configure });
+        await using var client = new ConcordClient(
+            new ConcordClientOptions { Endpoints = [balancer.Endpoint], ConfigureHandler = Configure }
+        );
         await client.Configs.ListApplicationsAsync(TestContext.Current.CancellationToken);
 
         server.FailCalls(StatusCode.Unavailable, "no leader", detail: null);

@@ -99,10 +99,24 @@ public sealed class SimulationTests
     {
         using var trace = new StringWriter();
 
-        RunReport.Of(1014901699, new() { IsBusy = false, Spills = false, Trace = trace }).ThrowIfFailed();
+        RunReport
+            .Of(
+                1014901699,
+                new()
+                {
+                    IsBusy = false,
+                    Spills = false,
+                    Trace = trace,
+                }
+            )
+            .ThrowIfFailed();
 
         // If the seed no longer leads to this refusal, the test needs another one.
-        Assert.Contains("answers TooManyRequests", trace.ToString().Split("all members but")[1], StringComparison.Ordinal);
+        Assert.Contains(
+            "answers TooManyRequests",
+            trace.ToString().Split("all members but")[1],
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -82,9 +82,15 @@ public sealed class ManifestTests
         var set = all.OfType<V1StatefulSet>().Single();
         var service = all.OfType<V1Service>().Single(one => one.Spec.PublishNotReadyAddresses == true);
         var port = service.Spec.Ports.Single(one => one.Name == "client").Port;
-        var members = Enumerable.Range(0, set.Spec.Replicas!.Value).Select(i => $"http://{set.Metadata.Name}-{i}.{service.Metadata.Name}:{port}");
+        var members = Enumerable
+            .Range(0, set.Spec.Replicas!.Value)
+            .Select(i => $"http://{set.Metadata.Name}-{i}.{service.Metadata.Name}:{port}");
 
-        Assert.Contains($"CONCORD_ENDPOINTS={string.Join(',', members)}", Repository.Read(page), StringComparison.Ordinal);
+        Assert.Contains(
+            $"CONCORD_ENDPOINTS={string.Join(',', members)}",
+            Repository.Read(page),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -21,7 +21,7 @@ internal sealed record ClusterInfo(
     /// <summary>The names and addresses are by far the largest part.</summary>
     private const int BytesMax = 2 * MembershipCodec.MaxContextBytes;
 
-    /// <summary>See <see cref="Storage.MemberIdentity.HasDefaultRetention"/>. A member that joins inherits it.</summary>
+    /// <summary>See <see cref="Storage.MemberIdentity.HasDefaultRetention"/>. New members inherit it.</summary>
     public bool HasDefaultRetention { get; init; }
 
     public void Encode(FrameBuffer output)
