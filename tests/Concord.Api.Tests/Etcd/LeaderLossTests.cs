@@ -39,6 +39,7 @@ public sealed class LeaderLossTests
         Assert.Single(watch.ResponseStream.Current.Events);
     }
 
+    [SystemTest]
     [Fact]
     public async Task Clients_behind_one_address_leave_a_partitioned_member()
     {

@@ -53,6 +53,7 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
         Assert.False(registration.IsDeregistered);
     }
 
+    [SystemTest]
     [Fact]
     public async Task An_instance_stays_passing_if_it_reconnects_after_a_proxy_has_reset_its_stream()
     {
