@@ -102,7 +102,7 @@ internal static class DemonstrationApplication
     public static async Task SeedAsync(IServiceProvider services, CancellationToken cancellation)
     {
         var store = services.GetRequiredService<ConfigStore>();
-        var state = await store.ReadAsync(cancellation);
+        var state = store.State(await store.Read(cancellation));
 
         // If access control is on, somebody already uses this server.
         if (state.Store.Auth.IsEnabled || state.AllHeads("orders").Any() || state.Drafts("orders").Any())

@@ -23,7 +23,7 @@ public sealed class SharedReleases(
     IStore store,
     TimeProvider time,
     ILoggerFactory logging
-) : IDisposable
+)
 {
     private readonly RegionLog _log = new(logging.CreateLogger<SharedReleases>());
 
@@ -32,11 +32,6 @@ public sealed class SharedReleases(
 
     private readonly Dictionary<string, (long Version, long Time)> _refused = new(StringComparer.Ordinal);
 
-    /// <summary>A short request makes a release of up to 1 MB, and keeps it while it waits for the regions.</summary>
-    private readonly SemaphoreSlim _spreading = new((int)Math.Clamp(ProcessLimits.MemoryBytes >> 25, 1, 256));
-
-    public void Dispose() => _spreading.Dispose();
-
     /// <summary>Makes what is published here the release of all regions.</summary>
     public async Task<Paxos.RegisterValue> SpreadAsync(
         string application,
@@ -44,23 +39,11 @@ public sealed class SharedReleases(
         CancellationToken cancellation
     )
     {
-        await _spreading.WaitAsync(cancellation).ConfigureAwait(false);
-        try
-        {
-            return await SpreadNowAsync(application, environment, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            _spreading.Release();
-        }
-    }
+        using var permit = await configs
+            .Admission.Scheduler(WorkClass.RegionRelease)
+            .AcquireAsync(application, cancellation)
+            .ConfigureAwait(false);
 
-    private async Task<Paxos.RegisterValue> SpreadNowAsync(
-        string application,
-        string environment,
-        CancellationToken cancellation
-    )
-    {
         // The call may wait for other regions, so it must not keep a view of the store.
         var (shared, content, noted, revision) = Prepare(
             await store.ReadAsync(cancellation).ConfigureAwait(false),

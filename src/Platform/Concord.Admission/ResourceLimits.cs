@@ -91,12 +91,6 @@ public static class ResourceLimits
     public static int HotCalls(long memoryBytes) => (int)Math.Clamp(memoryBytes / 32 / HotCallBytes, 64, 4096);
 
     /// <summary>
-    /// How many calls read configurations at the same time, and how many edit them. Each may take some 60 MB, and each
-    /// of the two groups may take an eighth of the memory.
-    /// </summary>
-    public static int ConfigCalls(long memoryBytes) => Concurrency(memoryBytes, 60 << 20);
-
-    /// <summary>
     /// The hashes of one release for Redis clients. Those of the release before are kept too, so together they may take
     /// an eighth of the memory.
     /// </summary>

@@ -10,12 +10,6 @@ namespace Concord.Store;
 /// <param name="isServer">True if the server itself makes the call. It may do everything.</param>
 public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
 {
-    /// <summary>
-    /// Limits how many calls work at the same time. The call waits for its turn after the read and before its work.
-    /// Null if it need not wait.
-    /// </summary>
-    public ICallTurn? Turn { get; set; }
-
     /// <summary>The request that uses the store. Null for the server's own work.</summary>
     public RequestContext? Context { get; protected init; }
 
@@ -63,20 +57,15 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     protected async ValueTask<KeySpaceView> ReadForWorkAsync(CancellationToken cancellation)
     {
         await CatchUpAsync(cancellation).ConfigureAwait(false);
-        return await InTurnAsync(isToServe: false, cancellation).ConfigureAwait(false);
+        return await AdmitAsync().ConfigureAwait(false);
     }
 
     /// <summary>
     /// The call gets its view only after the wait. An earlier one would keep all values that the store drops meanwhile,
     /// and a write from it might conflict.
     /// </summary>
-    private async ValueTask<KeySpaceView> InTurnAsync(bool isToServe, CancellationToken cancellation)
+    private async ValueTask<KeySpaceView> AdmitAsync()
     {
-        if (Turn is { } turn)
-        {
-            await turn.TakeAsync(isToServe, cancellation).ConfigureAwait(false);
-        }
-
         if (Context is { } request)
         {
             await request.AdmitAsync().ConfigureAwait(false);
@@ -120,7 +109,7 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     protected async ValueTask<(KeySpaceView View, bool IsNewest)> ReadIfPossibleAsync(CancellationToken cancellation)
     {
         var isNewest = await TryCatchUpAsync(cancellation).ConfigureAwait(false);
-        return (await InTurnAsync(isToServe: true, cancellation).ConfigureAwait(false), isNewest);
+        return (await AdmitAsync().ConfigureAwait(false), isNewest);
     }
 
     /// <param name="required">The permissions that the caller needs. They are checked again when the write is

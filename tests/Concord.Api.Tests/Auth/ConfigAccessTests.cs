@@ -158,6 +158,23 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         Assert.Equal(["test (as alice)"], draft.Others);
     }
 
+    [Theory]
+    [InlineData("c=1")]
+    [InlineData("c=2")]
+    public async Task The_note_about_a_replaced_hidden_draft_tells_neither_author_nor_content(string text)
+    {
+        await PutAsync(Root, "orders/prod/limits", "c=1");
+        await GrantAsync(KeyAccess.Write, Drafts + "orders/");
+
+        var draft = await Alice.Configs.PutDraftAsync(
+            Path("orders/prod/limits"),
+            new(DocumentFormat.Properties, text),
+            "test"
+        );
+
+        Assert.Equal(["This replaces the draft of somebody else."], draft.Notes);
+    }
+
     [Fact]
     public async Task A_hidden_draft_of_another_person_is_not_published_as_ones_own()
     {

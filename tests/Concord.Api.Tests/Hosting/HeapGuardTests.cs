@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Concord.Admission;
-using Concord.Configuration.Storage;
 using Concord.Store;
 using Microsoft.Extensions.Time.Testing;
 
@@ -35,27 +34,6 @@ public sealed class HeapGuardTests : IDisposable
         Check(alive: 40, old: 50);
         Assert.Equal(1, _heap.FullCollections);
         Assert.Empty(_closedAt);
-    }
-
-    [Fact]
-    public async Task A_call_for_configurations_ends_if_the_heap_fills_during_its_work()
-    {
-        var limiter = new ConfigCallLimiter(TimeProvider.System, _guard);
-        using (var working = new ConfigCallLimiter.Turn(limiter, "ann"))
-        {
-            await working.TakeAsync(isToServe: false, TestContext.Current.CancellationToken);
-            Check(alive: 40, old: 50);
-            working.GiveWay();
-
-            Check(alive: 80);
-            Assert.Equal(StoreFailure.TooManyRequests, Assert.Throws<StoreException>(working.GiveWay).Failure);
-        }
-
-        // Stored data may keep the heap this full. Later calls must still work, for example to delete some of it.
-        using var later = new ConfigCallLimiter.Turn(limiter, "ann");
-        await later.TakeAsync(isToServe: false, TestContext.Current.CancellationToken);
-        Check(alive: 80);
-        later.GiveWay();
     }
 
     [Fact]

@@ -8,12 +8,9 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Store;
 using Concord.Tests.Client;
 using Google.Protobuf;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Configs;
 
@@ -88,7 +85,7 @@ public sealed class ConfigWorkTests
 
     [ResourceTest]
     [Fact]
-    public async Task A_list_with_instances_of_other_members_waits_for_a_place_without_a_state()
+    public async Task A_list_with_instances_of_other_members_queues_without_a_state()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod", "a=1\n");
@@ -104,20 +101,15 @@ public sealed class ConfigWorkTests
             static () => 0
         );
         var fleet = new FleetInstances(centre.Hub, centre.Store, twin, centre.Time);
-        var limiter = new ConfigCallLimiter(centre.Time);
-        for (var i = 0; i < limiter.Places; i++)
-        {
-            await limiter.Reading.EnterAsync("others", Cancellation);
-        }
-
-        using var turn = new ConfigCallLimiter.Turn(limiter, "ann");
-        var asker = centre.Store.For(caller: null);
-        asker.Turn = turn;
+        using var permit = centre
+            .Admission.Scheduler(WorkClass.ConfigRead with { Concurrency = 1 })
+            .TryAcquire("others")!;
+        var asker = centre.Store.For(new(centre.Admission));
         var listing = fleet.ListAsync(asker, "orders", "prod", Cancellation);
 
         await UntilPresentStateIsGoneAsync(centre);
         Assert.False(listing.IsCompleted);
-        limiter.Reading.Leave();
+        permit.Dispose();
         Assert.Single((await listing).Instances);
     }
 
@@ -237,16 +229,16 @@ public sealed class ConfigWorkTests
     }
 
     [Fact]
-    public async Task A_refused_list_gives_its_room_back_before_its_call_ends()
+    public async Task A_refused_list_releases_its_memory_before_its_request_ends()
     {
         await using var centre = new ConfigCentre();
         var memory = new MemoryBudget(1 << 20);
-        using var call = new RequestMemory(memory, "here");
+        using var request = TestAdmission.Request(memory, "here");
 
-        var list = centre.Store.For(null, call).Counted(Enumerable.Range(0, 2000), static _ => 1000);
+        var list = centre.Store.For(request).Retain(Enumerable.Range(0, 2000), static _ => 1000);
 
         Assert.Throws<StoreException>(() => list.ToList());
-        Assert.Equal(MemoryBudget.BytesPerCall, memory.Used);
+        Assert.Equal(0, memory.Used);
     }
 
     [ResourceTest]
@@ -367,12 +359,10 @@ public sealed class ConfigWorkTests
         for (var call = 0; call < Lists && found == 0; call++)
         {
             var steps = 0;
-            _ = Record.Exception(() =>
-                LongWork.Run(
-                    () => found = index.Candidates(centre.Store.State(), "shared").Count,
-                    () => new CancellationToken(++steps > Lists / 2).ThrowIfCancellationRequested()
-                )
+            var state = centre.Store.State(centre.Keys, () =>
+                new CancellationToken(++steps > Lists / 2).ThrowIfCancellationRequested()
             );
+            _ = Record.Exception(() => found = index.Candidates(state, "shared").Count);
         }
 
         Assert.Equal(Lists, found);
@@ -661,34 +651,29 @@ public sealed class ConfigWorkTests
         await ConfigErrors.Of(() => centre.PublishAsync("shop/default"), ConfigErrorCode.TooLarge, "view");
     }
 
-    [Fact]
-    public async Task A_long_call_is_ended_only_if_another_user_waits_for_its_place()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Resolving_ends_at_the_deadline_of_its_permit(bool isEndpointClass)
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("shop/prod", "a=1");
-        var time = new FakeTimeProvider();
-        var limiter = new ConfigCallLimiter(time);
-        for (var i = 1; i < limiter.Places; i++)
+        using var request = new RequestContext(centre.Admission)
         {
-            await limiter.Editing.EnterAsync("others", Cancellation);
-        }
+            Work = isEndpointClass ? WorkClass.ConfigRead : null,
+        };
 
-        using var turn = limiter.Begin(new DefaultHttpContext());
-        await turn.TakeAsync(isToServe: false, Cancellation);
-        Action[] steps = [() => centre.View("shop", "prod")];
-
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        var waiting = limiter.Editing.EnterAsync("bob", leaving.Token);
-        Assert.All(steps, static step => step());
-
-        time.Advance(2 * ConfigCallLimiter.WorkMax);
-        Assert.All(steps, static step =>
-            Assert.Equal(StoreFailure.TooManyRequests, Assert.Throws<StoreException>(step).Failure)
+        var error = await Assert.ThrowsAsync<StoreException>(() =>
+            centre.Store.For(request).ReadAsync(Resolve, Cancellation)
         );
 
-        await leaving.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        Assert.All(steps, static step => step());
+        Assert.Equal(StoreFailure.TooManyRequests, error.Failure);
+
+        ResolvedView Resolve(ConfigState state)
+        {
+            centre.Admission.ReportHeapShortage();
+            return ResolvedView.Of(state.After(1), ConfigCentre.Key("shop", "prod"));
+        }
     }
 
     private static string Repeat(string part, int count) => string.Concat(Enumerable.Repeat(part, count));

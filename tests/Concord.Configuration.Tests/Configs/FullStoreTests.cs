@@ -3,9 +3,7 @@ using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Store;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Configs;
 
@@ -88,13 +86,13 @@ public sealed class FullStoreTests
             "shop/prod",
             string.Concat(Enumerable.Range(0, Many).Select(static i => $"k{i}=1\n"))
         );
-        using var small = new RequestMemory(new(100_000), "here");
-        using var large = new RequestMemory(new(10_000_000), "here");
+        using var small = TestAdmission.Request(new(100_000), "here");
+        using var large = TestAdmission.Request(new(10_000_000), "here");
 
         await Assert.ThrowsAsync<StoreException>(() => For(small).GetAsync(1, Cancellation));
         Assert.Equal(Many, (await For(large).GetAsync(1, Cancellation)).Changes.Count);
 
-        ReleaseHistory For(RequestMemory call) => new(centre.Store.For(null, call));
+        ReleaseHistory For(RequestContext request) => new(centre.Store.For(request));
     }
 
     [Fact]
@@ -102,9 +100,9 @@ public sealed class FullStoreTests
     {
         await using var centre = await WithDraftsAsync("shop/prod/n#");
         var steps = 0;
-        LongWork.Begin(() => steps++);
+        var state = centre.Store.State(centre.Keys, () => steps++);
 
-        Assert.Equal(Many, centre.Store.State().Drafts("shop").DistinctBy(static draft => draft.Path).Count());
+        Assert.Equal(Many, state.Drafts("shop").DistinctBy(static draft => draft.Path).Count());
         Assert.InRange(steps, 2, Many);
     }
 
@@ -120,9 +118,9 @@ public sealed class FullStoreTests
         }
 
         var steps = 0;
-        LongWork.Begin(() => steps++);
+        var state = centre.Store.State(centre.Keys, () => steps++);
 
-        var changes = centre.Store.State().LastChanges(new(path, 200, ConfigFormat.Properties, false, 1));
+        var changes = state.LastChanges(new(path, 200, ConfigFormat.Properties, false, 1));
 
         Assert.Equal(1, changes["a"]);
         Assert.InRange(steps, 199, 400);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Concord.Client;
 using Concord.Client.Cluster;
 using Concord.Client.Configs;
+using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Regions;
 using Concord.Store;
@@ -380,7 +381,7 @@ public sealed class RegionTests
         await using var world = await RegionWorld.StartAsync(2);
         await PublishAsync(world[0], "limit=1");
         using var store = new StalledStore(world.Services(0).GetRequiredService<IStore>().View);
-        using var slow = ActivatorUtilities.CreateInstance<SharedReleases>(world.Services(0), store);
+        var slow = ActivatorUtilities.CreateInstance<SharedReleases>(world.Services(0), store);
         await (isLaterShared ? ReleaseAsync(world[0], "limit=2") : PublishAsync(world[0], "limit=2"));
 
         var value = await slow.SpreadAsync("orders", "prod", TestContext.Current.CancellationToken);
@@ -406,7 +407,7 @@ public sealed class RegionTests
 
         foreach (var store in (StalledStore[])[first, second])
         {
-            using var slow = ActivatorUtilities.CreateInstance<SharedReleases>(world.Services(0), store);
+            var slow = ActivatorUtilities.CreateInstance<SharedReleases>(world.Services(0), store);
             var value = await slow.SpreadAsync("orders", "prod", TestContext.Current.CancellationToken);
             await Wait.UntilAsync(() => Noted() == value.Version, "the release is noted");
         }

@@ -3,8 +3,6 @@ using Concord.Configuration.Drafts;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Http;
-using Concord.Http.Calls;
-using Concord.Http.InProcess;
 
 namespace Concord.Api.Native.Configs;
 
@@ -19,22 +17,13 @@ public sealed class ConfigAccess(
     ILogger<ConfigReleases> logger
 )
 {
-    public ConfigStore Store(HttpContext http) =>
-        store.For(http.Caller(), http.Features.Get<RequestMemory>(), ForwardedClient.IsForPage(http));
+    public ConfigStore Store(HttpContext http) => store.For(http.Context());
 
     public ConfigReader Reader(HttpContext http) => reader.For(http.Context());
 
-    public ReleaseHistory History(HttpContext http) => new(InTurn(http));
+    public ReleaseHistory History(HttpContext http) => new(Store(http));
 
-    public ConfigDrafts Drafts(HttpContext http) => new(InTurn(http), time);
+    public ConfigDrafts Drafts(HttpContext http) => new(Store(http), time);
 
-    public ConfigReleases Releases(HttpContext http) => new(InTurn(http), time, logger);
-
-    /// <summary>Do not use this for streams, because they would keep their place until they end.</summary>
-    public ConfigStore InTurn(HttpContext http)
-    {
-        var own = Store(http);
-        own.Turn = http.Features.Get<ConfigCallLimiter.Turn>();
-        return own;
-    }
+    public ConfigReleases Releases(HttpContext http) => new(Store(http), time, logger);
 }

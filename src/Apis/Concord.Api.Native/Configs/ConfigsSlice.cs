@@ -16,7 +16,6 @@ public static class ConfigsSlice
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ConfigStore>();
         services.AddSingleton<ConfigAccess>();
-        services.AddSingleton<ConfigCallLimiter>();
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<ConfigReader>();
         services.AddSingleton<FleetInstances>();
@@ -24,11 +23,7 @@ public static class ConfigsSlice
 
         services
             .AddGrpc()
-            .AddServiceOptions<ConfigsService>(static options =>
-            {
-                options.Interceptors.Add<NativeInterceptor>();
-                options.Interceptors.Add<ConfigCallLimiter>();
-            });
+            .AddServiceOptions<ConfigsService>(static options => options.Interceptors.Add<NativeInterceptor>());
         services.AddSingleton<ConfigsService>();
         return services.ConfigureHttpJsonOptions(static json =>
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default)

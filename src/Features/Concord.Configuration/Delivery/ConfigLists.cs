@@ -32,15 +32,13 @@ internal static class ConfigLists
         Page page
     )
     {
-        var (names, next) = page.Of(store.Counted(state.VisibleApplications(page.After), BytesOf), static name => name);
+        var (names, next) = page.Of(store.Retain(state.VisibleApplications(page.After), BytesOf), static name => name);
         var bytes = names.Sum(BytesOf);
         var applications = new List<ApplicationEntry>();
         foreach (var name in names)
         {
             // One application may have more environments than the budget holds.
-            var environments = store
-                .Counted(Environments(state, name), static one => BytesOf(one.Name), bytes)
-                .ToList();
+            var environments = store.Retain(Environments(state, name), static one => BytesOf(one.Name), bytes).ToList();
             bytes += environments.Sum(static one => BytesOf(one.Name));
             if (environments.Count > 0)
             {
@@ -86,13 +84,13 @@ internal static class ConfigLists
         var drafted = (release != 0 ? [] : state.DraftPaths(application, environment))
             .Where(path => string.CompareOrdinal(path.Text, page.After) > 0 && state.Rights.MayReadDraft(path))
             .Take(page.Needed);
-        var drafts = store.Counted(drafted, DraftBytes).ToHashSet();
+        var drafts = store.Retain(drafted, DraftBytes).ToHashSet();
         var listed = heads
             .Where(head => !head.Removed && string.CompareOrdinal(head.Path.Text, page.After) > 0)
             .Where(head => state.Rights.MayRead(head.Path))
             .Take(page.Needed);
         var published = store
-            .Counted(listed, static head => head.HeldBytes, drafts.Sum(DraftBytes))
+            .Retain(listed, static head => head.HeldBytes, drafts.Sum(DraftBytes))
             .ToDictionary(static head => head.Path);
         var (paths, next) = page.Of(
             published.Keys.Union(drafts).OrderBy(static path => path.Text, StringComparer.Ordinal),

@@ -2,7 +2,6 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Microsoft.Extensions.Logging;
 
 namespace Concord.Configuration.Releases;
 

@@ -12,15 +12,37 @@ namespace Concord.Configuration.Releases;
 public sealed class ReleaseHistory(ConfigStore store)
 {
     /// <summary>One page of releases below <paramref name="before"/> (0: from the newest), newest first.</summary>
-    public async Task<(IReadOnlyList<(ReleaseRecord Record, long Revision)> Releases, bool More)> ListAsync(
+    public Task<(IReadOnlyList<(ReleaseRecord Record, long Revision)> Releases, bool More)> ListAsync(
         string application,
         string environment,
         int limit,
         long before,
         CancellationToken cancellation
+    ) => store.ReadAsync(state => List(state, application, environment, limit, before), cancellation);
+
+    public Task<(ReleaseRecord Record, long Revision, IReadOnlyList<KeyDifference> Changes)> GetAsync(
+        long number,
+        CancellationToken cancellation
+    ) => store.ReadAsync(state => Get(state, number), cancellation);
+
+    /// <summary>
+    /// Compares the drafts with what is published (both releases 0), or the targets after two releases.
+    /// </summary>
+    public Task<(IReadOnlyList<KeyDifference> Changes, IReadOnlyList<ConfigPath> TextOnly)> DiffAsync(
+        IReadOnlyList<ReleaseTarget> targets,
+        long from,
+        long to,
+        CancellationToken cancellation
+    ) => store.ReadAsync(state => Diff(state, targets, from, to), cancellation);
+
+    private static (IReadOnlyList<(ReleaseRecord Record, long Revision)> Releases, bool More) List(
+        ConfigState state,
+        string application,
+        string environment,
+        int limit,
+        long before
     )
     {
-        var state = await store.ReadToServeAsync(cancellation);
         if (limit is < 0 or > ConfigLimits.ReleasesPerPage)
         {
             throw new ConfigException(
@@ -62,35 +84,30 @@ public sealed class ReleaseHistory(ConfigStore store)
         return (page, numbers.Count > count);
     }
 
-    public async Task<(ReleaseRecord Record, long Revision, IReadOnlyList<KeyDifference> Changes)> GetAsync(
-        long number,
-        CancellationToken cancellation
+    private (ReleaseRecord Record, long Revision, IReadOnlyList<KeyDifference> Changes) Get(
+        ConfigState state,
+        long number
     )
     {
-        var state = await store.ReadToServeAsync(cancellation);
         var record = Visible(state, Known.RequireRelease(state, number, "number"));
 
         // An earlier version, or a member with more memory, may have allowed far more differences than this one does.
-        // A character counts as one byte, because a growing list gets only half of the room that an answer gets.
+        // A character counts as one byte, because a growing list gets only half of the budget of a response.
         var all = record.Items.SelectMany(item => Changes(state, record, item));
-        var changes = store.Counted(all, static change => change.Characters).ToList();
+        var changes = store.Retain(all, static change => change.Characters).ToList();
 
-        // From here on, the answer counts instead.
-        store.Call?.TryHoldList(0);
+        // From here on, the transport charges the response instead.
+        store.Context?.Retain(0);
         return (record, state.RevisionOf(number)!.Value, changes);
     }
 
-    /// <summary>
-    /// Compares the drafts with what is published (both releases 0), or the targets after two releases.
-    /// </summary>
-    public async Task<(IReadOnlyList<KeyDifference> Changes, IReadOnlyList<ConfigPath> TextOnly)> DiffAsync(
+    private static (IReadOnlyList<KeyDifference> Changes, IReadOnlyList<ConfigPath> TextOnly) Diff(
+        ConfigState state,
         IReadOnlyList<ReleaseTarget> targets,
         long from,
-        long to,
-        CancellationToken cancellation
+        long to
     )
     {
-        var state = await store.ReadToServeAsync(cancellation);
         targets = state.Spelled(targets);
         foreach (var target in targets)
         {

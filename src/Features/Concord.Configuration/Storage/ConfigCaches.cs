@@ -1,4 +1,3 @@
-using Concord.Admission;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -21,6 +20,4 @@ public sealed class ConfigCaches
     public KeyHistory History { get; } = new();
 
     public ImportIndex Imports { get; } = new();
-
-    public FairPlaces Searching { get; } = new(1);
 }

@@ -88,10 +88,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// Called before each step of long work, such as reading one document. It throws if the work is cancelled. A short
     /// request can ask for thousands of steps, and no size limit prevents that without refusing real releases.
     /// </summary>
-    public Action Checkpoint { get; init; } = LongWork.Step;
-
-    /// <summary>True if this member could not catch up, so what is missing here may exist.</summary>
-    public bool IsStale { get; init; }
+    public Action Checkpoint { get; init; } = static () => { };
 
     /// <inheritdoc cref="ConfigLimits.MergedBytes"/>
     public long MergedBytes => caches.MergedBytes;
@@ -123,10 +120,6 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         );
         return after;
     }
-
-    /// <summary>The stored state for work with another deadline.</summary>
-    public ConfigState WithCheckpoint(Action checkpoint) =>
-        new(store, caches, rights) { _release = _release, Checkpoint = checkpoint };
 
     /// <summary>The state after an earlier release; this state for 0. Drafts are always the present ones.</summary>
     public ConfigState After(long release) =>

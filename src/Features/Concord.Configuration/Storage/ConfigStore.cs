@@ -1,7 +1,6 @@
 using Concord.Admission;
 using Concord.Configuration.Model;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Store;
@@ -11,7 +10,6 @@ namespace Concord.Configuration.Storage;
 /// <summary>The store as the configuration centre uses it on behalf of one caller.</summary>
 public sealed class ConfigStore : CallerStore
 {
-    private readonly AdmissionControl _admission;
     private readonly ConfigCaches _caches;
 
     /// <summary>For the server itself.</summary>
@@ -19,22 +17,11 @@ public sealed class ConfigStore : CallerStore
         : this(store, admission, null, isServer: true, new()) { }
 
     private ConfigStore(IStore store, AdmissionControl admission, Caller? caller, bool isServer, ConfigCaches caches)
-        : base(store, caller, isServer) => (_admission, _caches) = (admission, caches);
-
-    /// <summary>
-    /// The call that uses the store. Memory that is kept for it counts there. Null where calls are not counted.
-    /// </summary>
-    public RequestMemory? Call { get; set; }
-
-    /// <summary>
-    /// Lets only one search run at a time, and users take turns. A search reads every setting that its user may see,
-    /// and the processors have other work too.
-    /// </summary>
-    public FairPlaces Searching => _caches.Searching;
+        : base(store, caller, isServer) => (Admission, _caches) = (admission, caches);
 
     public TimeProvider Time => Store.Time;
 
-    public AdmissionControl Admission => _admission;
+    public AdmissionControl Admission { get; }
 
     /// <inheritdoc cref="ConfigCaches.Revealer"/>
     internal IValueRevealer Revealer
@@ -46,38 +33,14 @@ public sealed class ConfigStore : CallerStore
     /// <summary>The name of the user. Empty if there is none.</summary>
     public string User => Caller?.User ?? "";
 
-    /// <summary>Who takes turns with others: the user, or the client address if there is none.</summary>
-    public string UserOrAddress => User.Length > 0 ? User : Context?.Address ?? Call?.Address ?? "";
-
     /// <summary>The name of this member, for the list of instances.</summary>
     public string MemberName() => Store.Status.MemberName;
 
     public bool HasLeader() => Store.Status.HasLeader;
 
-    /// <summary>
-    /// A check for the steps of a call that has one of these places. Other users wait there before they ask for a turn,
-    /// so the turn of the call does not see them. The time begins with the first step.
-    /// </summary>
-    public Action GivingWayAt(FairPlaces places)
-    {
-        long? began = null;
-        return () =>
-        {
-            began ??= Time.GetTimestamp();
-            if (Time.GetElapsedTime(began.Value) > ConfigCallLimiter.WorkMax && places.HasWaitingBesides(UserOrAddress))
-            {
-                throw ConfigCallLimiter.TookTooLong();
-            }
-        };
-    }
-
-    /// <summary>The store as one caller may use it.</summary>
-    public ConfigStore For(Caller? caller, RequestMemory? call = null, bool isForPage = false) =>
-        new(Store, _admission, caller, isServer: false, _caches) { Call = call, IsForPage = isForPage };
-
     /// <summary>The store with the permissions, the work class and the memory account of one request.</summary>
     public ConfigStore For(RequestContext context) =>
-        new(Store, _admission, context.Caller, isServer: false, _caches)
+        new(Store, Admission, context.Caller, isServer: false, _caches)
         {
             Context = context,
             IsForPage = context.IsForPage,
@@ -90,21 +53,9 @@ public sealed class ConfigStore : CallerStore
         : rights is null ? ConfigRights.Everything
         : new(rights, User);
 
-    /// <summary>Counts the items of a list for the call, one by one while the list is made.</summary>
-    /// <param name="earlier">The bytes of the lists that the call keeps already.</param>
-    /// <exception cref="StoreException">There is no room for the next item.</exception>
-    public IEnumerable<T> Counted<T>(IEnumerable<T> items, Func<T, long> bytes, long earlier = 0)
-    {
-        var sum = earlier;
-        foreach (var item in items)
-        {
-            sum += bytes(item);
-            Context?.Retain(sum);
-            yield return Call?.TryGrowList(sum) == false
-                ? throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message)
-                : item;
-        }
-    }
+    /// <inheritdoc cref="RequestContext.Retain{T}"/>
+    public IEnumerable<T> Retain<T>(IEnumerable<T> items, Func<T, long> bytesOf, long earlier = 0) =>
+        Context?.Retain(items, bytesOf, earlier) ?? items;
 
     /// <summary>The caller as the author of a change.</summary>
     /// <param name="author">The name that the request gives.</param>
@@ -140,24 +91,6 @@ public sealed class ConfigStore : CallerStore
             null,
             cancellation
         );
-
-    public async ValueTask<ConfigState> ReadAsync(CancellationToken cancellation) =>
-        State(await ReadForWorkAsync(cancellation));
-
-    /// <summary>
-    /// The state for services: the newest one if this member can get it, otherwise that of this member.
-    /// </summary>
-    public async ValueTask<ConfigState> ReadToServeAsync(CancellationToken cancellation)
-    {
-        var (view, isNewest) = await ReadIfPossibleAsync(cancellation);
-
-        // A page says itself that its server has no leader.
-        return new(view, _caches, Rights(view))
-        {
-            IsStale = !isNewest && !IsForPage,
-            Checkpoint = Context is null ? LongWork.Step : Context.Deadline.Check,
-        };
-    }
 
     /// <summary>
     /// Plans a transaction from the newest state and commits it. After a conflict it is planned again, so every check
@@ -262,8 +195,8 @@ public sealed class ConfigStore : CallerStore
             return await work(State(View(), Context.Deadline.Check));
         }
 
-        client ??= workClass.Fairness == Fairness.User ? UserOrAddress : Context?.Address ?? "";
-        using var permit = await _admission.Scheduler(workClass).AcquireAsync(client, cancellation);
+        client ??= workClass.Fairness == Fairness.User && User.Length > 0 ? User : Context?.Address ?? "";
+        using var permit = await Admission.Scheduler(workClass).AcquireAsync(client, cancellation);
         return await work(State(View(), permit.Deadline.Check));
     }
 

@@ -184,7 +184,7 @@ public static class EffectiveEndpoints
     {
         var page = Page.From(limit ?? 0, after ?? "");
         var (all, _) = await fleet.ListAsync(
-            access.InTurn(http),
+            access.Store(http),
             ConfigNames.Application(app, "app"),
             ConfigNames.Environment(env, "env"),
             http.RequestAborted,

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Concord.Configuration.Storage;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
 using Concord.Store;
@@ -10,10 +9,10 @@ using Microsoft.Extensions.Options;
 namespace Concord.Api.Native.Configs.Rest;
 
 /// <summary>
-/// Lets calls take turns, and counts their answers. JSON is written in small parts, but the objects that it is written
+/// Charges responses to the request's account. JSON is written in small parts, but the objects that it is written
 /// from stay in memory until the client has read the last part.
 /// </summary>
-public sealed class RestMemory(ConfigCallLimiter turns, IOptions<JsonOptions> json)
+public sealed class RestMemory(IOptions<JsonOptions> json)
 {
     /// <summary>The objects take about this many times the size of their JSON.</summary>
     private const int Copies = 2;
@@ -21,7 +20,6 @@ public sealed class RestMemory(ConfigCallLimiter turns, IOptions<JsonOptions> js
     public async ValueTask<object?> FilterAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         var http = context.HttpContext;
-        using var turn = turns.Begin(http);
         var result = await next(context);
         var answer = (result as INestedHttpResult)?.Result ?? result;
         if (

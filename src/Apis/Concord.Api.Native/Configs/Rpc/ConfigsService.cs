@@ -286,7 +286,7 @@ public sealed class ConfigsService(
             request.Environment.Length == 0 ? null : ConfigNames.Environment(request.Environment, "environment");
         var page = Page.From(request.Limit, request.After);
         var (all, silent) = await fleet.ListAsync(
-            access.InTurn(context.GetHttpContext()),
+            access.Store(context.GetHttpContext()),
             application,
             environment,
             context.CancellationToken,
