@@ -217,8 +217,7 @@ public sealed class DraftWritingTests
     [InlineData("a=2\n", "a=3\n", "This replaces what bob had drafted: a.")]
     [InlineData("# why\na=1\n", "a=3\n", "This replaces the draft of bob.")]
     [InlineData(null, "a=1\n", "This replaces the draft of bob.")]
-    [InlineData("a=2\n", null, "This replaces the draft of bob.")]
-    public async Task A_file_without_a_base_replaces_a_draft_with_a_note(string? drafted, string? file, string note)
+    public async Task A_file_without_a_base_replaces_a_draft_with_a_note(string? drafted, string file, string note)
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ci", "a=1\n");
@@ -512,9 +511,9 @@ public sealed class DraftWritingTests
         );
         Assert.Contains("ann has drafted", error.Message, StringComparison.Ordinal);
         await ConfigErrors.Of(
-            () => centre.Drafts.PutAsync(Orders, null, "bob", default, "1"),
+            () => centre.Drafts.PutAsync(Orders, null, "bob", default),
             ConfigErrorCode.Conflict,
-            "if_match"
+            "document"
         );
 
         var both = await PutAsync(centre, "bob", "a=1\nb=6\n", "1");

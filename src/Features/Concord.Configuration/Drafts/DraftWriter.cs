@@ -67,7 +67,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             Anything => Present is null ? throw Gone() : document,
             Overwrite => document,
             Nothing => Present is null ? document : throw Collision([], 0, MatchField),
-            null => PutWithoutBase(document),
+            null => document is null ? RemoveWithoutBase() : PutWithoutBase(document),
             _ when IsPresent(match) => Rebase(document),
             _ => PutOnOlder(document, match, settled),
         };
@@ -337,9 +337,9 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     }
 
     /// <summary>A document without a base is taken as it is. Notes say whose work it takes back.</summary>
-    private ConfigDocument? PutWithoutBase(ConfigDocument? document)
+    private ConfigDocument PutWithoutBase(ConfigDocument document)
     {
-        var hasNamedKeys = document is not null && NoteReplaced(document);
+        var hasNamedKeys = NoteReplaced(document);
         if (_draft is not null && !IsOwnDraft && !hasNamedKeys)
         {
             var writers = state.Rights.MayReadDraft(path)
@@ -348,7 +348,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             _notes.Add($"This replaces the draft of {writers}.");
         }
 
-        if (document is not null && _head is not null && state.Rights.MayRead(path))
+        if (_head is not null && state.Rights.MayRead(path))
         {
             if (!_head.Removed)
             {
@@ -364,6 +364,19 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         }
 
         return document;
+    }
+
+    /// <summary>A deletion must be forced if others have drafted changes.</summary>
+    private ConfigDocument? RemoveWithoutBase()
+    {
+        if (_draft is null || IsOwnDraft)
+        {
+            return null;
+        }
+
+        RequireSight("document");
+        var collisions = DocumentMerge.Merge(path, DraftBase, _draft.Record.Document, null).Collisions;
+        return collisions.Count == 0 ? null : throw Collision(collisions, _draft.Record.BaseRelease, "document");
     }
 
     private void NoteUndone(Dictionary<string, long> undone)
