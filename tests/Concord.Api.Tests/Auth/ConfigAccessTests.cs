@@ -140,7 +140,8 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         {
             await using var client = Server.Client(user, "password");
             var document = new ConfigurationDocument(DocumentFormat.Properties, content);
-            return await client.Configs.PutDraftAsync(Path("orders/prod"), document, author.Length > 0 ? author : user);
+            var condition = new DraftCondition { Author = author.Length > 0 ? author : user, IfMatch = "2" };
+            return await client.Configs.PutDraftAsync(Path("orders/prod"), document, condition);
         }
     }
 

@@ -1,9 +1,9 @@
 using System.Net;
+using Concord.Admission;
 using Concord.Agent;
 using Concord.Agent.Forwarding;
 using Concord.Client;
 using Concord.Client.Connection;
-using Concord.Configuration.Storage;
 using Concord.Tests.Auth;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -61,10 +61,10 @@ public sealed class ServerCallsTests
     {
         var folder = Directory.CreateTempSubdirectory("concord-agent-");
         await using var server = await AuthServer.StartAsync();
-        var turns = server.Server.Services.GetRequiredService<ConfigCallLimiter>();
-        for (var i = 0; i < turns.Places; i++)
+        var reads = server.Server.Services.GetRequiredService<AdmissionControl>().Scheduler(WorkClass.ConfigRead);
+        for (var i = 0; i < reads.Class.Concurrency; i++)
         {
-            await turns.Reading.EnterAsync("others", Stop);
+            await reads.OccupyAsync("others", Stop);
         }
 
         await using (var agent = await StartAgentAsync(server, folder))
