@@ -22,6 +22,8 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
     /// <summary>A timer cannot wait longer than about fifty days. It costs nothing to wake up earlier.</summary>
     private static readonly TimeSpan AlarmMax = TimeSpan.FromDays(1);
 
+    private static readonly TimeSpan AlarmDelayMax = TimeSpan.FromMilliseconds(100);
+
     private readonly ILogger _log;
 
     // A signal, not a queue: one pending signal is enough.
@@ -316,8 +318,15 @@ internal abstract class ReconnectingDuplexStream<TRequest, TResponse> : Reconnec
             {
                 lock (Gate)
                 {
+                    var planned = Time.GetTimestamp();
                     var next = TakeDue_NeedsGate(due);
                     _alarm.Change(next < AlarmMax ? next : AlarmMax, Timeout.InfiniteTimeSpan);
+
+                    // The alarm is relative, so it is late by any pause since the clock was read. Then it is set again.
+                    if (Time.GetElapsedTime(planned) >= AlarmDelayMax)
+                    {
+                        Wake();
+                    }
 
                     // A further request does not extend the time for an answer that is expected already, but it can
                     // shorten it.
