@@ -36,6 +36,7 @@ public sealed class ClusterAccessTests
         );
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_member_that_missed_the_start_of_access_control_does_not_act_for_nobody()
     {
@@ -168,6 +169,7 @@ public sealed class ClusterAccessTests
         }
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_member_without_a_leader_does_not_confirm_a_guess_of_hidden_settings()
     {

@@ -5,6 +5,7 @@ namespace Concord.Tests.Auth;
 /// <summary>
 /// The API refuses a caller before it has read the request. In the JSON API this must not look like a lost call.
 /// </summary>
+[ResourceTest]
 public sealed class JsonRefusalTests
 {
     [Theory]

@@ -68,6 +68,7 @@ public sealed class LostRightsTests : IAsyncLifetime
         }
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_client_that_loses_its_permission_loses_its_instances_even_if_it_does_not_read()
     {

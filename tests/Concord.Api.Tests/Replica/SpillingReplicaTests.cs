@@ -129,6 +129,7 @@ public sealed class SpillingReplicaTests : IDisposable
         AssertHistory(replica);
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, false)]

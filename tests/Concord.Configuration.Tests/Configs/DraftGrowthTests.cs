@@ -25,6 +25,7 @@ public sealed class DraftGrowthTests
         );
     }
 
+    [ResourceTest]
     [Fact]
     public void A_merge_measures_TOML_again_after_it_has_replaced_its_placeholders()
     {

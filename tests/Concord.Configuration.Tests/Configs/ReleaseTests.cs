@@ -801,6 +801,7 @@ public sealed class ReleaseTests
     /// <summary>
     /// The test counts the allocations of the planning, because the time would depend on the machine.
     /// </summary>
+    [ResourceTest]
     [Fact]
     public async Task A_release_costs_what_it_touches_and_not_what_is_stored()
     {
@@ -889,6 +890,7 @@ public sealed class ReleaseTests
         Assert.Equal(1, (await centre.PublishAsync("orders/prod/part1")).Plan.Number);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task Defaults_have_the_limit_of_a_view_even_if_the_environment_replaces_them()
     {

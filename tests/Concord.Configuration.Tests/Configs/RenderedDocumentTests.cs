@@ -71,6 +71,7 @@ public sealed class RenderedDocumentTests
                     }
             );
 
+    [SystemTest]
     [Theory]
     [InlineData(ConfigFormat.Json)]
     [InlineData(ConfigFormat.Yaml)]

@@ -178,6 +178,7 @@ public sealed class RegionTests
         await SetAsync(world[0], "first", "smaller");
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_region_that_is_cut_off_serves_what_it_has_and_changes_nothing()
     {
@@ -261,6 +262,7 @@ public sealed class RegionTests
     /// <summary>
     /// The operator who changes the list disappears after the regions have stopped accepting changes.
     /// </summary>
+    [SystemTest]
     [Fact]
     public async Task The_regions_continue_a_change_of_the_list_that_was_interrupted()
     {

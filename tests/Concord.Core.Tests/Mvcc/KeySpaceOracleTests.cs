@@ -22,6 +22,7 @@ public sealed class KeySpaceOracleTests
     [Fact]
     public void Many_keys_in_a_deep_tree() => Check(KeySpaceGen.Many, steps: 900, runs: 12 * Effort);
 
+    [SystemTest]
     [Fact]
     public void Few_keys_with_spilled_history() =>
         Check(KeySpaceGen.Few, steps: 160, runs: 2_000 * Effort, spills: true);

@@ -7,6 +7,7 @@ namespace Concord.Tests.Raft;
 /// </summary>
 public sealed class ClusterFaultTests
 {
+    [SystemTest]
     [Fact]
     public void Safety_holds_in_every_step_and_the_group_recovers_when_faults_end()
     {

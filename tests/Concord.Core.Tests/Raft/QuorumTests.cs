@@ -68,6 +68,7 @@ public sealed class QuorumTests
     /// The reason why changes are safe (section 6): a majority of the old configuration and one of the new always share
     /// a member.
     /// </summary>
+    [SystemTest]
     [Fact]
     public void Majorities_before_and_after_each_step_of_a_change_meet() =>
         Gen.Select(Ids.Where(ids => ids.Length > 0), Changes, Gen.Int[0, 2])

@@ -150,6 +150,7 @@ public sealed class GossipSimulationTests
     /// <summary>
     /// Makes sure that false deaths are counted: with these options, members suspect at once and ask no helpers.
     /// </summary>
+    [SystemTest]
     [Fact]
     public void A_detector_that_is_wrong_is_noticed()
     {

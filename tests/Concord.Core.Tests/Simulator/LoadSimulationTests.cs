@@ -47,6 +47,7 @@ public sealed class LoadSimulationTests
         );
     }
 
+    [SystemTest]
     [Fact]
     public void Unknown_capacities_are_found_from_the_load()
     {
@@ -57,6 +58,7 @@ public sealed class LoadSimulationTests
         );
     }
 
+    [SystemTest]
     [Fact]
     public void Known_capacities_need_only_weights() =>
         Assert.True(Run("sizes", "weighted").Percentile(0.99) < Run("sizes", "round_robin").Percentile(0.99) / 2);
@@ -84,6 +86,7 @@ public sealed class LoadSimulationTests
     /// An instance that fails at once seems to be the fastest. Without ejection, only the additional load for failures
     /// keeps calls away from it.
     /// </summary>
+    [SystemTest]
     [Fact]
     public void An_instance_that_fails_draws_no_calls_and_ejection_ends_them()
     {

@@ -9,6 +9,12 @@ namespace Concord.Tests.Simulator;
 /// </summary>
 public sealed class SimulationTests
 {
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Promises_hold_in_one_run(bool hasStore) => RunReport.Of(2, new() { HasStore = hasStore }).ThrowIfFailed();
+
+    [SystemTest]
     [Fact]
     public void A_seed_is_one_run_bit_for_bit()
     {

@@ -195,6 +195,7 @@ public sealed class ClusterPageTests
     }
 
     /// <summary>The key that protects forms cannot be stored then, and nobody needs it to read a page.</summary>
+    [SystemTest]
     [Fact]
     public async Task A_console_that_is_first_opened_without_a_majority_shows_its_pages()
     {

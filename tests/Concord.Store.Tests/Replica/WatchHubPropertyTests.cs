@@ -9,6 +9,7 @@ namespace Concord.Tests.Replica;
 /// lost, repeated or out of order, no revision may be split, and a watch is cancelled only if a compaction has removed
 /// its events.
 /// </summary>
+[SystemTest]
 public sealed class WatchHubPropertyTests
 {
     private const int Keys = 12;
