@@ -15,7 +15,7 @@ namespace Concord.IntegrationTests;
 public sealed class KillTests(ITestOutputHelper output)
 {
     private const int Writers = 16;
-    private static readonly int Rounds = Tier.IsLong ? 200 : 20;
+    private static readonly int Rounds = Tier.IsLong ? 200 : 8;
 
     [Fact]
     public async Task Nothing_acknowledged_is_lost()

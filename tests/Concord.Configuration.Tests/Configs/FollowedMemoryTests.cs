@@ -201,6 +201,7 @@ public sealed class FollowedMemoryTests : IAsyncDisposable
         Assert.Equal(2, _centre.Hub.ViewCount);
     }
 
+    [ResourceTest]
     [Fact]
     public async Task A_view_that_is_too_large_takes_only_one_permit_to_be_refused()
     {

@@ -12,7 +12,8 @@ public sealed class SimulationTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Promises_hold_in_one_run(bool hasStore) => RunReport.Of(2, new() { HasStore = hasStore }).ThrowIfFailed();
+    public void Promises_hold_in_one_run(bool hasStore) =>
+        RunReport.Of(2, new() { HasStore = hasStore }).ThrowIfFailed();
 
     [SystemTest]
     [Fact]

@@ -1,5 +1,6 @@
 namespace Concord.IntegrationTests.Upgrades;
 
+[SystemTest]
 public sealed class HelpReaderTests
 {
     [Fact]
