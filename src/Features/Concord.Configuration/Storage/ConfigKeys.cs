@@ -70,9 +70,6 @@ public static class ConfigKeys
     public static KeyRange HistoryBefore(string application, string environment, long before) =>
         new(History(application, environment, 0), History(application, environment, before));
 
-    public static KeyRange HistoryAfter(string application, string environment, long after) =>
-        new(History(application, environment, after + 1), History(application, environment, long.MaxValue));
-
     /// <summary>The release number at the end of a key.</summary>
     public static long NumberOf(KeyVersion item) =>
         long.Parse(Encoding.UTF8.GetString(item.Key.Span[^10..]), CultureInfo.InvariantCulture);

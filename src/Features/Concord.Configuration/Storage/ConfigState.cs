@@ -461,22 +461,6 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             );
     }
 
-    /// <summary>True if a later release has touched one of the scopes. It reads no heads, so it is fast.</summary>
-    /// <param name="before">The last release of an earlier state.</param>
-    public bool HasReleaseAfter((long Number, long Revision) before, IEnumerable<Scope> scopes)
-    {
-        var last = LastRelease();
-
-        // If the numbers have begun again, the history does not tell what has changed.
-        return last != before && (last.Number <= before.Number || scopes.Any(IsTouched));
-
-        bool IsTouched(Scope scope)
-        {
-            var later = ConfigKeys.HistoryAfter(scope.Application, scope.Environment, before.Number);
-            return Read(store, new(later) { Limit = 1 }).Items.Count > 0;
-        }
-    }
-
     /// <summary>The newest release that touched an application in an environment; 0 if none did.</summary>
     public long LastRelease(string application, string environment) =>
         Newest(ConfigKeys.HistoryBefore(application, environment, long.MaxValue), 1)
