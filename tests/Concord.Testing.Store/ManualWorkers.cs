@@ -12,6 +12,14 @@ public sealed class ManualWorkers : IWorkerPool
 
     public void Post(Action work) => _queue.Enqueue(work);
 
+    public void RunAll()
+    {
+        while (_queue.TryDequeue(out var work))
+        {
+            work();
+        }
+    }
+
     /// <summary>False if no work waits.</summary>
     public bool RunNext()
     {

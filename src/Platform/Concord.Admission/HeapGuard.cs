@@ -67,14 +67,6 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
     /// <summary>The full collections in a row that took longer than the time before them.</summary>
     private int _inRow;
 
-    private int _shortages;
-
-    /// <summary>
-    /// How often room was needed. Closing a connection does not stop the work of its calls, so long work ends itself
-    /// when this number changes.
-    /// </summary>
-    public int Shortages => Volatile.Read(ref _shortages);
-
     /// <param name="makeRoom">Gets the bytes that are alive, and the limit of the heap.</param>
     /// <param name="dropPooled">Empties the pools that only this program has.</param>
     public static HeapGuard OfProcess(Action<long, long> makeRoom, Action? dropPooled = null)
@@ -101,7 +93,6 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
             if (_alive >= Math.Max(full, _closedAt + (_step / 2)))
             {
                 _closedAt = _alive;
-                Interlocked.Increment(ref _shortages);
                 makeRoom(_alive);
             }
         }

@@ -2,8 +2,8 @@ using static Concord.Admission.Fairness;
 
 namespace Concord.Admission;
 
-// The work classes of the server, the agent and the gateway. Work that holds a permit may only acquire a class further
-// down in its section, or two requests could wait for each other.
+// The work classes of the server, the agent and the gateway. Work that holds a permit may acquire another class of its
+// section only if that is further down. Otherwise two requests could wait for each other.
 public sealed partial record WorkClass
 {
     private static readonly long Memory = ProcessLimits.MemoryBytes;

@@ -30,11 +30,11 @@ public sealed class OverloadTests
     [Fact]
     public void Unused_memory_closes_nobody_and_each_shortage_is_noticed_at_the_same_size()
     {
-        var (resident, alive) = (800L, 500L);
+        var (resident, alive, shortages) = (800L, 500L, 0);
         var memory = new ResidentMemory(1000, () => resident, () => resident = alive, _time);
-        using var guard = new HeapGuard(memory, _ => alive = 100);
+        using var guard = new HeapGuard(memory, _ => (alive, shortages) = (100, shortages + 1));
         guard.Check();
-        Assert.Equal(0, guard.Shortages);
+        Assert.Equal(0, shortages);
 
         for (var round = 1; round <= 3; round++)
         {
@@ -43,7 +43,7 @@ public sealed class OverloadTests
             _time.Advance(ResidentMemory.ClosingTime);
             guard.Check();
             guard.Check();
-            Assert.Equal((round, 100L), (guard.Shortages, resident));
+            Assert.Equal((round, 100L), (shortages, resident));
         }
     }
 
@@ -132,7 +132,7 @@ public sealed class OverloadTests
             SpinWait.SpinUntil(
                 () =>
                 {
-                    while (_workers.RunNext()) { }
+                    _workers.RunAll();
                     return all.IsCompleted;
                 },
                 Wait.Bound

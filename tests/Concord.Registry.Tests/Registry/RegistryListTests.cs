@@ -276,12 +276,14 @@ public sealed class RegistryListTests : IAsyncDisposable
     [Fact]
     public async Task Checks_do_not_go_on_while_many_results_wait_for_the_store()
     {
-        var schedule = new CheckSchedule(TestAdmission.Create(), _centre.Time, static _ => { });
+        var workers = new ManualWorkers();
+        var admission = new AdmissionControl(_centre.Time, StoreException.Overloaded) { Workers = workers };
+        var schedule = new CheckSchedule(admission, _centre.Time, static _ => { });
         var check = new CheckSpec(CheckKind.Tcp, "", "", 1000, 1000, 1, 1);
         var (stored, writing) = (new TaskCompletionSource(), 0);
         using var stop = new CancellationTokenSource();
 
-        // On this thread of the pool, the timers run their checks before the clock returns.
+        // On this thread of the pool, timers and workers run their checks before they return.
         var checks = await Task.Run(() =>
         {
             var all = Enumerable
@@ -301,12 +303,20 @@ public sealed class RegistryListTests : IAsyncDisposable
                 )
                 .ToList();
             _centre.Time.Advance(TimeSpan.FromSeconds(1));
+            workers.RunAll();
             return all;
         });
 
-        Assert.InRange(Volatile.Read(ref writing), 1, 128);
+        Assert.Equal(WorkClass.ServiceCheck.Concurrency, writing);
         stored.SetResult();
-        await Wait.UntilAsync(() => Volatile.Read(ref writing) == 500, "all results are written");
+        await Wait.UntilAsync(
+            () =>
+            {
+                workers.RunAll();
+                return Volatile.Read(ref writing) == 500;
+            },
+            "all results are written"
+        );
         await stop.CancelAsync();
         await Task.WhenAll(checks).WaitAsync(Wait.Bound);
     }
@@ -315,17 +325,17 @@ public sealed class RegistryListTests : IAsyncDisposable
     public async Task Other_work_does_not_wait_for_all_checks_that_fail_at_once()
     {
         const int Count = 500;
-        var schedule = new CheckSchedule(TestAdmission.Create(), _centre.Time, static _ => { });
+        var workers = new ManualWorkers();
+        var admission = new AdmissionControl(_centre.Time, StoreException.Overloaded) { Workers = workers };
+        var schedule = new CheckSchedule(admission, _centre.Time, static _ => { });
         var check = new CheckSpec(CheckKind.Tcp, "", "", 1000, 1000, 1, 1);
         var probed = 0;
 
-        // This scheduler is like a pool with one thread.
-        var pool = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
-        var before = await Task.Factory.StartNew(RunAsync, default, TaskCreationOptions.None, pool).Unwrap();
+        var (atOnce, inThreadPool) = await Task.Run(RunAsync);
 
-        Assert.InRange(before, 1, Count / 2);
+        Assert.Equal((0, WorkClass.ServiceCheck.Concurrency), (atOnce, inThreadPool));
 
-        async Task<int> RunAsync()
+        async Task<(int, long)> RunAsync()
         {
             using var stop = new CancellationTokenSource();
             var checks = Enumerable
@@ -333,8 +343,7 @@ public sealed class RegistryListTests : IAsyncDisposable
                 .Select(_ => schedule.RunAsync("web", check, Probe, static (_, _) => Task.CompletedTask, stop.Token))
                 .ToList();
             _centre.Time.Advance(TimeSpan.FromMilliseconds(500));
-            await Task.Yield();
-            var seen = probed;
+            var seen = (probed, workers.Backlog);
             await stop.CancelAsync();
             await Task.WhenAll(checks).WaitAsync(Wait.Bound);
             return seen;

@@ -1,7 +1,6 @@
 using Concord.Admission;
 using Concord.Http.Grpc;
 using Concord.Http.Http2;
-using Concord.Store;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
@@ -10,8 +9,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Concord.Http.Calls;
 
 /// <summary>
-/// The part of the <see cref="MemoryBudget"/> that one call takes. It covers the call itself, an incomplete message from
-/// its client, the unread part of its answer, and its watches. Connections of Redis clients count as calls.
+/// What the transport charges for one request: the request itself, an incomplete message from its client, the unread
+/// part of its response, and its watches. Connections of Redis clients count as requests.
 /// </summary>
 /// <param name="isWithin">The client is a part of this process, such as the JSON gateway.</param>
 public sealed class RequestMemory(MemoryBudget memory, string address, bool isWithin = false) : IDisposable
@@ -65,9 +64,6 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
         _headers = headerBytes > LeanCall.SmallBytes ? headerBytes : 0;
         return TrySet(ref _request, 0);
     }
-
-    /// <summary>Creates the counter for memory that may be used longer than the call.</summary>
-    public ViewMemory Keep() => new(memory, address);
 
     /// <summary>A read may still be running at this time. That read reserves no more memory.</summary>
     public void Dispose()
