@@ -585,7 +585,9 @@ internal sealed class RegistrationStream : ReconnectingDuplexStream<V1.RegisterR
                 told = _told.Task;
             }
 
-            if (await Task.WhenAny(told, _completion.Task).ConfigureAwait(false) == _completion.Task)
+            // If both have completed, WhenAny may return either. A confirmation stays valid after the end.
+            await Task.WhenAny(told, _completion.Task).ConfigureAwait(false);
+            if (!told.IsCompleted)
             {
                 await _completion.Task.ConfigureAwait(false);
                 throw new ConcordUnavailableException("The registration has ended.");
