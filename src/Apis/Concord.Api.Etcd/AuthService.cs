@@ -1,7 +1,7 @@
 using Concord.AccessControl;
 using Concord.Admission;
+using Concord.Api.Errors;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Concord.Http.Grpc;
 using Concord.Http.InProcess;
 using Concord.Mvcc;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using Concord.Api.Errors;
 using Concord.EtcdBackend;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Operations;
 using Concord.Protocol.Etcd;

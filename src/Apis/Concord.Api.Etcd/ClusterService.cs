@@ -1,4 +1,4 @@
-using Concord.Http.Errors;
+using Concord.Api.Errors;
 using Concord.Operations;
 using Concord.Protocol.Etcd;
 using Concord.Store;

@@ -1,4 +1,4 @@
-using Concord.Http.Errors;
+using Concord.Api.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Store;

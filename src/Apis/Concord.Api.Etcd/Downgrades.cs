@@ -1,5 +1,5 @@
 using System.Text;
-using Concord.Http.Errors;
+using Concord.Api.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;

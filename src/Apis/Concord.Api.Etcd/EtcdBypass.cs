@@ -1,4 +1,4 @@
-using Concord.Http.Errors;
+using Concord.Api.Errors;
 using Concord.Http.Grpc;
 using Concord.Http.Http2;
 using Concord.Mvcc;

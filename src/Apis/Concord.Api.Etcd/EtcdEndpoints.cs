@@ -11,6 +11,7 @@ public static class EtcdEndpoints
     {
         services.AddSingleton<EtcdLimits>();
         services.AddSingleton<EtcdStore>();
+        services.AddSingleton<KvResponseMemory>();
         services.AddSingleton<EtcdStreams>();
         services.AddSingleton<WatchBacklogs>();
         services.AddSingleton<Downgrades>();

@@ -1,6 +1,6 @@
 using Concord.Admission;
+using Concord.Api.Errors;
 using Concord.Http;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;

@@ -1,5 +1,5 @@
 using Concord.Admission;
-using Concord.Http.Errors;
+using Concord.Api.Errors;
 using Concord.Store;
 using Grpc.Core;
 

@@ -47,7 +47,7 @@ public sealed class KvFastPath
 
     private readonly IStore _store;
     private readonly IOptions<GrpcServiceOptions> _grpc;
-    private readonly CallGate _gate;
+    private readonly KvResponseMemory _responses;
     private readonly NewMember _newMember;
     private readonly CallerAuthenticator _callers;
     private readonly ILogger<KvFastPath> _logger;
@@ -61,13 +61,13 @@ public sealed class KvFastPath
         LeaseService leases,
         IStore store,
         IOptions<GrpcServiceOptions> grpc,
-        CallGate gate,
+        KvResponseMemory responses,
         NewMember newMember,
         CallerAuthenticator callers,
         ILogger<KvFastPath> logger
     )
     {
-        (_store, _grpc, _gate, _newMember, _logger, _ended) = (store, grpc, gate, newMember, logger, Ended);
+        (_store, _grpc, _responses, _newMember, _logger, _ended) = (store, grpc, responses, newMember, logger, Ended);
         _callers = callers;
         _bypass = new(
             calls,
@@ -99,7 +99,7 @@ public sealed class KvFastPath
             [nameof(KvService.Txn)] = Bind<TxnRequest, TxnResponse, MessageWriter<TxnResponse>>(
                 TxnRequest.Parser,
                 (request, http) => calls.TxnAsync(request, http, CancellationToken.None),
-                countRequest: CallGate.CountRequest
+                countRequest: GrpcCharges.ChargeMessage
             ),
         }.ToFrozenDictionary();
     }
@@ -188,7 +188,7 @@ public sealed class KvFastPath
             parser.WithDiscardUnknownFields(true),
             call,
             _grpc.Value.MaxReceiveMessageSize ?? int.MaxValue,
-            _gate.CountAnswer,
+            _responses.CountAnswer,
             _logger,
             leavesDeadline,
             countRequest

@@ -1,7 +1,7 @@
 using Concord.Admission;
+using Concord.Api.Errors;
 using Concord.Api.Etcd.Json;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Concord.Http.Grpc;
 using Concord.Http.InProcess;
 using Concord.Mvcc;
@@ -18,7 +18,7 @@ namespace Concord.Api.Etcd;
 /// and <see cref="KvFastPath"/> calls the four frequent ones directly. Refusals are <see cref="RpcException"/>.
 /// </summary>
 /// <remarks>A call that bypasses the web server has no request. It brings its caller, and it reads little.</remarks>
-public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBase
+public sealed class KvService(EtcdStore store, KvResponseMemory? responses = null) : KV.KVBase
 {
     public async ValueTask<RangeAnswer> RangeAsync(
         RangeRequest request,
@@ -114,7 +114,11 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
             if (!isSmall)
             {
                 var bytes = UnseenWrites.RequireRoom(transaction, (TransactionResult)result.Result!, store.Limits);
-                if (bytes > LongAnswer.DirectBytes && http is not null && gate?.TryHoldAnswer(http, bytes) == false)
+                if (
+                    bytes > LongAnswer.DirectBytes
+                    && http is not null
+                    && responses?.TryHoldAnswer(http, bytes) == false
+                )
                 {
                     throw EtcdErrors.AppliedWithoutAnswer(LongAnswer.DirectBytes);
                 }
@@ -133,7 +137,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
             isSmall
             && http is not null
             && answer.CalculateSize() is > LongAnswer.DirectBytes and var size
-            && gate?.TryHoldAnswer(http, LeanCall.PrefixBytes + size) == false
+            && responses?.TryHoldAnswer(http, LeanCall.PrefixBytes + size) == false
         )
         {
             throw OnlyReads(request)
@@ -347,14 +351,14 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
         EtcdStore.Require(view.CheckAccess(caller, operation));
         StoredSecrets.RequireNoComparison(view, caller, operation);
         var found = StoredSecrets.Hide(view.Auth, caller, store.Range(view, operation));
-        if (http is null || gate is null)
+        if (http is null || responses is null)
         {
             return found;
         }
 
         // A list may have room for twice as many pairs.
         var bytes = (long)IntPtr.Size * (found.Items is List<KeyVersion> list ? list.Capacity : found.Items.Count);
-        if (bytes > LeanCall.SmallBytes && !gate.TryHoldList(http, bytes))
+        if (bytes > LeanCall.SmallBytes && !responses.TryHoldList(http, bytes))
         {
             throw EtcdErrors.TooManyRequests();
         }
@@ -365,7 +369,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
         if (pairBytes > (isStreamed ? LeanCall.SmallBytes : LeanCall.PartBytes))
         {
             var old = new OldValues(found.Items, pairBytes, view.CompactedRevision);
-            gate.FollowList(http, bytes, () => old.BytesAt(store.View));
+            responses.FollowList(http, bytes, () => old.BytesAt(store.View));
         }
 
         return found;
@@ -427,7 +431,7 @@ public sealed class KvService(EtcdStore store, CallGate? gate = null) : KV.KVBas
         var bytes = EtcdStore.WithHistory(view, transaction, (view, transaction) =>
             TransactionCost.Measure(view, transaction, store.Limits)
         );
-        if (bytes > LeanCall.SmallBytes && http is not null && gate?.TryHoldAnswer(http, bytes) == false)
+        if (bytes > LeanCall.SmallBytes && http is not null && responses?.TryHoldAnswer(http, bytes) == false)
         {
             throw EtcdErrors.TooManyRequests();
         }

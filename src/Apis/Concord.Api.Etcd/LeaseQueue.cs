@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Concord.Admission;
+using Concord.Api.Errors;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Store;
@@ -32,7 +32,7 @@ public sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, HttpC
     /// <exception cref="RpcException">There is no room for them.</exception>
     public static LeaseQueue ForWaiting(EtcdStore store, ReadOnlyMemory<byte> name, ServerCallContext context)
     {
-        CallGate.CountKept(context.GetHttpContext(), NameCopies * name.Length);
+        GrpcCharges.Retain(context.GetHttpContext(), NameCopies * name.Length);
         return new(store, name, context.GetHttpContext());
     }
 
@@ -92,7 +92,7 @@ public sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, HttpC
 
             if (http is not null)
             {
-                CallGate.CountKept(http, (NameCopies * name.Length) + ahead.Length);
+                GrpcCharges.Retain(http, (NameCopies * name.Length) + ahead.Length);
             }
 
             await WaitForDeleteAsync([ahead, own], revision + 1, cancellation).ConfigureAwait(false);

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Concord.Admission;
+using Concord.Api.Errors;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
@@ -174,7 +174,7 @@ public sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease.L
         if (request.Keys)
         {
             // The list counts before it is made, because many calls may ask for it at once.
-            CallGate.CountKept(context.GetHttpContext(), ListedBytes * view.CountLeaseKeys(lease));
+            GrpcCharges.Retain(context.GetHttpContext(), ListedBytes * view.CountLeaseKeys(lease));
             answer.Keys.AddRange(KeysOf(view, lease, store.Limits.AnswerBytesMax));
         }
 
@@ -209,7 +209,7 @@ public sealed class LeaseService(EtcdStore store, EtcdStreams streams) : Lease.L
     {
         var view = store.View;
         var answer = new LeaseLeasesResponse { Header = store.Header(view.Revision) };
-        CallGate.CountKept(context.GetHttpContext(), ListedBytes * view.LeaseCount);
+        GrpcCharges.Retain(context.GetHttpContext(), ListedBytes * view.LeaseCount);
         answer.Leases.AddRange(view.Leases().Select(lease => new LeaseStatus { ID = lease.Value }));
         return answer;
     }

@@ -1,8 +1,8 @@
 using Concord.Admission;
+using Concord.Api.Errors;
 using Concord.Api.Etcd.Alarms;
 using Concord.EtcdBackend;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Operations;
@@ -181,7 +181,7 @@ public sealed class MaintenanceService(
             // A single backup must always be possible, so only further ones count.
             if (isFurther)
             {
-                CallGate.CountKept(context.GetHttpContext(), BackendStream.KeptBytes(store.View));
+                GrpcCharges.Retain(context.GetHttpContext(), BackendStream.KeptBytes(store.View));
             }
 
             return BackendStream.SendAsync(

@@ -1,6 +1,6 @@
 using System.Text;
+using Concord.Api.Errors;
 using Concord.Connectors;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;

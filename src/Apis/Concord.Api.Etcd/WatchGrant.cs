@@ -1,5 +1,5 @@
+using Concord.Api.Errors;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Store;

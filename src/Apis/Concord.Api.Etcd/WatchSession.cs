@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
+using Concord.Api.Errors;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;

@@ -24,7 +24,7 @@ public static class NativeApi
     public static IServiceCollection AddNativeApi(this IServiceCollection services)
     {
         services.AddSingleton<NativeInterceptor>();
-        services.AddSingleton<RestMemory>();
+        services.AddSingleton<JsonResponseFilter>();
         services.AddProblemDetails();
         services.Configure<RouteHandlerOptions>(static routes => routes.ThrowOnBadRequest = true);
 
@@ -45,7 +45,7 @@ public static class NativeApi
     {
         var v1 = routes
             .MapGroup("/v1")
-            .AddEndpointFilter(routes.ServiceProvider.GetRequiredService<RestMemory>().FilterAsync)
+            .AddEndpointFilter(routes.ServiceProvider.GetRequiredService<JsonResponseFilter>().FilterAsync)
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status404NotFound);
         RegistryRest.Map(v1);

@@ -22,7 +22,8 @@ public sealed class RedisSession(
     CancellationToken closed
 )
 {
-    public const string NoMemory = $"ERR {CallGate.Message} Try again after a pause, or ask another member.";
+    public const string NoMemory =
+        $"ERR {MemoryBudget.ExhaustedMessage} Try again after a pause, or ask another member.";
 
     /// <summary>
     /// A client that has closed its side may still read, as netcat does. But a write does not always show that the

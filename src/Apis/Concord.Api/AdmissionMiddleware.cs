@@ -2,6 +2,7 @@ using Concord.Admission;
 using Concord.Api.Errors;
 using Concord.Http;
 using Concord.Http.Calls;
+using Concord.Http.Http2;
 using Concord.Http.InProcess;
 
 namespace Concord.Api;
@@ -10,7 +11,7 @@ namespace Concord.Api;
 /// Charges each request with its headers, body and response to the budget of its <see cref="EndpointPolicy"/>, and
 /// refuses it if the client has used up its share.
 /// </summary>
-public sealed class AdmissionMiddleware(AdmissionControl admission, CallGate calls, ILogger<AdmissionMiddleware> logger)
+public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<AdmissionMiddleware> logger)
 {
     /// <summary>
     /// HTTP/1 reads no further request while a call is open. Its connection may then have 64 KiB of requests and
@@ -22,6 +23,7 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, CallGate cal
     private const long ParameterBytes = 128;
 
     private readonly ConnectionsLog _log = new(logger);
+    private readonly FairScheduler _parsing = admission.Scheduler(WorkClass.Parsing);
 
     /// <summary>Charges the buffers of an HTTP/1 connection. It comes before all middlewares that respond.</summary>
     public Task ChargeConnectionAsync(HttpContext http, RequestDelegate next)
@@ -52,13 +54,13 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, CallGate cal
     {
         var request = http.Request;
         var budget = admission.Budget(http.Policy().Memory);
-        if (TryCharge(http, budget, CallGate.HeaderBytes(request.Headers) + ParsedBytes(request)) is not { } memory)
+        if (TryCharge(http, budget, StreamMemory.HeaderBytes(request.Headers) + ParsedBytes(request)) is not { } memory)
         {
             await RefuseAsync(http, budget).ConfigureAwait(false);
             return;
         }
 
-        await using var body = memory.Count(http, request.IsGrpc(), calls.OfParsing);
+        await using var body = memory.Count(http, request.IsGrpc(), _parsing);
         http.Features.Set(memory);
         var response = CountedAnswer.Begin(http, memory, () =>
             _log.AnswerRefused(memory.Address, budget.Used, budget.Limit)

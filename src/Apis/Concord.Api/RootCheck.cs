@@ -1,5 +1,5 @@
+using Concord.Api.Errors;
 using Concord.Http;
-using Concord.Http.Errors;
 using Concord.Mvcc;
 using Concord.Store;
 using Grpc.Core;

@@ -75,7 +75,7 @@ internal sealed class AdministrationService(
                 // Each backup encodes all users and roles at once. A single backup must always be possible.
                 if (isFurther)
                 {
-                    CallGate.CountKept(context.GetHttpContext(), store.View.Auth.SizeBytes);
+                    GrpcCharges.Retain(context.GetHttpContext(), store.View.Auth.SizeBytes);
                 }
 
                 return SnapshotStream.SendAsync(store, maintenance, responseStream, context.CancellationToken);

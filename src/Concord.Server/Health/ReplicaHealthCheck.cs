@@ -1,5 +1,5 @@
+using Concord.Api.Errors;
 using Concord.Api.Etcd.Alarms;
-using Concord.Http.Errors;
 using Concord.Protocol.Etcd;
 using Concord.Store;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

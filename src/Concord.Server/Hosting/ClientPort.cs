@@ -79,9 +79,9 @@ internal static class ClientPort
                 listen.UseTls(tls ?? throw new InvalidOperationException($"{url} has no certificate."));
             }
 
-            var gate = kestrel.ApplicationServices.GetRequiredService<CallGate>();
+            var memory = kestrel.ApplicationServices.GetRequiredService<ConnectionMemory>();
             listen.Use(next =>
-                connection => ChooseProtocolAsync(next, connection, gate, hasTls ? null : SocketOf(connection))
+                connection => ChooseProtocolAsync(next, connection, memory, hasTls ? null : SocketOf(connection))
             );
         }
 
@@ -94,7 +94,7 @@ internal static class ClientPort
     private static async Task ChooseProtocolAsync(
         ConnectionDelegate next,
         ConnectionContext connection,
-        CallGate gate,
+        ConnectionMemory memory,
         DirectSocket? socket
     )
     {
@@ -120,7 +120,7 @@ internal static class ClientPort
         }
 
         connection.Features.Get<ConnectionSlot>()?.Spoke();
-        await (isHttp2.Value ? ServeHttp2Async(next, connection, gate, socket) : ServeHttp1Async(next, connection));
+        await (isHttp2.Value ? ServeHttp2Async(next, connection, memory, socket) : ServeHttp1Async(next, connection));
     }
 
     private static Task ServeHttp1Async(ConnectionDelegate next, ConnectionContext connection)
@@ -132,7 +132,7 @@ internal static class ClientPort
     private static async Task ServeHttp2Async(
         ConnectionDelegate next,
         ConnectionContext connection,
-        CallGate gate,
+        ConnectionMemory memory,
         DirectSocket? socket
     )
     {
@@ -144,11 +144,11 @@ internal static class ClientPort
         }
 
         var address = ClientAddress.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
-        var streams = new HeldStreams(gate.CountStreams(address), TimeProvider.System);
+        var streams = new HeldStreams(memory.OfStreams(address), TimeProvider.System);
         var output = new BypassOutput(
             connection,
-            gate.CountWaiting(address),
-            gate.CountBatches(address),
+            memory.OfResponses(address),
+            memory.OfBatches(address),
             streams,
             socket
         );

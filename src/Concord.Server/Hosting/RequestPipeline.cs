@@ -3,6 +3,7 @@ using Concord.Api;
 using Concord.Api.Etcd;
 using Concord.Api.Etcd.Json;
 using Concord.Http.Calls;
+using Concord.Http.Http2;
 using Concord.Server.Hosting.Web;
 using Concord.Server.Telemetry;
 using Concord.Server.WebConsole;
@@ -21,7 +22,7 @@ internal static class RequestPipeline
         var refusals = new WebRefusals(services.GetRequiredService<ServerTelemetry>().Meter);
         var web = new WebGate(services.GetRequiredService<ServerOptions>(), admission, refusals);
 
-        app.Use(CallGate.WeighStream);
+        app.Use(StreamMemory.Weigh);
         foreach (var listener in services.GetServices<ProtocolListener>().Where(static one => one.Urls.Count > 0))
         {
             app.MapWhen(listener.HasAccepted, branch =>

@@ -45,7 +45,7 @@ internal static class Slices
         var admission = new AdmissionControl(TimeProvider.System, StoreException.Overloaded);
         services.AddSingleton(admission);
         services.AddSingleton(admission.Budget(MemoryPool.Requests));
-        services.AddSingleton<CallGate>();
+        services.AddSingleton<ConnectionMemory>();
         services.AddSingleton<AdmissionMiddleware>();
         services.AddSingleton(GuardHeap);
         services.AddHostedService(static all => all.GetRequiredService<HeapGuard>());
@@ -54,7 +54,7 @@ internal static class Slices
             TimeProvider.System,
             all.GetRequiredService<ILogger<Handshakes>>()
         ));
-        services.AddSingleton<RequestCounter>(CallGate.CountRequest);
+        services.AddSingleton<RequestCounter>(GrpcCharges.ChargeMessage);
         services.AddAuth(options);
         services.AddAdministration();
         services.AddEtcdApi();
@@ -109,7 +109,7 @@ internal static class Slices
     {
         var connections = services.GetRequiredService<ConnectionLimit>();
         var calls = services.GetRequiredService<MemoryBudget>();
-        var streams = services.GetRequiredService<CallGate>().OfStreams;
+        var streams = services.GetRequiredService<AdmissionControl>().Budget(MemoryPool.Streams);
         var log = new ConnectionsLog(services.GetRequiredService<ILogger<HeapGuard>>());
         var store = services.GetRequiredService<IStoreMaintenance>();
         var admission = services.GetRequiredService<AdmissionControl>();

@@ -1,4 +1,5 @@
 using System.Collections;
+using Concord.Admission;
 using Concord.Http.Calls;
 using Google.Protobuf;
 using Grpc.Core;
@@ -51,7 +52,7 @@ internal sealed class PageMemory(HttpContext http) : Interceptor
         }
     }
 
-    private RpcException NoRoom() => new(new(_refusal, CallGate.Message + " Try again after a pause."));
+    private RpcException NoRoom() => new(new(_refusal, MemoryBudget.ExhaustedMessage + " Try again after a pause."));
 
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request,

@@ -93,7 +93,7 @@ public sealed class ListingWriteTests
         admission.Budget(MemoryPool.Requests with { Limit = 1 << 20 });
         var kv = new KvService(
             new(TestAdmission.Create(), store, new(new())),
-            new(admission, NullLogger<CallGate>.Instance)
+            new(admission, NullLogger<KvResponseMemory>.Instance)
         );
         var put = new PutRequest { Key = EtcdServer.Bytes("a"), Value = ByteString.CopyFrom(new byte[600_000]) };
         var read = new RequestOp

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
+using Concord.Api.Errors;
 using Concord.Api.Etcd;
-using Concord.Http.Errors;
 using Concord.Http.Grpc;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;

@@ -101,7 +101,7 @@ public sealed class CountedObjectTests
         var read = await http.Request.BodyReader.ReadAsync(_cancellation);
         http.Request.BodyReader.AdvanceTo(read.Buffer.GetPosition(LeanCall.PrefixBytes));
 
-        CallGate.CountRequest(http, 0);
+        GrpcCharges.ChargeMessage(http, 0);
 
         Assert.True(memory.Used > Bytes);
     }

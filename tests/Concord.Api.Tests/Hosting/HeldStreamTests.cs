@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Protocol.Etcd;
@@ -25,7 +26,7 @@ public sealed class HeldStreamTests
     public async Task A_client_that_never_ends_its_requests_loses_its_connection_and_others_are_served()
     {
         await using var server = await AuthServer.StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallGate>().OfStreams;
+        var memory = server.Server.Services.GetRequiredService<AdmissionControl>().Budget(MemoryPool.Streams);
         memory.Give("others", (2 << 20) - memory.Limit);
         var others = memory.Used;
         using var client = await ConnectAsync(new(server.Url));
@@ -55,7 +56,7 @@ public sealed class HeldStreamTests
             new() { Key = Get().Key, Value = ByteString.CopyFrom(new byte[valueBytes]) },
             cancellationToken: TestContext.Current.CancellationToken
         );
-        var memory = server.Server.Services.GetRequiredService<CallGate>().OfStreams;
+        var memory = server.Server.Services.GetRequiredService<AdmissionControl>().Budget(MemoryPool.Streams);
         using var client = await ConnectAsync(new(server.Url), window);
 
         // A read of a given revision does not bypass Kestrel.
@@ -74,7 +75,7 @@ public sealed class HeldStreamTests
     public async Task The_ended_streams_of_a_silent_client_stop_counting()
     {
         await using var server = await AuthServer.StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallGate>().OfStreams;
+        var memory = server.Server.Services.GetRequiredService<AdmissionControl>().Budget(MemoryPool.Streams);
         using var client = await ConnectAsync(new(server.Url));
         ForEach(_ => client.Begin(Block("Unknown")));
         await client.PingAsync();
@@ -89,7 +90,7 @@ public sealed class HeldStreamTests
     public async Task A_body_counts_while_its_call_does_not_read_it()
     {
         await using var server = await AuthServer.StartAsync();
-        var memory = server.Server.Services.GetRequiredService<CallGate>().OfStreams;
+        var memory = server.Server.Services.GetRequiredService<AdmissionControl>().Budget(MemoryPool.Streams);
         using (var client = await ConnectAsync(new(server.Url), streamWindow: 0))
         {
             // This is a GET. Its answer waits for a window, so the stream stays.
@@ -120,7 +121,7 @@ public sealed class HeldStreamTests
             Assert.True(await call.ResponseStream.MoveNext(cancellation));
         }
 
-        Assert.Equal(0, server.Server.Services.GetRequiredService<CallGate>().OfStreams.Used);
+        Assert.Equal(0, server.Server.Services.GetRequiredService<AdmissionControl>().Budget(MemoryPool.Streams).Used);
     }
 
     [Fact]

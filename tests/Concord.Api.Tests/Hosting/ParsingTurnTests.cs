@@ -1,5 +1,6 @@
 using System.Net.WebSockets;
 using System.Text;
+using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Client;
@@ -54,7 +55,7 @@ public sealed class ParsingTurnTests
         var own = authority.Issue("server");
         await using var server = await TlsServer.StartAsync(new() { CertFile = own.File, KeyFile = own.KeyFile });
         using var http = server.Client(authority);
-        var places = server.Server.Services.GetRequiredService<CallGate>().OfParsing;
+        var places = server.Server.Services.GetRequiredService<AdmissionControl>().Scheduler(WorkClass.Parsing);
 
         Assert.True(await places.AssertQueuesAsync(() => call(http)));
     }

@@ -77,7 +77,7 @@ public sealed class ConfigMemoryTests
         memory.Give("others", 300_000 - memory.Limit);
 
         var refused = await Assert.ThrowsAsync<RpcException>(() => ListAsync(limit: 0));
-        Assert.Contains(CallGate.Message, refused.Status.Detail, StringComparison.Ordinal);
+        Assert.Contains(MemoryBudget.ExhaustedMessage, refused.Status.Detail, StringComparison.Ordinal);
         Assert.Equal(10, await ListAsync(limit: 10));
 
         async Task<int> ListAsync(int limit)
@@ -209,7 +209,7 @@ public sealed class ConfigMemoryTests
         await Wait.UntilAsync(() => memory.Used == 0, "earlier calls have ended");
         memory.Give("others", 8_000_000 - memory.Limit);
 
-        Assert.Contains(CallGate.Message, (await SendAsync()).Text, StringComparison.Ordinal);
+        Assert.Contains(MemoryBudget.ExhaustedMessage, (await SendAsync()).Text, StringComparison.Ordinal);
 
         // The form has no token, so it is given back.
         async Task<(HttpStatusCode Status, string Text)> SendAsync()
@@ -270,7 +270,7 @@ public sealed class ConfigMemoryTests
         using var refused = await http.GetAsync(path, Cancellation);
         Assert.Equal(refusal, refused.StatusCode);
         Assert.Contains(
-            CallGate.Message,
+            MemoryBudget.ExhaustedMessage,
             await refused.Content.ReadAsStringAsync(Cancellation),
             StringComparison.Ordinal
         );

@@ -73,7 +73,7 @@ public sealed class LargeConfigAnswerTests
     {
         const int Calls = 500;
         await using var server = await CollidingAsync(1, 10_000);
-        var memory = server.Server.Services.GetRequiredService<CallGate>().OfStreams;
+        var memory = server.Server.Services.GetRequiredService<AdmissionControl>().Budget(MemoryPool.Streams);
         using var client = await ConnectAsync(new(server.Url));
 
         // The answers have 20 MB together, which is far more than the buffers of the socket take.

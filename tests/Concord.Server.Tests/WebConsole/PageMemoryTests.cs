@@ -299,7 +299,7 @@ public sealed class PageMemoryTests
         using var refused = await http.GetAsync(path, Cancellation);
         Assert.Equal(refusal, refused.StatusCode);
         Assert.Contains(
-            CallGate.Message,
+            MemoryBudget.ExhaustedMessage,
             await refused.Content.ReadAsStringAsync(Cancellation),
             StringComparison.Ordinal
         );

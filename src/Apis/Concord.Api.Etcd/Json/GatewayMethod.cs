@@ -2,7 +2,7 @@ using System.Net.WebSockets;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Concord.Admission;
-using Concord.Http.Errors;
+using Concord.Api.Errors;
 using Concord.Http.InProcess;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;

@@ -2,8 +2,8 @@ using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using Concord.Api.Errors;
 using Concord.Http.Calls;
-using Concord.Http.Errors;
 using Google.Protobuf;
 using Grpc.Core;
 

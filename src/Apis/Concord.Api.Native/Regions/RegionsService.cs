@@ -1,6 +1,7 @@
+using Concord.Api.Errors;
 using Concord.Api.Native.Configs.Rpc;
+using Concord.Api.Native.Rpc;
 using Concord.Documents.Model;
-using Concord.Http.Errors;
 using Concord.Operations;
 using Concord.Paxos;
 using Concord.Protocol.V1;

@@ -5,7 +5,6 @@ using Concord.Api.Errors;
 using Concord.Api.Native.Configs.Rest;
 using Concord.Documents.Model;
 using Concord.Http;
-using Concord.Http.Errors;
 using Concord.Kernel;
 using Concord.Store;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -18,6 +17,13 @@ namespace Concord.Api.Native.Rest;
 /// </summary>
 internal sealed partial class RestErrorFormat : StandardErrorFormat
 {
+    private static readonly ApiError Fault = new(
+        ErrorKind.Internal,
+        "internal",
+        "The server failed to answer.",
+        "Find the trace id of this error in the server's log, and report the error."
+    );
+
     public override Task WriteAsync(HttpContext http, RequestError failure)
     {
         if (failure is not ConfigError error)
@@ -29,7 +35,7 @@ internal sealed partial class RestErrorFormat : StandardErrorFormat
         var characters = error.Collisions.Take(ConfigLimits.ProblemsListed).Sum(static one => one.Characters);
         return characters > 0 && http.Context().Memory?.TryResize(sizeof(char) * characters) == false
             ? base.WriteAsync(http, ApiError.Of(StoreException.Overloaded(MemoryBudget.ExhaustedMessage)))
-            : RestErrors.Of(error).ExecuteAsync(http);
+            : ConfigProblems.Of(error).ExecuteAsync(http);
     }
 
     public override async Task RunAsync(HttpContext http, RequestDelegate handler)
@@ -40,7 +46,7 @@ internal sealed partial class RestErrorFormat : StandardErrorFormat
         }
         catch (BadHttpRequestException e) when (!http.Response.HasStarted)
         {
-            await RestErrors.Of(Unreadable(e), e.StatusCode).ExecuteAsync(http);
+            await ConfigProblems.Of(Unreadable(e), e.StatusCode).ExecuteAsync(http);
             return;
         }
         catch (Exception e) when (!http.Response.HasStarted && !http.RequestAborted.IsCancellationRequested)
@@ -51,7 +57,7 @@ internal sealed partial class RestErrorFormat : StandardErrorFormat
                 http.Request.Method,
                 http.Request.Path
             );
-            await RestErrors.Internal().ExecuteAsync(http);
+            await WriteAsync(http, Fault);
             return;
         }
 
@@ -66,7 +72,7 @@ internal sealed partial class RestErrorFormat : StandardErrorFormat
             && Misread(http) is { } misread
         )
         {
-            await RestErrors.Of(misread, StatusCodes.Status400BadRequest).ExecuteAsync(http);
+            await ConfigProblems.Of(misread, StatusCodes.Status400BadRequest).ExecuteAsync(http);
         }
         else if (
             http.Response is { HasStarted: false, ContentLength: null or 0, ContentType: null }

@@ -1,6 +1,5 @@
 using Concord.Admission;
 using Concord.Api.Errors;
-using Concord.Api.Native.Configs.Rpc;
 using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;

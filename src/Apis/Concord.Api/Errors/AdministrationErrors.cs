@@ -1,4 +1,3 @@
-using Concord.Http.Errors;
 using Concord.Operations;
 using Concord.Protocol.V1;
 using Concord.Store;

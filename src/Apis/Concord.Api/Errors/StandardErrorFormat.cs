@@ -1,6 +1,5 @@
 using System.Globalization;
 using Concord.Http;
-using Concord.Http.Errors;
 using Concord.Http.InProcess;
 using Concord.Kernel;
 using Concord.Protocol.V1;

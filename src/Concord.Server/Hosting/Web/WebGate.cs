@@ -1,5 +1,5 @@
 using Concord.Api;
-using Concord.Http.Errors;
+using Concord.Api.Errors;
 using Concord.Server.CommandLine;
 using Concord.Settings;
 using Concord.Transport;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Concord.Admission;
 using Concord.Http.Grpc;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
@@ -177,8 +178,8 @@ public sealed class CountedAnswer(HttpContext http, IHttpResponseBodyFeature inn
             // The cancellation waits in the thread pool. Until it runs, the call would make the rest of its answer.
             // The gRPC library would log any other exception as a bug.
             throw http.Features.Get<IServerCallContextFeature>() is null
-                ? new OperationCanceledException(CallGate.Message)
-                : new RpcException(new(StatusCode.ResourceExhausted, CallGate.Message));
+                ? new OperationCanceledException(MemoryBudget.ExhaustedMessage)
+                : new RpcException(new(StatusCode.ResourceExhausted, MemoryBudget.ExhaustedMessage));
         }
 
         if (!share.TryHoldAnswer(bytes, held))

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -89,7 +90,7 @@ public sealed class CountedBody(Stream inner, RequestMemory share, int copies, A
         _heldMax = Math.Max(_heldMax, _held);
         if (!share.TryHold(_heldMax))
         {
-            throw new BadHttpRequestException(CallGate.Message, StatusCodes.Status429TooManyRequests);
+            throw new BadHttpRequestException(MemoryBudget.ExhaustedMessage, StatusCodes.Status429TooManyRequests);
         }
 
         await share.WaitToParseAsync(_held, cancellationToken).ConfigureAwait(false);

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Concord.Admission;
-using Concord.Http.Errors;
 using Concord.Http.Grpc;
 using Concord.Store;
 using Grpc.Core;
@@ -148,7 +147,7 @@ internal sealed class CountedPipe(PipeReader inner, RequestMemory memory, bool i
         memory.Read(_shown.Length - LeftBytes);
         if (memory.HasLostBody || !memory.TryHold(_shown.Length))
         {
-            throw EtcdErrors.TooManyRequests();
+            throw GrpcCharges.Refusal();
         }
     }
 }

@@ -1,4 +1,5 @@
 using Concord.Api.Native.Configs.Rest;
+using Concord.Api.Native.Rest;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

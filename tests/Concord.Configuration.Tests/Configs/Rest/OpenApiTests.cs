@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Concord.Api.Native.Configs.Rest;
+using Concord.Api.Native.Rest;
 
 namespace Concord.Tests.Configs.Rest;
 

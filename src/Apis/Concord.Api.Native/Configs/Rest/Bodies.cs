@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
+using Concord.Api.Native.Rest;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
@@ -59,7 +60,7 @@ public sealed record DocumentBody(
             : new(
                 document.Format.Word(),
                 document.Content,
-                document.KeepsReferences is true ? RestRequests.ReferencesKept : null
+                document.KeepsReferences is true ? ConfigRequests.ReferencesKept : null
             );
 }
 
@@ -186,7 +187,7 @@ public sealed record PublishedBody(
     IReadOnlyList<ConfigurationName> TextOnly,
     [property: Description("The parts of the release that other people had drafted.")]
         IReadOnlyList<DraftedBody>? Others
-)
+) : IDryRunBody
 {
     public static PublishedBody Of(ReleaseOutcome outcome) =>
         new(

@@ -1,3 +1,4 @@
+using Concord.Api.Native.Rest;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -107,7 +108,7 @@ public static class ConfigurationEndpoints
         CancellationToken cancellation
     )
     {
-        var path = RestRequests.Path(app, env, name, selector);
+        var path = ConfigRequests.Path(app, env, name, selector);
         var (number, document, draft, mark) = await access
             .Reader(http)
             .GetDocumentAsync(path, release ?? 0, cancellation);
@@ -136,11 +137,11 @@ public static class ConfigurationEndpoints
             await access
                 .Drafts(request.HttpContext)
                 .PutAsync(
-                    RestRequests.Path(app, env, name, selector),
+                    ConfigRequests.Path(app, env, name, selector),
                     null,
                     RestRequests.Author(request),
                     cancellation,
-                    RestRequests.Match(request)
+                    ConfigRequests.Match(request)
                 )
         );
 
@@ -156,13 +157,13 @@ public static class ConfigurationEndpoints
         CancellationToken cancellation
     )
     {
-        var path = RestRequests.Path(app, env, name, selector);
-        var document = await RestRequests.DocumentAsync(request, format, references, cancellation);
+        var path = ConfigRequests.Path(app, env, name, selector);
+        var document = await ConfigRequests.DocumentAsync(request, format, references, cancellation);
         return Answer(
             request,
             await access
                 .Drafts(request.HttpContext)
-                .PutAsync(path, document, RestRequests.Author(request), cancellation, RestRequests.Match(request))
+                .PutAsync(path, document, RestRequests.Author(request), cancellation, ConfigRequests.Match(request))
         );
     }
 
@@ -176,7 +177,7 @@ public static class ConfigurationEndpoints
         CancellationToken cancellation
     )
     {
-        var path = RestRequests.Path(app, env, name, selector);
+        var path = ConfigRequests.Path(app, env, name, selector);
         var edit = await RestRequests.JsonAsync(request, RestJson.Default.DraftEdit, cancellation);
         ConfigFormat? format = edit.Format is { Length: > 0 } word ? ConfigFormats.Parse(word, "format") : null;
         return Answer(
@@ -190,7 +191,7 @@ public static class ConfigurationEndpoints
                     format,
                     RestRequests.Author(request, edit.Author),
                     cancellation,
-                    RestRequests.Match(request)
+                    ConfigRequests.Match(request)
                 )
         );
     }
@@ -209,9 +210,9 @@ public static class ConfigurationEndpoints
                 await access
                     .Drafts(request.HttpContext)
                     .DiscardAsync(
-                        RestRequests.Path(app, env, name, selector),
+                        ConfigRequests.Path(app, env, name, selector),
                         cancellation,
-                        RestRequests.Match(request)
+                        ConfigRequests.Match(request)
                     )
             )
         );

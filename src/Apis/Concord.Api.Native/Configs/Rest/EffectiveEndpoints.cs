@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
+using Concord.Admission;
+using Concord.Api.Native.Rest;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
@@ -60,7 +62,7 @@ public static class EffectiveEndpoints
     )
     {
         ConfigFormat? render = format is null or "" or "keys" ? null : ConfigFormats.Parse(format, "format");
-        var key = RestRequests.View(app, env, name, label, release);
+        var key = ConfigRequests.View(app, env, name, label, release);
         var view = await access.Reader(http).GetAsync(new(key), http.RequestAborted);
 
         var rendered = render is { } kind ? ViewRenderer.Render(view, kind) : null;
@@ -97,7 +99,7 @@ public static class EffectiveEndpoints
     )
     {
         await FollowAsync(
-            RestRequests.View(app, env, name, label, release),
+            ConfigRequests.View(app, env, name, label, release),
             Resume(from, http.Request),
             hub,
             access.Reader(http),
@@ -132,7 +134,7 @@ public static class EffectiveEndpoints
             await connection.Completion.WaitAsync(ending.Token);
             if (connection.LacksMemory && !http.Response.HasStarted)
             {
-                throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+                throw new StoreException(StoreFailure.TooManyRequests, MemoryBudget.ExhaustedMessage);
             }
         }
         catch (OperationCanceledException) when (leaderLost.IsCancellationRequested)
@@ -164,7 +166,7 @@ public static class EffectiveEndpoints
         var (view, explained, _) = await access
             .Reader(http)
             .ExplainAsync(
-                new(RestRequests.View(app, env, name, label, release)),
+                new(ConfigRequests.View(app, env, name, label, release)),
                 key ?? "",
                 SettingsPage.All,
                 http.RequestAborted

@@ -1,3 +1,4 @@
+using Concord.Api.Native.Rest;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Documents.Model;

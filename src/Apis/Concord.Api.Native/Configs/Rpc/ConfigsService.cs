@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
@@ -5,6 +6,7 @@ using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
 using Concord.Http.Http2;
@@ -336,11 +338,7 @@ public sealed class ConfigsService(
         catch (OperationCanceledException)
             when (leaderLost.IsCancellationRequested && !context.CancellationToken.IsCancellationRequested)
         {
-            throw RpcErrors.Of(StoreFailures.LeaderLost());
-        }
-        catch (StoreException e)
-        {
-            throw RpcErrors.Of(e);
+            throw StoreFailures.LeaderLost();
         }
         catch (Exception e)
             when (context.CancellationToken.IsCancellationRequested && e is OperationCanceledException or IOException)
@@ -359,7 +357,7 @@ public sealed class ConfigsService(
         {
             await connection.Completion;
             throw connection.LacksMemory
-                ? RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, GivenUp))
+                ? StoreException.Overloaded(GivenUp)
                 : new RpcException(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
         }
     }
@@ -368,12 +366,9 @@ public sealed class ConfigsService(
     private static void CountIds(ServerCallContext context, IEnumerable<ConfigPath> paths)
     {
         var bytes = paths.Where(static path => path.IsOverlay).Sum(static path => (long)path.AnswerBytes);
-        if (
-            bytes > LeanCall.SmallBytes
-            && context.GetHttpContext().Features.Get<RequestMemory>()?.TryGrowList(bytes) == false
-        )
+        if (bytes > LeanCall.SmallBytes)
         {
-            throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+            context.Context().Retain(bytes);
         }
     }
 

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
+using Concord.Admission;
+using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
@@ -61,7 +63,7 @@ public sealed class GrpcWatchConnection(
 
         if (call?.TryHoldList(Subscriptions.Sum(static one => one.HeldBytes) + WaitingBytes()) == false)
         {
-            throw RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, CallGate.Message));
+            throw RpcErrors.Of(new StoreException(StoreFailure.TooManyRequests, MemoryBudget.ExhaustedMessage));
         }
     }
 

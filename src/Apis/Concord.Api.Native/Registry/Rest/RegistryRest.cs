@@ -1,5 +1,5 @@
 using System.Globalization;
-using Concord.Api.Native.Configs.Rest;
+using Concord.Api.Native.Rest;
 using Concord.Documents.Model;
 using Concord.Registry;
 using Concord.Registry.Model;

@@ -1,6 +1,6 @@
 using Concord.Admission;
 using Concord.Api.Errors;
-using Concord.Api.Native.Configs.Rpc;
+using Concord.Api.Native.Rpc;
 using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
@@ -316,7 +316,7 @@ public sealed class RegistrationSession(
 
             if (!_held.ContainsKey(key) && !TryCountHeld())
             {
-                throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+                throw new StoreException(StoreFailure.TooManyRequests, MemoryBudget.ExhaustedMessage);
             }
         }
 

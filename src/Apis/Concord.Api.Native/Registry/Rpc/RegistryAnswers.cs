@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
 using Concord.Store;
@@ -25,5 +26,5 @@ public static class RegistryAnswers
             : ValueTask.FromException<FlushResult>(NoRoom());
 
     private static StoreException NoRoom() =>
-        new(StoreFailure.TooManyRequests, $"{CallGate.Message} A shorter list needs less.");
+        new(StoreFailure.TooManyRequests, $"{MemoryBudget.ExhaustedMessage} A shorter list needs less.");
 }

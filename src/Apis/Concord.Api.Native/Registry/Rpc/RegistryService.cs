@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using Concord.Admission;
-using Concord.Api.Native.Configs.Rpc;
 using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Protocol.V1;

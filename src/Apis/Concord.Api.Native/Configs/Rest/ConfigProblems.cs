@@ -3,7 +3,6 @@ using Concord.Configuration.Drafts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Http.Errors;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Concord.Api.Native.Configs.Rest;
@@ -11,7 +10,7 @@ namespace Concord.Api.Native.Configs.Rest;
 /// <summary>
 /// Errors as problem details (RFC 9457), with everything that the gRPC trailer carries as extensions.
 /// </summary>
-public static class RestErrors
+public static class ConfigProblems
 {
     public static ProblemHttpResult Of(ConfigError error) => Of(error, Status(error));
 
@@ -58,21 +57,11 @@ public static class RestErrors
         return Problems.Of(status, error.Word, error.Message, extensions);
     }
 
-    /// <summary>A fault of the server. The log has the cause, under the trace id in the problem.</summary>
-    public static ProblemHttpResult Internal() =>
-        Problems.Of(
-            StatusCodes.Status500InternalServerError,
-            "internal",
-            "The server failed to answer.",
-            "",
-            "Find the trace id of this error in the server's log, and report the error."
-        );
-
     /// <summary>HTTP has statuses of its own for errors about two headers.</summary>
     private static int Status(ConfigError error) =>
         error.Code switch
         {
-            ConfigErrorCode.UnknownFormat when error.Field == RestRequests.ContentTypeField =>
+            ConfigErrorCode.UnknownFormat when error.Field == ConfigRequests.ContentTypeField =>
                 StatusCodes.Status415UnsupportedMediaType,
 
             ConfigErrorCode.Conflict when error.Field == DraftWriter.MatchField =>

@@ -1,30 +1,19 @@
-using System.Buffers;
-using System.Text;
-using System.Text.Json.Serialization.Metadata;
+using Concord.Api.Native.Rest;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Microsoft.Extensions.Primitives;
 
 namespace Concord.Api.Native.Configs.Rest;
 
-/// <summary>Reads what a request carries; every error names the query parameter or the field.</summary>
-public static class RestRequests
+/// <summary>Reads paths, views and documents from a request. Every error names the parameter.</summary>
+public static class ConfigRequests
 {
-    /// <summary>The author of an edit or a release. Where access is checked, the user counts too.</summary>
-    public const string AuthorHeader = "Concord-Author";
-
     /// <summary>The name of the header in errors. Only errors with this name have the status 415.</summary>
     public const string ContentTypeField = "Content-Type";
 
     /// <summary>A value of the query parameter <c>references</c>, and of documents in answers.</summary>
     public const string ReferencesKept = "keep";
-
-    private static readonly UTF8Encoding StrictUtf8 = new(
-        encoderShouldEmitUTF8Identifier: false,
-        throwOnInvalidBytes: true
-    );
 
     public static ConfigPath Path(string app, string env, string name, string? selector) =>
         ConfigPath.From(app, env, name, Labels.Parse(selector ?? "", "selector").Items, "id");
@@ -40,9 +29,6 @@ public static class RestRequests
             "view",
             release ?? 0
         );
-
-    public static string Author(HttpRequest request, string? given = null) =>
-        given is { Length: > 0 } ? given : request.Headers[AuthorHeader].ToString();
 
     /// <summary>What the writer had read (RFC 9110, section 13.1.1); null if the request does not say.</summary>
     public static string? Match(HttpRequest request)
@@ -82,7 +68,7 @@ public static class RestRequests
                 )
             ),
         };
-        var bytes = await BytesAsync(
+        var bytes = await RestRequests.BytesAsync(
             request,
             Concord.Routing.DocumentBytes.EncodedMax,
             DocumentTree.DocumentField,
@@ -116,86 +102,6 @@ public static class RestRequests
                 },
                 e
             );
-        }
-    }
-
-    /// <param name="whenEmpty">What a request without a body means; null if it must have one.</param>
-    public static async Task<T> JsonAsync<T>(
-        HttpRequest request,
-        JsonTypeInfo<T> type,
-        CancellationToken cancellation,
-        T? whenEmpty = null
-    )
-        where T : class
-    {
-        var text = await TextAsync(request, ConfigLimits.ReleaseBytes, "body", cancellation);
-        return text.Length == 0 && whenEmpty is not null ? whenEmpty : JsonBody.Read(text, type);
-    }
-
-    /// <summary>True if the client holds this entity already (RFC 9110, section 13.1.2: weak comparison).</summary>
-    public static bool Holds(StringValues ifNoneMatch, string version) =>
-        ifNoneMatch
-            .SelectMany(static header => (header ?? "").Split(','))
-            .Select(static tag => tag.Trim())
-            .Any(tag =>
-                tag == "*" || (tag.StartsWith("W/", StringComparison.Ordinal) ? tag[2..] : tag).Trim('"') == version
-            );
-
-    private static async Task<string> TextAsync(
-        HttpRequest request,
-        int bytesMax,
-        string field,
-        CancellationToken cancellation
-    )
-    {
-        var bytes = await BytesAsync(request, bytesMax, field, cancellation);
-        try
-        {
-            return StrictUtf8.GetString(bytes.Span);
-        }
-        catch (DecoderFallbackException e)
-        {
-            var (line, column) = new TextPositions(bytes.ToArray()).At(e.Index);
-            throw new ConfigException(
-                new ConfigError(ConfigErrorCode.InvalidRequest, "The body is not UTF-8.", field, "Convert it to UTF-8.")
-                {
-                    Line = line,
-                    Column = column,
-                },
-                e
-            );
-        }
-    }
-
-    private static async Task<ReadOnlyMemory<byte>> BytesAsync(
-        HttpRequest request,
-        int bytesMax,
-        string field,
-        CancellationToken cancellation
-    )
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        while (true)
-        {
-            var read = await request.Body.ReadAsync(buffer.GetMemory(16 * 1024), cancellation);
-            if (read == 0)
-            {
-                return buffer.WrittenMemory;
-            }
-
-            buffer.Advance(read);
-            if (buffer.WrittenCount > bytesMax)
-            {
-                var limit = field == DocumentTree.DocumentField ? ConfigLimits.DocumentBytes : bytesMax;
-                throw new ConfigException(
-                    new ConfigError(
-                        ConfigErrorCode.TooLarge,
-                        $"The body has more than {limit} bytes.",
-                        field,
-                        "Divide it."
-                    )
-                );
-            }
         }
     }
 

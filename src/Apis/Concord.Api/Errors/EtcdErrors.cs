@@ -1,8 +1,9 @@
+using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Store;
 using Grpc.Core;
 
-namespace Concord.Http.Errors;
+namespace Concord.Api.Errors;
 
 /// <summary>
 /// The errors of etcd's API. Clients in several languages recognise errors by their text. So never change a code or a
@@ -82,8 +83,7 @@ public static class EtcdErrors
                 + $"read the keys with another request"
         );
 
-    public static RpcException TooManyRequests() =>
-        Error(StatusCode.ResourceExhausted, "etcdserver: too many requests");
+    public static RpcException TooManyRequests() => GrpcCharges.Refusal();
 
     /// <summary>Clients of etcd resume their watches after "unavailable", but not after "too many requests".</summary>
     public static RpcException WatchTooSlow() =>

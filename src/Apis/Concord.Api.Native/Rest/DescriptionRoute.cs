@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Microsoft.OpenApi;
 
-namespace Concord.Api.Native.Configs.Rest;
+namespace Concord.Api.Native.Rest;
 
 /// <summary>
 /// Serves /openapi/v1.json. Anybody may ask for it, so the route of the framework is not used. That route makes the

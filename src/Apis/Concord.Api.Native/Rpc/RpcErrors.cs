@@ -1,14 +1,13 @@
 using Concord.Api.Errors;
 using Concord.Configuration.Delivery;
 using Concord.Documents.Model;
-using Concord.Http.Errors;
 using Concord.Kernel;
 using Concord.Protocol.V1;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Concord.Api.Native.Configs.Rpc;
+namespace Concord.Api.Native.Rpc;
 
 /// <summary>Errors as gRPC statuses, with all details in a trailer (<see cref="ConcordHeaders.Error"/>).</summary>
 public static class RpcErrors

@@ -1,10 +1,11 @@
 using System.Text.Json.Nodes;
+using Concord.Api.Native.Configs.Rest;
 using Concord.Documents.Formats;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 
-namespace Concord.Api.Native.Configs.Rest;
+namespace Concord.Api.Native.Rest;
 
 /// <summary>Adds to the document at /openapi/v1.json what the code of the endpoints does not say.</summary>
 public static class RestDescription

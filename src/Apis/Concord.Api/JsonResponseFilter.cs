@@ -1,18 +1,25 @@
 using System.Buffers;
 using System.Text.Json;
+using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
 using Concord.Store;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
 
-namespace Concord.Api.Native.Configs.Rest;
+namespace Concord.Api;
+
+/// <summary>The response to a write that may have been only a preview.</summary>
+public interface IDryRunBody
+{
+    bool DryRun { get; }
+}
 
 /// <summary>
-/// Charges responses to the request's account. JSON is written in small parts, but the objects that it is written
-/// from stay in memory until the client has read the last part.
+/// An endpoint filter that charges the value of a typed result. JSON is written in small parts, but the objects that it
+/// is written from stay in memory until the client has read the last part.
 /// </summary>
-public sealed class RestMemory(IOptions<JsonOptions> json)
+public sealed class JsonResponseFilter(IOptions<JsonOptions> json)
 {
     /// <summary>The objects take about this many times the size of their JSON.</summary>
     private const int Copies = 2;
@@ -32,9 +39,9 @@ public sealed class RestMemory(IOptions<JsonOptions> json)
             return result;
         }
 
-        if (HttpMethods.IsGet(http.Request.Method) || body is PublishedBody { DryRun: true })
+        if (HttpMethods.IsGet(http.Request.Method) || http.Policy().IsReadOnly || body is IDryRunBody { DryRun: true })
         {
-            throw new StoreException(StoreFailure.TooManyRequests, CallGate.Message);
+            throw new StoreException(StoreFailure.TooManyRequests, MemoryBudget.ExhaustedMessage);
         }
 
         // The write was made, and a refusal would say that it was not.

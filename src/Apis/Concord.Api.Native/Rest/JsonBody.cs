@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
+using Concord.Api.Errors;
 using Concord.Documents.Model;
-using Concord.Http.Errors;
 
-namespace Concord.Api.Native.Configs.Rest;
+namespace Concord.Api.Native.Rest;
 
 /// <summary>
 /// Reads JSON bodies. Unknown members are refused: a misspelt one would be ignored silently. Nulls in lists and maps

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http.HttpResults;
 
-namespace Concord.Http.Errors;
+namespace Concord.Api.Errors;
 
 /// <summary>
 /// Problem details (RFC 9457) for HTTP clients: a stable code, a sentence, the field that is wrong, and the remedy.
