@@ -14,11 +14,11 @@ public sealed class RegistryAccess(RegistryStore store, RegistryRoom room, TimeP
 {
     public RegistryStore Store(HttpContext http) => store.For(http.Context());
 
-    /// <exception cref="Concord.Registry.Model.RegistryException">The agent name is invalid.</exception>
+    /// <exception cref="RegistryException">The agent name is invalid.</exception>
     public RegistryWriter Writer(HttpContext http) => new(Store(http), time) { Node = NodeOf(http), Room = room };
 
     /// <summary>The agent that calls.</summary>
-    /// <exception cref="Concord.Registry.Model.RegistryException">The caller is not an agent, or its name is invalid.</exception>
+    /// <exception cref="RegistryException">The caller is not an agent, or its name is invalid.</exception>
     public static string Node(HttpContext http) => NodeOf(http) ?? throw RegistryWriter.NoNode();
 
     public RegistryReader Reader(HttpContext http) => new(Store(http));

@@ -1,8 +1,10 @@
+using Concord.Api;
 using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Rest;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Tests.Configs.Rest;
@@ -61,6 +63,7 @@ public sealed class DescriptionRouteTests
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
+        builder.Services.AddSingleton<LazyRoutes>();
         var app = builder.Build();
         DescriptionRoute.Map(app, openApi =>
             openApi.AddDocumentTransformer(
