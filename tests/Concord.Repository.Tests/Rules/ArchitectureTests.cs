@@ -8,30 +8,14 @@ public sealed partial class ArchitectureTests
     private static readonly string Text = Repository.Read("ARCHITECTURE.md");
 
     [Fact]
-    public void The_table_of_projects_names_every_project_and_its_arrows()
+    public void The_table_names_every_project_of_the_product_in_its_group()
     {
-        var claimed = TableRow()
-            .Matches(Text)
-            .ToDictionary(
-                row => row.Groups["name"].Value,
-                row =>
-                    string.Join(
-                        ", ",
-                        Name()
-                            .Matches(row.Groups["references"].Value)
-                            .Select(match => match.Value)
-                            .Order(StringComparer.Ordinal)
-                    )
-            );
-        var actual = Repository.Projects.Keys.ToDictionary(
-            project => project,
-            project => string.Join(", ", Repository.ReferencesOf(project))
-        );
+        var source = Repository.PathOf("src");
+        var actual = Directory
+            .EnumerateFiles(source, "*.csproj", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(source, Path.GetDirectoryName(file)!).Replace('\\', '/'));
 
-        Assert.Equal(
-            actual.OrderBy(pair => pair.Key, StringComparer.Ordinal),
-            claimed.OrderBy(pair => pair.Key, StringComparer.Ordinal)
-        );
+        Assert.Equal(actual.Order(), TableRow().Matches(Text).Select(static row => row.Groups["path"].Value).Order());
     }
 
     [Fact]
@@ -69,28 +53,9 @@ public sealed partial class ArchitectureTests
         );
     }
 
-    [Fact]
-    public void Every_folder_of_the_server_has_its_line()
-    {
-        var folders = Directory
-            .EnumerateDirectories(Repository.PathOf("src/Concord.Server"))
-            .Select(Path.GetFileName)
-            .Where(name => name is not "bin" and not "obj" and not "Properties");
-
-        Assert.All(folders, folder =>
-            Assert.Contains($"`src/Concord.Server/{folder}/`", Text, StringComparison.Ordinal)
-        );
-    }
-
-    // | `Concord.Node` | what it is | `Concord.Mvcc`, `Concord.Raft` |
-    [GeneratedRegex(
-        @"^\|\s*`(?<name>(?:Concord\.[\w.]+|Checkout|Echo|Fencing|Orders))`\s*\|[^|]*\|(?<references>[^|]*)\|\s*$",
-        RegexOptions.Multiline
-    )]
+    // | `Core/Concord.Node` | what it is |
+    [GeneratedRegex(@"^\| `(?<path>(?:\w+/)?Concord\.[\w.]+)` \|", RegexOptions.Multiline)]
     private static partial Regex TableRow();
-
-    [GeneratedRegex(@"Concord\.[\w.]+|Fencing")]
-    private static partial Regex Name();
 
     [GeneratedRegex(@"`(?<path>(?:src|tests|docs|bench|samples|eng)/[\w./-]*)`")]
     private static partial Regex PathInBackticks();

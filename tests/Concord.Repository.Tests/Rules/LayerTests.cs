@@ -1,59 +1,118 @@
-using System.Xml.Linq;
+using System.Text.RegularExpressions;
 
 namespace Concord.Tests.Rules;
 
-/// <summary>Features serve any protocol, and a protocol can be read or removed without the others.</summary>
-public sealed class LayerTests
+/// <summary>The direction of references that ARCHITECTURE.md describes, between projects and between folders.</summary>
+public sealed partial class LayerTests
 {
-    [Fact]
-    public void No_feature_depends_on_ASP_NET()
+    private static readonly string[] SharedWithClients = ["Concord.Protocol", "Concord.Routing"];
+
+    [Theory]
+    [InlineData("Core", "Core")]
+    [InlineData("Store", "Core Store Platform")]
+    [InlineData("Platform", "Core Store Platform")]
+    [InlineData("Features", "Core Store Platform Features")]
+    [InlineData("Apis", "Core Store Platform Features")]
+    public void A_group_references_only_the_groups_below_it(string group, string below)
     {
-        Assert.All(ProjectsIn("Features"), feature => Assert.DoesNotContain(WithReferences(feature), UsesAspNet));
-        Assert.All(ProjectsIn("Apis"), api => Assert.Contains(WithReferences(api), UsesAspNet));
+        var allowed = below.Split(' ').SelectMany(ProjectsOf).Concat(group == "Core" ? [] : SharedWithClients);
+
+        // The APIs share one project, and do not reference each other.
+        allowed = group == "Apis" ? allowed.Append("Concord.Api") : allowed;
+
+        Assert.All(ProjectsOf(group), project => Assert.Empty(Repository.ReferencesOf(project).Except(allowed)));
     }
 
     [Fact]
-    public void APIs_share_only_the_project_with_the_gates()
+    public void No_feature_references_AspNet_even_indirectly()
     {
-        var protocols = ProjectsIn("Apis").Where(static api => Path.GetFileName(api) != "Concord.Api.csproj").ToList();
-
-        Assert.All(protocols, api => Assert.Equal([api], WithReferences(api).Intersect(protocols)));
+        Assert.DoesNotContain(ProjectsOf("Features"), NeedsAspNet);
+        Assert.All(ProjectsOf("Apis"), static project => Assert.True(NeedsAspNet(project)));
     }
 
-    private static string[] ProjectsIn(string group)
-    {
-        var projects = Directory.GetFiles(
-            Path.Combine(Repository.Root, "src", group),
-            "*.csproj",
-            SearchOption.AllDirectories
+    /// <summary>The others use <c>Concord.Store</c>, so another store can order the changes.</summary>
+    [Fact]
+    public void Of_all_features_and_APIs_only_operations_knows_the_replica() =>
+        Assert.Equal(
+            ["Concord.Operations"],
+            ProjectsOf("Features")
+                .Concat(ProjectsOf("Apis"))
+                .Where(static project =>
+                    Repository.ReferencesOf(project).Intersect(["Concord.Replica", "Concord.Node", "Concord.Raft"]).Any()
+                )
         );
-        Assert.NotEmpty(projects);
-        return projects;
-    }
 
-    private static bool UsesAspNet(string project) =>
-        XDocument
-            .Load(project)
-            .Descendants()
-            .Any(static element =>
-                element.Name == "UsesAspNet"
-                || element.Attribute("Sdk")?.Value == "Microsoft.NET.Sdk.Web"
-                || element.Attribute("Include")?.Value.Contains("AspNetCore", StringComparison.Ordinal) == true
-            );
+    /// <summary>These types start the replica, change its voters or report its metrics.</summary>
+    [Fact]
+    public void Only_the_types_that_operate_the_replica_use_it() =>
+        Assert.Equal(
+            [
+                "Concord.Operations.MemberEditor",
+                "Concord.Server.Administration.EngineJoining",
+                "Concord.Server.Administration.EngineKeeper",
+                "Concord.Server.Hosting.ConcordServer",
+                "Concord.Server.Telemetry.ReplicaInstruments",
+            ],
+            TypeUses
+                .Of("concord-server")
+                .Concat(TypeUses.Of("Concord.Operations"))
+                .Where(static use => use.Used == "Concord.Replica.LocalReplica" && use.User != "Program")
+                .Select(static use => use.User)
+                .Order(StringComparer.Ordinal)
+        );
 
-    private static List<string> WithReferences(string project)
+    [Theory]
+    [InlineData("Concord.Configuration", "Concord.Configuration", "Model Storage Resolution Drafts Releases Delivery")]
+    [InlineData(
+        "Concord.Server",
+        "concord-server",
+        "Administration Members Health Telemetry WebConsole Demonstration CommandLine Hosting"
+    )]
+    public void A_folder_uses_only_the_folders_before_it(string project, string assembly, string order)
     {
-        List<string> all = [project];
-        for (var i = 0; i < all.Count; i++)
-        {
-            var folder = Path.GetDirectoryName(all[i])!;
-            var references = XDocument
-                .Load(all[i])
-                .Descendants("ProjectReference")
-                .Select(reference => Path.GetFullPath(reference.Attribute("Include")!.Value, folder));
-            all = [.. all.Union(references)];
-        }
+        var folders = order.Split(' ');
+        var directory = Path.GetDirectoryName(Repository.Projects[project])!;
 
-        return all;
+        // The compiler copies the values of constants, so only the source shows such a use.
+        var imports =
+            from folder in folders
+            from file in Repository.SourceFiles(Path.Combine(directory, folder))
+            from import in Import().Matches(File.ReadAllText(file))
+            select (User: $"{project}.{folder}.{Path.GetFileName(file)}", Used: import.Groups["name"].Value + ".");
+        var uses = TypeUses.Of(assembly).Concat(imports).Where(use => Rank(use.User) >= 0).ToList();
+
+        Assert.Equal(folders.Order(), FoldersOf(directory).Except(["Properties"]).Order());
+        Assert.Contains(uses, use => Rank(use.Used) == 0 && Rank(use.User) > 0);
+        var upwards = string.Join('\n', uses.Where(use => Rank(use.Used) > Rank(use.User)));
+        Assert.True(upwards.Length == 0, upwards);
+
+        int Rank(string name) =>
+            Array.FindIndex(folders, folder => name.StartsWith($"{project}.{folder}.", StringComparison.Ordinal));
     }
+
+    /// <summary>So another implementation than Raft can provide its commands.</summary>
+    [Fact]
+    public void The_state_machine_does_not_know_who_orders_its_commands()
+    {
+        var used = TypeUses
+            .Of("Concord.Node")
+            .Where(static use => use.User.StartsWith("Concord.Node.State.", StringComparison.Ordinal))
+            .Select(static use => use.Used)
+            .ToHashSet();
+
+        Assert.Contains("Concord.Mvcc.KeySpace", used);
+        Assert.DoesNotContain(used, static type => type.StartsWith("Concord.Raft.", StringComparison.Ordinal));
+    }
+
+    private static IEnumerable<string> ProjectsOf(string group) => FoldersOf(Repository.PathOf("src/" + group));
+
+    private static IEnumerable<string> FoldersOf(string directory) =>
+        new DirectoryInfo(directory).GetDirectories().Select(static folder => folder.Name);
+
+    private static bool NeedsAspNet(string project) =>
+        File.ReadAllText(Repository.Projects[project]).Contains("AspNet", StringComparison.Ordinal)
+        || Repository.ReferencesOf(project).Any(NeedsAspNet);
+
+    [GeneratedRegex(@"^using (?<name>[\w.]+);", RegexOptions.Multiline)]
+    private static partial Regex Import();
 }
