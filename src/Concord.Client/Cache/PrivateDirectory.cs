@@ -35,6 +35,7 @@ internal static class PrivateDirectory
         if (
             !mode.HasFlag(UnixFileMode.OtherWrite)
             && Directory.EnumerateFiles(directory, "*.lkg").Any()
+            && !Directory.EnumerateDirectories(directory, "concord-*").Any()
             && TryRestrict(directory)
         )
         {
@@ -49,7 +50,7 @@ internal static class PrivateDirectory
             );
     }
 
-    /// <summary>Takes away the access of all other users. False if the directory belongs to one of them.</summary>
+    /// <summary>Takes away the access of other users. False if one of them owns the directory or a file.</summary>
     [UnsupportedOSPlatform("windows")]
     private static bool TryRestrict(string directory)
     {
@@ -61,6 +62,15 @@ internal static class PrivateDirectory
 
         try
         {
+            // fsGroup changes groups and modes, but no owner.
+            if (
+                File.GetUnixFileMode(directory).HasFlag(UnixFileMode.GroupWrite)
+                && Directory.EnumerateFiles(directory).Any(file => OwnerOf(file) != OwnerOf(directory))
+            )
+            {
+                return false;
+            }
+
             File.SetUnixFileMode(directory, OwnerOnly);
             return true;
         }
@@ -71,12 +81,12 @@ internal static class PrivateDirectory
     }
 
     /// <summary>A tar header is the only portable way in which .NET reports the owner of a file.</summary>
-    private static int OwnerOf(string directory)
+    private static int OwnerOf(string path)
     {
         using var archive = new MemoryStream();
         using (var writer = new TarWriter(archive, leaveOpen: true))
         {
-            writer.WriteEntry(directory, "directory");
+            writer.WriteEntry(path, "entry");
         }
 
         archive.Position = 0;

@@ -230,6 +230,19 @@ public sealed class ConfigCacheFileTests : IDisposable
     }
 
     [Fact]
+    public void A_file_that_a_member_of_the_group_has_planted_is_not_trusted()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows() || !Environment.IsPrivilegedProcess, "Needs root on Unix.");
+        var file = File();
+        file.Save(Snapshot);
+
+        Run("chown", "54321", file.Path);
+        Run("chmod", "775", _directory);
+
+        Assert.False(File().TryLoad(out _));
+    }
+
+    [Fact]
     public void A_directory_that_cannot_be_written_causes_no_failure()
     {
         Directory.CreateDirectory(_directory);
