@@ -42,7 +42,8 @@ public sealed class AutoCompactor(IStore store, ServerOptions options, ILogger<A
 
     private async Task KeepAsync(AutoCompaction compaction, CancellationToken stop)
     {
-        if (!options.IsHistoryRetentionGiven && !store.HasDefaultRetention)
+        // An engine can be full long before the quota, and no version has kept all history in one by default.
+        if (!options.IsHistoryRetentionGiven && !store.HasDefaultRetention && !options.HasEngine)
         {
             _log.KeepsOldHistory();
             return;
