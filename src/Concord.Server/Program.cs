@@ -1,7 +1,6 @@
 using System.CommandLine.Invocation;
 using System.Net.Sockets;
 using Concord.Http.Tls;
-using Concord.Operations;
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
 using Concord.Server.Demonstration;

@@ -37,12 +37,7 @@ public sealed class DocumentMergeTests
     [InlineData("Ini", "[s]\nb=1\n", "[s]\nb=\"x;y\"\nc=\"off\"\n", false)]
     public void Values_keep_their_quotes_in_a_merge(string format, string before, string theirs, bool keepsReferences)
     {
-        var merged = DocumentMerge.Merge(
-            Orders,
-            Of("a=1\n" + before),
-            Of("a=1\n" + theirs),
-            Of("a=2\n" + before)
-        );
+        var merged = DocumentMerge.Merge(Orders, Of("a=1\n" + before), Of("a=1\n" + theirs), Of("a=2\n" + before));
 
         Assert.Equal("a=2\n" + theirs, merged.Document?.Text);
 
@@ -78,12 +73,7 @@ public sealed class DocumentMergeTests
     {
         const string Unchanged = "  debug: yes\n  pool: 5\n";
 
-        var merged = DocumentMerge.Merge(
-            Orders,
-            Yaml(1, Unchanged),
-            Yaml(1, changed),
-            Yaml(2, Unchanged)
-        );
+        var merged = DocumentMerge.Merge(Orders, Yaml(1, Unchanged), Yaml(1, changed), Yaml(2, Unchanged));
 
         Assert.Equal(Yaml(2, changed).Text, merged.Document?.Text);
 
@@ -96,12 +86,7 @@ public sealed class DocumentMergeTests
     [InlineData("  debug: yes\n  pool: 9\n  host: db\n")]
     public void A_removed_override_of_YAML_stays_removed_in_a_merge(string overrides)
     {
-        var merged = DocumentMerge.Merge(
-            Orders,
-            Yaml(1, overrides),
-            Yaml(1, ""),
-            Yaml(2, overrides)
-        );
+        var merged = DocumentMerge.Merge(Orders, Yaml(1, overrides), Yaml(1, ""), Yaml(2, overrides));
 
         Assert.Equal(Yaml(2, "").Text, merged.Document?.Text);
 
@@ -179,12 +164,7 @@ public sealed class DocumentMergeTests
 
         var before = GC.GetAllocatedBytesForCurrentThread();
         // Both add the same key. So the keys are copied, not the lines.
-        var merged = DocumentMerge.Merge(
-            Orders,
-            Yaml("a: 1\n"),
-            theirs,
-            Yaml("a: 2\nc: 1\n")
-        );
+        var merged = DocumentMerge.Merge(Orders, Yaml("a: 1\n"), theirs, Yaml("a: 2\nc: 1\n"));
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 96 << 20);
         Assert.Equal("a: 2" + theirs.Text[4..], merged.Document?.Text);

@@ -9,7 +9,7 @@ namespace Concord.Api.Etcd;
 /// A <see cref="ResponseHeader"/> without an object. It is written as the first field of an answer. The answer to a
 /// usual put has no other field.
 /// </summary>
-public readonly record struct AnswerHeader(ulong ClusterId, ulong MemberId, long Revision, long Term)
+internal readonly record struct AnswerHeader(ulong ClusterId, ulong MemberId, long Revision, long Term)
     : IAnswerWriter<AnswerHeader, AnswerHeader>
 {
     private const byte HeaderTag = 1 << 3 | 2;

@@ -1,5 +1,4 @@
 using Concord.AccessControl;
-using Concord.Admission;
 using Concord.Api.Errors;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
@@ -19,7 +18,7 @@ namespace Concord.Api.Etcd;
 /// The Auth service of etcd. The access control decides who may call it. The service itself only decides what users may
 /// see about themselves.
 /// </summary>
-public sealed class AuthService(
+internal sealed class AuthService(
     EtcdStore store,
     CallerAuthenticator callers,
     PasswordVerifier passwords,

@@ -16,7 +16,7 @@ namespace Concord.Api.Etcd;
 /// then encodes one part after the other, as fast as the client reads them. The hash that the tools of etcd need comes
 /// at the end. As in etcd, it sends the data of this member, also without a majority.
 /// </summary>
-public static class BackendStream
+internal static class BackendStream
 {
     /// <summary>This is the size that etcd uses. Some clients accept no messages above 4 MiB.</summary>
     private const int PieceBytes = 32 << 10;

@@ -11,7 +11,7 @@ namespace Concord.Api.Etcd;
 /// a new voter gets its vote automatically when it has caught up. So a new member never raises the majority before it
 /// can be part of it.
 /// </summary>
-public sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEditor editor)
+internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEditor editor)
     : Protocol.Etcd.Cluster.ClusterBase
 {
     public override async Task<MemberListResponse> MemberList(MemberListRequest request, ServerCallContext context)

@@ -7,7 +7,7 @@ using Grpc.Core;
 namespace Concord.Api.Etcd;
 
 /// <summary>The common part of calls that wait for a lock or a leadership.</summary>
-public static class CoordinationCall
+internal static class CoordinationCall
 {
     /// <summary>The time to live in seconds for callers without a lease. Nobody renews this lease.</summary>
     private const long OwnLeaseSeconds = 60;

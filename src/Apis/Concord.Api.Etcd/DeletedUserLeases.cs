@@ -8,7 +8,7 @@ namespace Concord.Api.Etcd;
 /// Ends the leases of a deleted user, with its locks, leaderships and other keys. Nobody could renew them, but a lease
 /// may have been granted for years.
 /// </summary>
-public static class DeletedUserLeases
+internal static class DeletedUserLeases
 {
     /// <summary>The number of leases that end at the same time. They share flushes.</summary>
     private const int AtOnce = 64;

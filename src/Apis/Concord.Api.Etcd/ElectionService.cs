@@ -12,7 +12,7 @@ namespace Concord.Api.Etcd;
 /// The Election service of etcd. The fencing token of a leader is the create revision of its key
 /// (<see cref="LeaderKey.Rev"/>).
 /// </summary>
-public sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHostApplicationLifetime lifetime)
+internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHostApplicationLifetime lifetime)
     : Election.ElectionBase
 {
     /// <summary>An observer that is behind by more changes of any keys continues with the present state.</summary>

@@ -22,7 +22,7 @@ namespace Concord.Api.Etcd;
 /// <param name="atOnceMax">
 /// The maximum number of calls in progress. They do not count towards the memory of their address.
 /// </param>
-public sealed class EtcdBypass(
+internal sealed class EtcdBypass(
     KvService calls,
     LeaseService leases,
     IStore store,

@@ -7,7 +7,7 @@ namespace Concord.Api.Etcd;
 /// value again, and a command that is still in progress may make that value far larger than it is now. Thousands of
 /// short puts behind it would then store gigabytes before the quota stops the first of them.
 /// </summary>
-public static class KeptValues
+internal static class KeptValues
 {
     public static bool AreIn(Command command) => command is WriteCommand write && AreIn(write.Operation);
 

@@ -1,4 +1,3 @@
-using Concord.Admission;
 using Concord.Api.Errors;
 using Concord.Api.Etcd.Json;
 using Concord.Http.Calls;

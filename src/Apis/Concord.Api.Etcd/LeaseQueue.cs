@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Concord.Admission;
 using Concord.Api.Errors;
 using Concord.Http.Calls;
 using Concord.Mvcc;
@@ -16,7 +15,7 @@ namespace Concord.Api.Etcd;
 /// Each caller waits only for the one before it, so the end of one wakes only one other.
 /// </summary>
 /// <param name="http">The call for which the memory of a wait counts.</param>
-public sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, HttpContext? http = null)
+internal sealed class LeaseQueue(EtcdStore store, ReadOnlyMemory<byte> name, HttpContext? http = null)
 {
     /// <summary>An observer searches a queue of this length without a place.</summary>
     public const int FewObservedKeys = 1_000;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using Concord.Admission;
 using Concord.Api.Errors;
 using Concord.Http.Calls;
 using Concord.Mvcc;

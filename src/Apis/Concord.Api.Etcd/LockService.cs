@@ -10,7 +10,7 @@ namespace Concord.Api.Etcd;
 /// The Lock service of etcd. The fencing token is the create revision of the holder's key. A lease that locks twice
 /// gets the same lock.
 /// </summary>
-public sealed class LockService(EtcdStore store, IHostApplicationLifetime lifetime) : Protocol.Etcd.Lock.LockBase
+internal sealed class LockService(EtcdStore store, IHostApplicationLifetime lifetime) : Protocol.Etcd.Lock.LockBase
 {
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
     {

@@ -1,11 +1,9 @@
-using Concord.Admission;
 using Concord.Api.Errors;
 using Concord.Api.Etcd.Alarms;
 using Concord.EtcdBackend;
 using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Operations;
 using Concord.Protocol.Etcd;
 using Concord.Protocol.V1;
 using Concord.Settings;

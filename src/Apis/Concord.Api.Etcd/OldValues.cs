@@ -13,7 +13,7 @@ namespace Concord.Api.Etcd;
 /// </remarks>
 /// <param name="bytes">The result of <see cref="BytesOf(IReadOnlyList{KeyVersion})"/>.</param>
 /// <param name="compactedRevision">The compaction of the state from which the pairs were read.</param>
-public sealed class OldValues(IReadOnlyList<KeyVersion> pairs, long bytes, long compactedRevision)
+internal sealed class OldValues(IReadOnlyList<KeyVersion> pairs, long bytes, long compactedRevision)
 {
     private const int Parts = 64;
 

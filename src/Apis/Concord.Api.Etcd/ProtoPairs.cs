@@ -10,7 +10,7 @@ namespace Concord.Api.Etcd;
 /// out. All field numbers here are below 16, so a tag is one byte. The caller computes the size first and gives a span
 /// that is long enough. The methods return the position after the written bytes.
 /// </remarks>
-public static class ProtoPairs
+internal static class ProtoPairs
 {
     /// <summary>The maximum number of bytes that a tag and a length can take.</summary>
     public const int FieldBytesMax = 1 + 10;

@@ -8,7 +8,7 @@ namespace Concord.Api.Etcd;
 /// Divides the answer of a range into chunks for a stream. All chunks come from the same view, so they fit together.
 /// The header, the count and "more" are in the last chunk.
 /// </summary>
-public static class RangeChunks
+internal static class RangeChunks
 {
     /// <summary>The first chunk is small, so that the client soon has something.</summary>
     private const int FirstChunkItems = 10;

@@ -8,7 +8,7 @@ namespace Concord.Api.Etcd;
 /// of the single operations have a header with only the revision that they saw. Before the first change, this is the
 /// revision before the transaction, and after it that of the transaction. Nested transactions have an empty header.
 /// </summary>
-public struct TransactionAnswer
+internal struct TransactionAnswer
 {
     private readonly long _revisionBefore;
     private bool _changed;

@@ -8,7 +8,7 @@ namespace Concord.Api.Etcd;
 /// thousands of times. Every member applies it, and applies it again after a restart. So one that takes all memory
 /// would stop the cluster permanently.
 /// </summary>
-public sealed class TransactionCost
+internal sealed class TransactionCost
 {
     /// <summary>What a pair in an answer takes in memory in addition to its key and value.</summary>
     public const int PairBytes = 160;

@@ -7,7 +7,7 @@ namespace Concord.Api.Etcd;
 /// Limits what a proposed transaction makes of keys that <see cref="TransactionCost"/> cannot see. These are its own
 /// puts, and those of commands that are applied before it. Every member would list them once for each range.
 /// </summary>
-public static class UnseenWrites
+internal static class UnseenWrites
 {
     /// <summary>So many ranges of a proposed transaction may list the same key, whatever else is written.</summary>
     public const int FewOverlaps = 16;

@@ -6,7 +6,7 @@ namespace Concord.Api.Etcd;
 /// <summary>
 /// What one watch stream keeps for its client: the notices in its queue, and those that are being written.
 /// </summary>
-public sealed class WatchBacklog(WatchBacklogs all, WatchStream stream, string address) : IDisposable
+internal sealed class WatchBacklog(WatchBacklogs all, WatchStream stream, string address) : IDisposable
 {
     /// <summary>A notice and its place in a queue.</summary>
     private const int NoticeBytes = 120;

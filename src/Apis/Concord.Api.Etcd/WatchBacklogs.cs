@@ -12,7 +12,7 @@ namespace Concord.Api.Etcd;
 /// The events are not counted when they are queued. That would slow down every event, and their cost is not known yet:
 /// streams share them, and a value costs nothing until the store drops it.
 /// </remarks>
-public sealed class WatchBacklogs : IDisposable
+internal sealed class WatchBacklogs : IDisposable
 {
     /// <summary>The pause after a check is at least this many times as long as the check.</summary>
     private const int PausePerWork = 4;

@@ -7,7 +7,7 @@ using Concord.Store;
 namespace Concord.Api.Etcd;
 
 /// <summary>The user of a watch, and the form of its events.</summary>
-public sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPairs, bool fragments)
+internal sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPairs, bool fragments)
 {
     /// <summary>
     /// It stands for the last permissions with which the watch was allowed. They must not stay in memory for a slow
@@ -63,7 +63,7 @@ public sealed class WatchGrant(Caller? caller, KeyRange range, bool previousPair
 /// because the notices keep its keys. Thread-safe.
 /// </summary>
 /// <param name="share">Counts the memory of the watches. Null if calls are not counted.</param>
-public sealed class WatchGrants(WatchStream stream, RequestMemory? share)
+internal sealed class WatchGrants(WatchStream stream, RequestMemory? share)
 {
     private readonly Lock _lock = new();
 

@@ -23,7 +23,7 @@ namespace Concord.Api.Etcd;
 /// </remarks>
 /// <param name="tryReserve">Counts the bytes that wait for the next flush. False if there is no room for them. The
 /// output then writes in short parts, which need no room. So one change for many streams ends none of them.</param>
-public sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve = null)
+internal sealed class WatchOutput(PipeWriter body, Func<long, bool>? tryReserve = null)
 {
     private const byte HeaderTag = 1 << 3 | 2;
     private const byte WatchIdTag = 2 << 3;

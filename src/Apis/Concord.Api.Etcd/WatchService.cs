@@ -1,4 +1,3 @@
-using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Protocol.Etcd;
@@ -7,7 +6,7 @@ using Grpc.Core;
 namespace Concord.Api.Etcd;
 
 /// <summary>The Watch service of etcd. Each stream has one session with any number of watches.</summary>
-public sealed class WatchService(
+internal sealed class WatchService(
     EtcdStore store,
     CallerAuthenticator callers,
     EtcdStreams streams,

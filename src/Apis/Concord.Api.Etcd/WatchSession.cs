@@ -19,7 +19,7 @@ namespace Concord.Api.Etcd;
 /// event of a later state is written. A watch that is no longer allowed ends with the refusal as its reason.
 /// </remarks>
 /// <param name="share">Counts the memory of the watches. Null if calls are not counted.</param>
-public sealed class WatchSession(
+internal sealed class WatchSession(
     EtcdStore store,
     WatchStream stream,
     WatchBacklogs backlogs,

@@ -8,7 +8,7 @@ namespace Concord.Api.Redis;
 /// A command as it was received, or as it was queued until the end of its transaction. The first argument is its name.
 /// It is valid until the connection reads its next command.
 /// </summary>
-public readonly struct Arguments
+internal readonly struct Arguments
 {
     private readonly CommandReader? _reader;
     private readonly byte[][] _kept;

@@ -3,7 +3,7 @@ using Concord.Resp;
 namespace Concord.Api.Redis;
 
 /// <summary>CLIENT and its subcommands.</summary>
-public static class ClientCommands
+internal static class ClientCommands
 {
     /// <summary>Clients name their connections after a host, a service or a process.</summary>
     private const int NameCharactersMax = 256;

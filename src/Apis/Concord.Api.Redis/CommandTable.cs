@@ -4,7 +4,7 @@ using System.Text;
 namespace Concord.Api.Redis;
 
 /// <summary>All supported commands, and the errors for the others.</summary>
-public static class CommandTable
+internal static class CommandTable
 {
     /// <summary>No command has a longer name.</summary>
     private const int NameBytesMax = 32;

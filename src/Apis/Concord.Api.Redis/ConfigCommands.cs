@@ -8,7 +8,7 @@ namespace Concord.Api.Redis;
 /// CONFIG. Of Redis' settings, only the one for keyspace notifications has a meaning here: many programs read it, or
 /// switch notifications on, before they subscribe.
 /// </summary>
-public static class ConfigCommands
+internal static class ConfigCommands
 {
     private const string Notifications = "notify-keyspace-events";
 

@@ -4,7 +4,7 @@ using Concord.Store;
 namespace Concord.Api.Redis;
 
 /// <summary>The commands about the connection itself, such as its user and its protocol version.</summary>
-public static class ConnectionCommands
+internal static class ConnectionCommands
 {
     /// <summary>The user for a password without a user name, as in Redis.</summary>
     private const string DefaultUser = "default";

@@ -10,7 +10,7 @@ namespace Concord.Api.Redis;
 /// A view as the hash that clients read. Its fields and values are encoded once, as they go over the wire. Reading the
 /// whole hash copies the bytes; reading one field searches in them. Immutable.
 /// </summary>
-public sealed class EncodedHash
+internal sealed class EncodedHash
 {
     /// <summary>
     /// The fields and their values in turn, each as a bulk string. They are the same in both versions of the protocol.

@@ -12,7 +12,7 @@ namespace Concord.Api.Redis;
 /// and checks the version of the entry. Thread-safe.
 /// </summary>
 /// <param name="reader">Has the rights of the server. Callers check <see cref="EncodedHash.Access"/>.</param>
-public sealed class HashCatalog(ConfigReader reader, HashNames names, ServerOptions options)
+internal sealed class HashCatalog(ConfigReader reader, HashNames names, ServerOptions options)
 {
     /// <summary>An entry in the tables, without its texts.</summary>
     private const int EntryBytes = 192;

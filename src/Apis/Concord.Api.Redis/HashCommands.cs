@@ -4,7 +4,7 @@ using Concord.Resp;
 namespace Concord.Api.Redis;
 
 /// <summary>The commands that read the settings of one view.</summary>
-public static class HashCommands
+internal static class HashCommands
 {
     /// <summary>
     /// A search may compare each byte of its pattern with each byte of the hash. Beyond this, it takes a place.

@@ -11,7 +11,7 @@ namespace Concord.Api.Redis;
 /// application in the environment of <c>--redis-environment</c>. <c>orders/prod/limits</c> is its configuration
 /// <c>limits</c>.
 /// </summary>
-public sealed class HashNames(ServerOptions options)
+internal sealed class HashNames(ServerOptions options)
 {
     private const char Separator = '/';
 

@@ -6,7 +6,7 @@ namespace Concord.Api.Redis;
 /// Counts the large hashes that answers are written from. Such a hash stays in memory until its slowest client has read
 /// it, even if the catalog has dropped it. Each counts once, for the address that has asked for it first.
 /// </summary>
-public sealed class HashesInUse(MemoryBudget memory)
+internal sealed class HashesInUse(MemoryBudget memory)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<EncodedHash, (string Address, int Users)> _uses = [];

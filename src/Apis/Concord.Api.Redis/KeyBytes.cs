@@ -3,7 +3,7 @@ using Concord.Store;
 namespace Concord.Api.Redis;
 
 /// <summary>Compares keys as received bytes, so that a lookup allocates no array.</summary>
-public sealed class KeyBytes : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
+internal sealed class KeyBytes : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static readonly KeyBytes Comparer = new();
 

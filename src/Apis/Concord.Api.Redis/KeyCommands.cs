@@ -4,7 +4,7 @@ using Concord.Resp;
 namespace Concord.Api.Redis;
 
 /// <summary>The commands about keys, not about their contents. Every key is a hash that never expires.</summary>
-public static class KeyCommands
+internal static class KeyCommands
 {
     private const string Hash = "hash";
 

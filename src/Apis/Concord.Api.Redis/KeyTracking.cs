@@ -2,7 +2,7 @@ namespace Concord.Api.Redis;
 
 /// <summary>How a client wants its copies to be tracked.</summary>
 [Flags]
-public enum TrackingFlags
+internal enum TrackingFlags
 {
     None = 0,
 
@@ -24,14 +24,14 @@ public enum TrackingFlags
 
 /// <summary>The options of <c>CLIENT TRACKING on</c>.</summary>
 /// <param name="Redirection">The connection that gets the messages instead of this one. 0 if there is none.</param>
-public sealed record TrackingRequest(TrackingFlags Flags, long Redirection, IReadOnlyList<byte[]> Prefixes);
+internal sealed record TrackingRequest(TrackingFlags Flags, long Redirection, IReadOnlyList<byte[]> Prefixes);
 
 /// <summary>
 /// The keys of which one client keeps copies, so that the server can tell it which copies are old (client-side
 /// caching). A key is invalidated once, until it is read again. Guarded by its own lock, because releases come from
 /// another thread.
 /// </summary>
-public sealed class KeyTracking
+internal sealed class KeyTracking
 {
     /// <summary>
     /// How many keys are remembered for a client. If there are more, the server invalidates all its copies.

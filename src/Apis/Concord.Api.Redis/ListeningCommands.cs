@@ -3,7 +3,7 @@ using Concord.Resp;
 namespace Concord.Api.Redis;
 
 /// <summary>The commands for channels. Each name gets a separate answer.</summary>
-public static class ListeningCommands
+internal static class ListeningCommands
 {
     private const CommandTraits Traits =
         CommandTraits.WhileListening | CommandTraits.NotInTransaction | CommandTraits.WithoutData;

@@ -3,7 +3,7 @@ using Concord.Resp;
 namespace Concord.Api.Redis;
 
 /// <summary>A message that the server pushes to a client.</summary>
-public abstract record Notice
+internal abstract record Notice
 {
     /// <summary>An object and its place in a list.</summary>
     private const int ObjectBytes = 64;

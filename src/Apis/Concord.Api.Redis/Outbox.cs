@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using Concord.Admission;
-using Concord.Http.Calls;
 using Concord.Resp;
 
 namespace Concord.Api.Redis;
@@ -10,7 +9,7 @@ namespace Concord.Api.Redis;
 /// finished its commands. So the message that a copy is old never arrives before the answer that the copy is made from.
 /// </summary>
 /// <param name="memory">Counts the notices and unread answers. Null where memory is not counted.</param>
-public sealed class Outbox(
+internal sealed class Outbox(
     PipeReader input,
     PipeWriter output,
     TimeProvider time,

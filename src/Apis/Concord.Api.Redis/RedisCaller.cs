@@ -12,7 +12,7 @@ namespace Concord.Api.Redis;
 /// </summary>
 /// <param name="address">The part of the client's address that identifies the client.</param>
 /// <param name="certificate">The client's certificate, which the connection has checked; or null.</param>
-public sealed class RedisCaller(CallerAuthenticator authenticator, string address, X509Certificate2? certificate)
+internal sealed class RedisCaller(CallerAuthenticator authenticator, string address, X509Certificate2? certificate)
 {
     /// <summary>
     /// The number of hashes whose permission is remembered, by their numbers. A client reads only a few.

@@ -3,7 +3,7 @@ using Concord.Resp;
 namespace Concord.Api.Redis;
 
 [Flags]
-public enum CommandTraits
+internal enum CommandTraits
 {
     None = 0,
 
@@ -24,11 +24,11 @@ public enum CommandTraits
 }
 
 /// <summary>Writes exactly one answer. Commands that subscribe or unsubscribe write one for each name.</summary>
-public delegate ValueTask RunCommand(RedisSession session, Arguments arguments, ReplyWriter reply);
+internal delegate ValueTask RunCommand(RedisSession session, Arguments arguments, ReplyWriter reply);
 
 /// <param name="Name">In lower case.</param>
 /// <param name="Arity">The number of arguments, including the name. A negative number means at least that many.</param>
-public sealed record RedisCommand(string Name, int Arity, RunCommand Run, CommandTraits Traits = CommandTraits.None)
+internal sealed record RedisCommand(string Name, int Arity, RunCommand Run, CommandTraits Traits = CommandTraits.None)
 {
     public static string WrongNumber(string name) => $"ERR wrong number of arguments for '{name}' command";
 

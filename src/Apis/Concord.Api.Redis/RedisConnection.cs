@@ -16,7 +16,7 @@ namespace Concord.Api.Redis;
 /// One connection, from its first byte to its end. It reads commands, answers them in their order, and passes on the
 /// messages about releases.
 /// </summary>
-public sealed class RedisConnection : IDisposable
+internal sealed class RedisConnection : IDisposable
 {
     /// <summary>
     /// A client that has not signed in by then is disconnected. The port for clients waits for the same time for a
@@ -251,7 +251,7 @@ public sealed class RedisConnection : IDisposable
     }
 }
 
-public static class SocketKeepAlive
+internal static class SocketKeepAlive
 {
     public static void KeepAlive(this Socket socket, int seconds)
     {

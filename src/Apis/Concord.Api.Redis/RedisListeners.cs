@@ -8,7 +8,7 @@ using Concord.Store;
 namespace Concord.Api.Redis;
 
 /// <summary>The clients that want notifications about releases.</summary>
-public sealed class RedisListeners(AdmissionControl admission)
+internal sealed class RedisListeners(AdmissionControl admission)
 {
     private readonly ConcurrentDictionary<RedisSession, byte> _sessions = new();
 

@@ -1,7 +1,7 @@
 namespace Concord.Api.Redis;
 
 /// <summary>The log messages about Redis clients, with ids from 1320 to 1329.</summary>
-public sealed partial class RedisLog(ILogger logger)
+internal sealed partial class RedisLog(ILogger logger)
 {
     [LoggerMessage(1320, LogLevel.Error, "Following the releases for Redis clients failed; trying again")]
     public partial void FollowFailed(Exception error);

@@ -7,7 +7,7 @@ using Concord.Store;
 namespace Concord.Api.Redis;
 
 /// <summary>Follows the releases and tells the clients that listen.</summary>
-public sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewMember newMember) : BackgroundService
+internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewMember newMember) : BackgroundService
 {
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
 

@@ -9,7 +9,7 @@ using Concord.Store;
 namespace Concord.Api.Redis;
 
 /// <summary>What all connections of Redis clients share.</summary>
-public sealed class RedisPort(
+internal sealed class RedisPort(
     ConfigStore store,
     ConfigReader reader,
     HashCatalog hashes,

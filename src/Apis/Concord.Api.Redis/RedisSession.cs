@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using Concord.Admission;
 using Concord.Configuration.Resolution;
-using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Resp;
@@ -14,7 +13,7 @@ namespace Concord.Api.Redis;
 /// The state of one client's connection; runs its commands. Used by one thread at a time. Messages about releases go
 /// through the <see cref="Outbox"/>.
 /// </summary>
-public sealed class RedisSession(
+internal sealed class RedisSession(
     RedisPort redisPort,
     RedisCaller caller,
     Outbox outbox,

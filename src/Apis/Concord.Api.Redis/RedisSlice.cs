@@ -1,5 +1,4 @@
 using System.Net;
-using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Http.Tls;
 using Concord.Settings;

@@ -8,7 +8,7 @@ namespace Concord.Api.Redis;
 /// <summary>The change of a key.</summary>
 /// <param name="Exists">It has settings now.</param>
 /// <param name="Access">The rights for the key before and after. Clients without them are not notified.</param>
-public sealed record KeyChange(bool Exists, ViewAccess Access);
+internal sealed record KeyChange(bool Exists, ViewAccess Access);
 
 /// <summary>
 /// Computes on demand which keys a release has changed. A view is read as it was before and after that release, and
@@ -16,7 +16,7 @@ public sealed record KeyChange(bool Exists, ViewAccess Access);
 /// about a key report each of its changes.
 /// </summary>
 /// <remarks>Used by one thread at a time.</remarks>
-public sealed class ReleaseChanges
+internal sealed class ReleaseChanges
 {
     private readonly ConfigSnapshot _snapshot;
     private readonly ConfigChange _change;

@@ -5,7 +5,7 @@ using Concord.Resp;
 namespace Concord.Api.Redis;
 
 /// <summary>The arguments of SCAN and HSCAN: <c>CURSOR [MATCH PATTERN] [COUNT N] [TYPE TYPE]</c>.</summary>
-public sealed record ScanOptions(bool IsFirst, byte[]? Pattern, string? Type)
+internal sealed record ScanOptions(bool IsFirst, byte[]? Pattern, string? Type)
 {
     /// <summary>Each name is compared with the pattern. A pattern far longer than any name only costs time.</summary>
     public const int PatternBytesMax = 1024;

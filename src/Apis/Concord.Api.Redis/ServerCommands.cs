@@ -4,7 +4,7 @@ using Concord.Settings;
 namespace Concord.Api.Redis;
 
 /// <summary>What clients ask about the server before they trust it.</summary>
-public static class ServerCommands
+internal static class ServerCommands
 {
     /// <summary>
     /// redis-py caches what it has read only if the server is called redis and has at least this version.

@@ -7,7 +7,7 @@ namespace Concord.Api.Redis;
 /// <c>__keyspace@0__:KEY</c> says what happened to a key. <c>__keyevent@0__:hset</c> and <c>:del</c> name the keys.
 /// Guarded by its own lock, because releases come from another thread.
 /// </summary>
-public sealed class Subscriptions
+internal sealed class Subscriptions
 {
     /// <summary>
     /// The maximum number of channels and patterns of one connection. Each one is checked for every release.

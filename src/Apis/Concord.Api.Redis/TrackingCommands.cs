@@ -3,7 +3,7 @@ using Concord.Resp;
 namespace Concord.Api.Redis;
 
 /// <summary>The parts of CLIENT for client-side caching, with the texts of Redis.</summary>
-public static class TrackingCommands
+internal static class TrackingCommands
 {
     /// <summary>
     /// <c>CLIENT TRACKING ON|OFF [REDIRECT ID] [BCAST [PREFIX TEXT]…] [OPTIN|OPTOUT] [NOLOOP]</c>

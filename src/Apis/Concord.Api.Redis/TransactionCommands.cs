@@ -6,7 +6,7 @@ namespace Concord.Api.Redis;
 /// MULTI, EXEC and WATCH. Many clients send each pipeline as a transaction. All commands of a transaction read one
 /// state, so the client sees several applications as one release has left them.
 /// </summary>
-public static class TransactionCommands
+internal static class TransactionCommands
 {
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
@@ -90,7 +90,7 @@ public static class TransactionCommands
 }
 
 /// <summary>The commands since MULTI.</summary>
-public sealed class Transaction
+internal sealed class Transaction
 {
     /// <summary>
     /// The number of commands that may wait for EXEC. It equals the number of arguments that one command may have.

@@ -3,7 +3,7 @@ namespace Concord.Api.Redis;
 /// <summary>
 /// Keys that the next transaction depends on, with the versions of what they held when WATCH named them.
 /// </summary>
-public sealed class WatchedKeys
+internal sealed class WatchedKeys
 {
     /// <summary>Each key is checked again when the transaction runs.</summary>
     public const int CountMax = 1024;

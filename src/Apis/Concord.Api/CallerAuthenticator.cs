@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using Concord.AccessControl;
-using Concord.Admission;
 using Concord.Http.InProcess;
 using Concord.Http.Tls;
 using Concord.Mvcc.Auth;

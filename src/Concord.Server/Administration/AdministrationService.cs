@@ -1,4 +1,3 @@
-using Concord.Admission;
 using Concord.Api;
 using Concord.Api.Errors;
 using Concord.Http.Calls;

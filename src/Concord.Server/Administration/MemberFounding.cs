@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica.Peers;

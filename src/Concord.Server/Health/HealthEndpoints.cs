@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Concord.Http;
 using Concord.Server.Administration;
 using Concord.Settings;
 using Concord.Store;

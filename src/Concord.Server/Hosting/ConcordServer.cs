@@ -5,7 +5,6 @@ using Concord.Http;
 using Concord.Http.InProcess;
 using Concord.Http.Tls;
 using Concord.Node;
-using Concord.Operations;
 using Concord.Regions;
 using Concord.Replica;
 using Concord.Replica.Peers;

@@ -2,7 +2,6 @@ using Concord.Admission;
 using Concord.Api;
 using Concord.Api.Etcd;
 using Concord.Api.Etcd.Json;
-using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Server.Hosting.Web;
 using Concord.Server.Telemetry;

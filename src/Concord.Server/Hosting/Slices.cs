@@ -7,7 +7,6 @@ using Concord.Api.Native.Configs;
 using Concord.Api.Native.Regions;
 using Concord.Api.Native.Registry;
 using Concord.Api.Redis;
-using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
 using Concord.Mirrors;

@@ -6,7 +6,6 @@ using Concord.Http.Calls;
 using Concord.Http.InProcess;
 using Concord.Members;
 using Concord.Members.Keys;
-using Concord.Operations;
 using Concord.Protocol.V1;
 using Concord.Store;
 using Google.Protobuf;

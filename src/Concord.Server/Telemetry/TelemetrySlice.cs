@@ -3,7 +3,6 @@ using Concord.Api;
 using Concord.Api.Etcd;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Storage;
-using Concord.Http;
 using Concord.Http.Grpc;
 using Concord.Http.InProcess;
 using Concord.Registry;

@@ -4,7 +4,6 @@ using Concord.AccessControl;
 using Concord.Admission;
 using Concord.Api;
 using Concord.Api.Etcd.Json;
-using Concord.Api.Native.Configs.Rpc;
 using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
 using Concord.Connectors;

@@ -10,7 +10,7 @@ namespace Concord.AccessControl;
 /// An Ed25519 key that signs and checks JSON Web Tokens with <c>EdDSA</c> (RFC 8037). .NET has no such key type. So
 /// .NET only reads the file, and Bouncy Castle does the computation.
 /// </summary>
-public sealed class Ed25519Key : AsymmetricSecurityKey
+internal sealed class Ed25519Key : AsymmetricSecurityKey
 {
     /// <summary>RFC 8410 section 3.</summary>
     private const string Ed25519Oid = "1.3.101.112";

@@ -4,7 +4,7 @@ using Org.BouncyCastle.Math.EC.Rfc8032;
 namespace Concord.AccessControl;
 
 /// <summary>Makes <see cref="Ed25519Key"/> usable by the token library.</summary>
-public sealed class Ed25519Provider : ICryptoProvider
+internal sealed class Ed25519Provider : ICryptoProvider
 {
     /// <summary>The name in a token's header (RFC 8037 section 3.1) and in <c>--auth-token</c>.</summary>
     public const string Method = "EdDSA";

@@ -7,7 +7,7 @@ namespace Concord.AccessControl;
 /// <summary>
 /// Reads the keys of <c>--auth-token jwt,…</c> from PEM files. For HS methods, the file contains the secret itself.
 /// </summary>
-public static class JwtKeys
+internal static class JwtKeys
 {
     /// <summary>RFC 7518 section 3.2: the secret is at least as long as the hash.</summary>
     private static int SecretBytesMin(string method) =>

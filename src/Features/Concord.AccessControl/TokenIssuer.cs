@@ -67,7 +67,7 @@ public abstract class TokenIssuer : IDisposable
     public ValueTask<string> IssueAsync(AuthState state, string user, string address, CancellationToken cancellation) =>
         Signing?.RunAsync(address, () => Issue(state, user), cancellation) ?? new(Issue(state, user));
 
-    public virtual void Dispose() { }
+    public virtual void Dispose() => GC.SuppressFinalize(this);
 
     /// <summary>
     /// Checks the name in a genuine token against a state. It must be a user: an external issuer may write any name.

@@ -6,7 +6,7 @@ namespace Concord.AccessControl;
 /// A queue in which addresses take turns, and so do the names of an address. So a client that asks for a lot waits
 /// longer, and delays the others by one turn at most. Not thread-safe.
 /// </summary>
-public sealed class TurnOrder<T>(int waitingMax)
+internal sealed class TurnOrder<T>(int waitingMax)
     where T : class
 {
     /// <summary>The number of addresses and names whose last turn is remembered. Unknown ones go first.</summary>

@@ -11,7 +11,7 @@ namespace Concord.AccessControl;
 /// It uses the real clock, because it hides how long the processor takes. A wrong password keeps its place until the
 /// time of its answer, also if its client has left. No task waits for that, so such clients leave little memory behind.
 /// </remarks>
-public sealed class WrongPasswordDelay
+internal sealed class WrongPasswordDelay
 {
     /// <summary>
     /// How many different passwords for one name from one address are checked at the same time. A user who knows the

@@ -1,7 +1,7 @@
 namespace Concord.Mirrors;
 
 /// <summary>The log messages about mirrors, with ids from 1330 to 1339.</summary>
-public sealed partial class MirrorLog(ILogger logger)
+internal sealed partial class MirrorLog(ILogger logger)
 {
     [LoggerMessage(1330, LogLevel.Error, "Updating the mirror {Name} failed; trying again")]
     public partial void KeepingFailed(Exception error, string name);

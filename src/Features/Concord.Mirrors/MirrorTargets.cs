@@ -8,7 +8,7 @@ namespace Concord.Mirrors;
 /// access control is on, only the root role may do that. While it is off, anybody who reaches the server may. Such a
 /// caller must not be able to use the server to reach closed networks.
 /// </summary>
-public static class MirrorTargets
+internal static class MirrorTargets
 {
     /// <exception cref="MirrorException">The server must not connect there.</exception>
     public static void Require(ServerOptions options, string url, bool isAccessChecked)

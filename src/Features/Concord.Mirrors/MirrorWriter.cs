@@ -10,11 +10,11 @@ namespace Concord.Mirrors;
 /// <summary>The result of one comparison with a mirror.</summary>
 /// <param name="Revision">The revision of the release that is there now.</param>
 /// <param name="IsMended">Somebody else had changed the settings in the mirror.</param>
-public readonly record struct MirrorOutcome(long Revision, bool IsMended);
+internal readonly record struct MirrorOutcome(long Revision, bool IsMended);
 
 /// <summary>Brings one mirror to the newest release, in one step and never to an older one.</summary>
 /// <param name="identity">Distinguishes the mirrors of this cluster from those of others.</param>
-public sealed class MirrorWriter(
+internal sealed class MirrorWriter(
     ConfigReader reader,
     string identity,
     MirrorRecord record,

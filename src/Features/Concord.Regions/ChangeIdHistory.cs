@@ -7,7 +7,7 @@ namespace Concord.Regions;
 /// The content of a shared value begins with the ids of its last changes. So a caller whose answer was lost can tell
 /// whether its change has happened, even if others have changed the value since.
 /// </summary>
-public static class ChangeIdHistory
+internal static class ChangeIdHistory
 {
     /// <summary>Others make fewer changes than this while one caller waits for an answer.</summary>
     private const int Changes = 16;

@@ -6,7 +6,7 @@ using Concord.Store;
 namespace Concord.Regions;
 
 /// <summary>The region of this server.</summary>
-public sealed class LocalRegion(IStore store) : IRegionStore
+internal sealed class LocalRegion(IStore store) : IRegionStore
 {
     public async Task<RegionStepResult> RunAsync(RegionStep step, CancellationToken cancellation)
     {

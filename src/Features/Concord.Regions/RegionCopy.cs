@@ -5,7 +5,7 @@ using Concord.Protocol.V1;
 namespace Concord.Regions;
 
 /// <summary>Gives a region the values of a new list, in transactions that it can take.</summary>
-public static class RegionCopy
+internal static class RegionCopy
 {
     /// <summary>For one transaction, with two keys each. etcd's limits are 128 operations and 1.5 MiB.</summary>
     private const int ValuesPerStep = 25;

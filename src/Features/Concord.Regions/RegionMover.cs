@@ -10,7 +10,7 @@ namespace Concord.Regions;
 /// stops taking changes. All values are copied to the new regions, and those begin to take changes. Each step can be
 /// repeated by anybody, so a move that was interrupted can be continued.
 /// </summary>
-public sealed class RegionMover(Func<Region, IRegionStore> open)
+internal sealed class RegionMover(Func<Region, IRegionStore> open)
 {
     /// <summary>How often a step is tried again because the region has changed meanwhile.</summary>
     private const int AttemptsMax = 10;

@@ -5,7 +5,7 @@ namespace Concord.Regions;
 /// round ends soon after a majority has answered, and a later round takes the remaining answers. Not thread-safe.
 /// </summary>
 /// <param name="patience">How long a round waits for its other reads after a majority has answered.</param>
-public sealed class RegionReads<T>(int regions, TimeSpan patience, TimeProvider time)
+internal sealed class RegionReads<T>(int regions, TimeSpan patience, TimeProvider time)
     where T : class
 {
     private readonly (Task<T?> Answer, DateTimeOffset Began)?[] _open = new (Task<T?>, DateTimeOffset)?[regions];

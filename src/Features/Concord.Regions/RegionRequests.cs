@@ -6,7 +6,7 @@ namespace Concord.Regions;
 /// Limits the unanswered requests to one region. A change ends when a majority has answered, so nothing else counts
 /// the requests that still wait for a slow region.
 /// </summary>
-public sealed class RegionRequests(int kibibytesMax) : IDisposable
+internal sealed class RegionRequests(int kibibytesMax) : IDisposable
 {
     /// <summary>The memory of a request without its value.</summary>
     private const int RequestKibibytes = 16;

@@ -6,7 +6,7 @@ namespace Concord.Regions;
 /// <summary>A region's note of the version of a shared release that it has published.</summary>
 /// <param name="NotedAt">The revision of the note, or 0 if there is none.</param>
 /// <param name="ReplacedAt">The last revision at which a shared release may have replaced the documents here.</param>
-public readonly record struct ReleaseNote(string Target, long NotedAt, long ReplacedAt)
+internal readonly record struct ReleaseNote(string Target, long NotedAt, long ReplacedAt)
 {
     public static ReleaseNote Read(KeySpaceView view, string target)
     {

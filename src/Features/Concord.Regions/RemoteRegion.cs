@@ -13,7 +13,7 @@ using EtcdCompare = Concord.Protocol.Etcd.Compare;
 namespace Concord.Regions;
 
 /// <summary>Another region, reached through the API of etcd at one of its servers.</summary>
-public sealed class RemoteRegion : IRegionStore
+internal sealed class RemoteRegion : IRegionStore
 {
     /// <summary>The timeout for one server. After it, the next server is asked.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2);

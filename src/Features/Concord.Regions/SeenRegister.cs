@@ -3,7 +3,7 @@ using Concord.Paxos;
 namespace Concord.Regions;
 
 /// <summary>What the regions have accepted for one value, as this region has seen it.</summary>
-public sealed class SeenRegister(int regions)
+internal sealed class SeenRegister(int regions)
 {
     /// <summary>The pause after the first read of one version. Each further pause is four times as long.</summary>
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(4);

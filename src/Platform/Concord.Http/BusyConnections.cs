@@ -5,7 +5,7 @@ namespace Concord.Http;
 /// A number of reads in a row would not show that. TLS reads twice for each message, and a group of requests takes one
 /// read for each 4 KiB.
 /// </remarks>
-public sealed class BusyConnections(TimeProvider time)
+internal sealed class BusyConnections(TimeProvider time)
 {
     /// <summary>This is longer than it takes to read one group of requests.</summary>
     public static readonly TimeSpan AloneAfter = TimeSpan.FromMilliseconds(2);

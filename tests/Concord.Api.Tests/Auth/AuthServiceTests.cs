@@ -4,7 +4,6 @@ using Concord.AccessControl;
 using Concord.Api;
 using Concord.Protocol.Etcd;
 using Concord.Store;
-using Concord.Tests.Client;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;

@@ -2,7 +2,6 @@ using Concord.Admission;
 using Concord.Api;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Operations;
 using Concord.Tests.Auth;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,5 @@
 using Concord.Admission;
 using Concord.Api.Etcd;
-using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Protocol.Etcd;
 using Concord.Store;

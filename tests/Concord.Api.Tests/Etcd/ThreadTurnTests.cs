@@ -4,7 +4,6 @@ using Concord.Api.Redis;
 using Concord.Http;
 using Concord.Http.Grpc;
 using Concord.Protocol.Etcd;
-using Concord.Tests.Client;
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 

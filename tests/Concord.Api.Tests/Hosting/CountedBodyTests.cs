@@ -13,7 +13,7 @@ public sealed class CountedBodyTests
         await pipe.Writer.CompleteAsync(new ConnectionResetException("reset"));
         using var call = new RequestMemory(new(100_000), "here");
         var isAborted = false;
-        await using var body = new CountedBody(pipe.Reader.AsStream(), call, 1, () => isAborted = true);
+        await using var body = new CountedStream(pipe.Reader.AsStream(), call, 1, () => isAborted = true);
 
         await Assert.ThrowsAsync<ConnectionResetException>(() =>
             body.CopyToAsync(Stream.Null, TestContext.Current.CancellationToken)

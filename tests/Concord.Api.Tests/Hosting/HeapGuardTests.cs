@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Concord.Admission;
-using Concord.Store;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Hosting;

@@ -1,5 +1,4 @@
 using Concord.Admission;
-using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Auth;

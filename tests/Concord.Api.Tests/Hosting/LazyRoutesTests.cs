@@ -54,8 +54,10 @@ public sealed class LazyRoutesTests(EtcdServer server) : IClassFixture<EtcdServe
             static group =>
             {
                 group.MapPost("/a/call", Answer);
+#pragma warning disable ASP0022 // The test needs an ambiguous route.
                 group.MapPost("/a/twice", Answer);
                 group.Map("/a/twice", Answer);
+#pragma warning restore ASP0022
                 group.MapPost("/a/{name}", Answer);
             },
             "a"

@@ -1,9 +1,7 @@
 using System.Net.WebSockets;
 using System.Text;
 using Concord.Admission;
-using Concord.Http.Calls;
 using Concord.Protocol.Etcd;
-using Concord.Tests.Client;
 using Concord.Tests.Tls;
 using Google.Protobuf;
 using Grpc.Net.Client;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Concord.Mvcc;
 using Concord.Node;
-using Concord.Operations;
 using Concord.Protocol.V1;
 using Concord.Raft;
 using Concord.Server.Administration;

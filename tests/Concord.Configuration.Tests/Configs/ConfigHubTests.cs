@@ -5,7 +5,6 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Store;
 
 namespace Concord.Tests.Configs;

@@ -3,7 +3,6 @@ using System.Text;
 using Concord.Admission;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Server.WebConsole;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;

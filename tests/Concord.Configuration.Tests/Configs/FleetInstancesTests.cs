@@ -1,6 +1,5 @@
 using Concord.Admission;
 using Concord.Configuration.Delivery;
-using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Concord.Replica.Peers;

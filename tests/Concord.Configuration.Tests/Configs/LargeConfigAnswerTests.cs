@@ -1,6 +1,5 @@
 using System.Text;
 using Concord.Admission;
-using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Protocol.V1;
 using Concord.Tests.Auth;

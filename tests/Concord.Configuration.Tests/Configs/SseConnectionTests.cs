@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using Concord.Api.Native.Configs.Rest;
-using Concord.Configuration.Delivery;
 
 namespace Concord.Tests.Configs;
 

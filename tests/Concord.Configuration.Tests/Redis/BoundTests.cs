@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Concord.Admission;
 using Concord.Api.Redis;
-using Concord.Configuration.Delivery;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Mvcc;

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Concord.Client;
 using Concord.Client.Cluster;
 using Concord.Client.Configs;
-using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Regions;
 using Concord.Store;

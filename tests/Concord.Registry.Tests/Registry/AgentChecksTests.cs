@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Concord.Admission;
 using Concord.Checks;
-using Concord.Http.Calls;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
 using Concord.Registry;

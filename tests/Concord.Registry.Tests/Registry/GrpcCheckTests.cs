@@ -7,7 +7,6 @@ using System.Security.Cryptography.X509Certificates;
 using Concord.Admission;
 using Concord.Checks;
 using Concord.Registry.Model;
-using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
 using Concord.Tests.Tls;
 using Grpc.Health.V1;

@@ -1,6 +1,5 @@
 using Concord.Admission;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Http.Grpc;
 using Concord.Mvcc;
 using Concord.Protocol.V1;

@@ -38,7 +38,10 @@ public sealed partial class LayerTests
             ProjectsOf("Features")
                 .Concat(ProjectsOf("Apis"))
                 .Where(static project =>
-                    Repository.ReferencesOf(project).Intersect(["Concord.Replica", "Concord.Node", "Concord.Raft"]).Any()
+                    Repository
+                        .ReferencesOf(project)
+                        .Intersect(["Concord.Replica", "Concord.Node", "Concord.Raft"])
+                        .Any()
                 )
         );
 

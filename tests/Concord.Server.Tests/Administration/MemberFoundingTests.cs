@@ -1,5 +1,4 @@
 using Concord.Node;
-using Concord.Operations;
 using Concord.Raft;
 using Concord.Replica.Peers;
 using Concord.Server.Administration;

@@ -3,7 +3,6 @@ using System.Text;
 using Concord.Connectors;
 using Concord.Engines;
 using Concord.Mvcc;
-using Concord.Operations;
 using Concord.Raft;
 using Concord.Raft.Stores;
 using Concord.Server.Administration;

@@ -1,5 +1,4 @@
 using Concord.Engines;
-using Concord.Operations;
 using Concord.Raft;
 using Concord.Raft.Stores;
 using Concord.Replica.Stores;

@@ -1,4 +1,3 @@
-using Concord.Operations;
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
 using Concord.Server.Hosting;

@@ -7,7 +7,6 @@ using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Http.Tls;
 using Concord.Settings;
-using Concord.Tests.Client;
 using Concord.Tests.Replica;
 using Concord.Transport.Streams;
 using Microsoft.AspNetCore.Connections;

@@ -6,7 +6,6 @@ using Concord.Admission;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
 using Concord.Server.WebConsole;

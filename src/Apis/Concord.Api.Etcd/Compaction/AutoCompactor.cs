@@ -11,7 +11,7 @@ namespace Concord.Api.Etcd.Compaction;
 /// <c>--auto-compaction-retention</c>, or otherwise <c>--history-retention</c>. Every member records the revisions, so
 /// that a new leader continues where the old one stopped. Only the leader compacts.
 /// </summary>
-public sealed class AutoCompactor(IStore store, ServerOptions options, ILogger<AutoCompactor> logger)
+internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger<AutoCompactor> logger)
     : BackgroundService
 {
     private readonly CompactionLog _log = new(logger);

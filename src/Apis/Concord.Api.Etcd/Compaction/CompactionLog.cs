@@ -1,7 +1,7 @@
 namespace Concord.Api.Etcd.Compaction;
 
 /// <summary>The log messages about automatic compaction, with ids from 1310 to 1319.</summary>
-public sealed partial class CompactionLog(ILogger logger)
+internal sealed partial class CompactionLog(ILogger logger)
 {
     [LoggerMessage(1310, LogLevel.Information, "Compacted the history up to revision {Revision}")]
     public partial void Compacted(long revision);

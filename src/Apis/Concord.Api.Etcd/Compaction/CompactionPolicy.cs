@@ -4,7 +4,7 @@ namespace Concord.Api.Etcd.Compaction;
 /// Decides which revision to compact. It records the revision at regular intervals. This runs on every member, but only
 /// the leader compacts.
 /// </summary>
-public abstract class CompactionPolicy
+internal abstract class CompactionPolicy
 {
     /// <summary>The time between two records.</summary>
     public abstract TimeSpan Interval { get; }

@@ -5,7 +5,7 @@ namespace Concord.Api.Etcd.Compaction;
 /// only does this if nobody has set how much history to keep.
 /// </summary>
 /// <param name="quotaBytes">Above this size of the key space, writes are refused.</param>
-public sealed class HistoryPressure(long quotaBytes)
+internal sealed class HistoryPressure(long quotaBytes)
 {
     /// <summary>
     /// The history that is kept, in intervals. It is ten seconds, which is enough for connected clients.

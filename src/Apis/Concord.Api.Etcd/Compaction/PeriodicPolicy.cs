@@ -5,7 +5,7 @@ namespace Concord.Api.Etcd.Compaction;
 /// least every six minutes. After the first whole period, it compacts the oldest record. Then it does so once per
 /// period, or once per hour if that is shorter. If this fails, it tries again at the next record.
 /// </summary>
-public sealed class PeriodicPolicy : CompactionPolicy
+internal sealed class PeriodicPolicy : CompactionPolicy
 {
     private const int NotesPerRound = 10;
 

@@ -1,7 +1,7 @@
 namespace Concord.Api.Etcd.Compaction;
 
 /// <summary>Keeps a certain number of revisions. It checks every five minutes, as etcd does.</summary>
-public sealed class RevisionPolicy(long revisions) : CompactionPolicy
+internal sealed class RevisionPolicy(long revisions) : CompactionPolicy
 {
     private long _lastRevision;
 

@@ -4,7 +4,7 @@ using Google.Protobuf.Reflection;
 namespace Concord.Api.Etcd.Json;
 
 /// <summary>The method of the API for each path, as in the gateway of etcd.</summary>
-public static class EtcdJsonRoutes
+internal static class EtcdJsonRoutes
 {
     private static readonly (string Service, string Prefix, (string Method, string Path)[] Methods)[] Services =
     [
@@ -121,7 +121,7 @@ public static class EtcdJsonRoutes
         );
 }
 
-public sealed record GatewayRoute(string Path, string Service, string Method)
+internal sealed record GatewayRoute(string Path, string Service, string Method)
 {
     /// <summary>
     /// The descriptions of the messages. They are created by the first call, because this takes a tenth of a second and

@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Concord.Api.Etcd.Json;
 
 /// <summary>Errors of the JSON gateway: google.rpc.Status as JSON, with the HTTP status for its code.</summary>
-public static class GatewayErrors
+internal static class GatewayErrors
 {
     public static string ToJson(Status status) =>
         JsonSerializer.Serialize(
@@ -33,7 +33,7 @@ public static class GatewayErrors
         };
 }
 
-public sealed record GatewayError(
+internal sealed record GatewayError(
     [property: JsonPropertyName("code")] int Code,
     [property: JsonPropertyName("message")] string Message,
     [property: JsonPropertyName("details")] IReadOnlyList<string> Details
@@ -42,4 +42,4 @@ public sealed record GatewayError(
 [JsonSerializable(typeof(GatewayError))]
 [JsonSerializable(typeof(JsonElement))]
 [JsonSourceGenerationOptions(Converters = [typeof(RequestObjects)])]
-public sealed partial class GatewayJson : JsonSerializerContext;
+internal sealed partial class GatewayJson : JsonSerializerContext;

@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Concord.Api.Etcd.Json;
 
 /// <summary>Converts the headers of an HTTP request to the metadata of the call.</summary>
-public static class GatewayMetadata
+internal static class GatewayMetadata
 {
     private const string Prefix = "Grpc-Metadata-";
     private const string Bearer = "Bearer ";

@@ -11,7 +11,7 @@ using Grpc.Core;
 namespace Concord.Api.Etcd.Json;
 
 /// <summary>One method of the API for the JSON gateway. It works for all messages, with and without streams.</summary>
-public class GatewayMethod
+internal class GatewayMethod
 {
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
 

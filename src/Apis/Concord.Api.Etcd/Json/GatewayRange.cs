@@ -10,7 +10,7 @@ namespace Concord.Api.Etcd.Json;
 /// Writes a range as JSON while it is being read. The request may ask for the whole key space, which would be in memory
 /// ten times as a single message. The text is the same as for the method <c>Range</c>.
 /// </summary>
-public sealed class GatewayRange(GatewayChannel channel)
+internal sealed class GatewayRange(GatewayChannel channel)
     : GatewayMethod(
         EtcdserverpbReflection
             .Descriptor.Services.Single(static service => service.Name == nameof(KV))

@@ -9,7 +9,7 @@ namespace Concord.Api.Etcd.Json;
 /// One POST request. A stream of requests is a sequence of JSON values, and a stream of answers has one line for each.
 /// </summary>
 /// <param name="hasRequestStream">The method takes a stream of requests.</param>
-public sealed class HttpExchange(HttpContext http, bool hasRequestStream = false) : IGatewayExchange
+internal sealed class HttpExchange(HttpContext http, bool hasRequestStream = false) : IGatewayExchange
 {
     private const string Json = "application/json";
 
@@ -17,7 +17,7 @@ public sealed class HttpExchange(HttpContext http, bool hasRequestStream = false
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var stream = hasRequestStream ? http.Request.Body as CountedBody : null;
+        var stream = hasRequestStream ? http.Request.Body as CountedStream : null;
         stream?.BeginStream(http);
         var values = JsonSerializer.DeserializeAsyncEnumerable(
             http.Request.Body,

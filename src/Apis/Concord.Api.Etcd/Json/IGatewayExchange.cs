@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Concord.Api.Etcd.Json;
 
 /// <summary>The JSON side of a call: the requests of the client and the answers to it.</summary>
-public interface IGatewayExchange
+internal interface IGatewayExchange
 {
     /// <summary>Reads the requests as they arrive.</summary>
     /// <exception cref="JsonException">The text is not JSON.</exception>

@@ -6,7 +6,7 @@ using Google.Protobuf;
 namespace Concord.Api.Etcd.Json;
 
 /// <summary>Writes messages as JSON in UTF-8. As a string, a long answer would be in memory ten times.</summary>
-public static class JsonAnswers
+internal static class JsonAnswers
 {
     /// <summary>A longer message is not copied into one buffer, so it is split over HTTP chunks.</summary>
     private const int SingleChunkBytesMax = 256 << 10;

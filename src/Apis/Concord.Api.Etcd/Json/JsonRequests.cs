@@ -12,7 +12,7 @@ namespace Concord.Api.Etcd.Json;
 /// mapping of protobuf allows 64-bit numbers without quotation marks, and both alphabets of base64, with and without
 /// padding.
 /// </summary>
-public static class JsonRequests
+internal static class JsonRequests
 {
     private static readonly SearchValues<char> Base64Characters = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/= "

@@ -7,7 +7,7 @@ namespace Concord.Api.Etcd.Json;
 /// Refuses a request that is not an object at once. The parser makes all values that have arrived before it returns the
 /// first one. A value such as "0" then takes a hundred times its size, and only objects count with that much.
 /// </summary>
-public sealed class RequestObjects : JsonConverter<JsonElement>
+internal sealed class RequestObjects : JsonConverter<JsonElement>
 {
     public override JsonElement Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         reader.TokenType == JsonTokenType.StartObject

@@ -15,7 +15,7 @@ namespace Concord.Api.Etcd.Json;
 /// call has ended.
 /// </remarks>
 /// <param name="share">Counts the memory of the messages. Null if calls are not counted.</param>
-public sealed class WebSocketExchange(WebSocket socket, RequestMemory? share) : IGatewayExchange
+internal sealed class WebSocketExchange(WebSocket socket, RequestMemory? share) : IGatewayExchange
 {
     /// <summary>The requests for a watch or for keep-alives are far smaller than this.</summary>
     private const int MessageBytesMax = 1 << 20;
@@ -67,7 +67,7 @@ public sealed class WebSocketExchange(WebSocket socket, RequestMemory? share) : 
                 }
             }
 
-            var bytes = CountedBody.BytesOf(buffer.AsSpan(0, length), RequestMemory.CopiesOfJson);
+            var bytes = CountedStream.BytesOf(buffer.AsSpan(0, length), RequestMemory.CopiesOfJson);
             if (share?.TryHold(bytes) == false)
             {
                 throw EtcdErrors.TooManyRequests();

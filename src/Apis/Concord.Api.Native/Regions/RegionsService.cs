@@ -1,5 +1,4 @@
 using Concord.Api.Errors;
-using Concord.Api.Native.Configs.Rpc;
 using Concord.Api.Native.Rpc;
 using Concord.Documents.Model;
 using Concord.Operations;

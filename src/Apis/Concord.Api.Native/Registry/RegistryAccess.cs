@@ -10,7 +10,7 @@ namespace Concord.Api.Native.Registry;
 /// The registry with the permissions of a request's caller. The APIs have no other access to it, so they cannot skip
 /// the check.
 /// </summary>
-public sealed class RegistryAccess(RegistryStore store, RegistryRoom room, TimeProvider time)
+internal sealed class RegistryAccess(RegistryStore store, RegistryRoom room, TimeProvider time)
 {
     public RegistryStore Store(HttpContext http) => store.For(http.Context());
 

@@ -11,7 +11,7 @@ namespace Concord.Api.Native.Rest;
 /// Serves /openapi/v1.json. Anybody may ask for it, so the route of the framework is not used. That route makes the
 /// document again for each request, and it keeps each unknown name of a document until the process ends.
 /// </summary>
-public static class DescriptionRoute
+internal static class DescriptionRoute
 {
     private const string DocumentName = "v1";
 

@@ -10,7 +10,7 @@ namespace Concord.Api.Native.Rest;
 /// Reads JSON bodies. Unknown members are refused: a misspelt one would be ignored silently. Nulls in lists and maps
 /// are refused too: the types do not allow them, but the deserializer does.
 /// </summary>
-public static partial class JsonBody
+internal static partial class JsonBody
 {
     private const string Remedy = "See /docs for the members of the body.";
 

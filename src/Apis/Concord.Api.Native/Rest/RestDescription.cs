@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Concord.Api.Native.Configs.Rest;
 using Concord.Documents.Formats;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.OpenApi;
@@ -8,7 +7,7 @@ using Microsoft.OpenApi;
 namespace Concord.Api.Native.Rest;
 
 /// <summary>Adds to the document at /openapi/v1.json what the code of the endpoints does not say.</summary>
-public static class RestDescription
+internal static class RestDescription
 {
     /// <summary>
     /// Lets an endpoint accept any content type, because curl sends a wrong one by default. It is removed from the

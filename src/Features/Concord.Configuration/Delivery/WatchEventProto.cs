@@ -4,7 +4,7 @@ using Google.Protobuf;
 namespace Concord.Configuration.Delivery;
 
 /// <summary>Events as the gRPC stream carries them.</summary>
-public static class WatchEventProto
+internal static class WatchEventProto
 {
     public static byte[] Encode(WatchEvent next) => Message(next).ToByteArray();
 

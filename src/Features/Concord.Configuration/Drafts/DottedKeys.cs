@@ -7,7 +7,7 @@ namespace Concord.Configuration.Drafts;
 /// People type keys with dots, and some names have dots too. So <c>level.org.hibernate</c> makes a new key beside the
 /// name <c>org.hibernate</c> in the group <c>level</c>, which its writer wanted to change.
 /// </summary>
-public static class DottedKeys
+internal static class DottedKeys
 {
     /// <param name="keys">The keys that were set, in ':' form.</param>
     public static IEnumerable<string> Notes(ConfigNode tree, IReadOnlyList<string> keys, Action checkpoint)

@@ -5,7 +5,7 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Drafts;
 
 /// <summary>The people who have edited a draft. Whoever publishes it is told their names.</summary>
-public static class DraftAuthors
+internal static class DraftAuthors
 {
     /// <summary>Each author of the draft once, except <paramref name="self"/>.</summary>
     public static IReadOnlyList<string> Others(ConfigState state, StoredDraft draft, string self) =>

@@ -5,7 +5,7 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Drafts;
 
 /// <summary>Notes for the writer of a draft: the document is accepted, but may not do what they want.</summary>
-public static class DraftNotes
+internal static class DraftNotes
 {
     /// <param name="wasAsked">As in <see cref="DraftReferences.Notes"/>.</param>
     /// <param name="keys">As in <see cref="HiddenGroups.Notes"/>.</param>

@@ -7,7 +7,7 @@ namespace Concord.Configuration.Drafts;
 /// Computes the result of publishing a draft on top of the newest release. If the draft was begun on an older release,
 /// only its own changes are put on top. So it does not undo a newer release, such as a rollback.
 /// </summary>
-public static class DraftRebase
+internal static class DraftRebase
 {
     public static DocumentMerge.Result Of(ConfigState state, StoredDraft draft)
     {

@@ -12,7 +12,7 @@ namespace Concord.Configuration.Drafts;
 /// publish would refuse, because somebody else may publish days later. Logging libraries, Spring and shells write
 /// <c>${…}</c> too, and their files must stay as they are.
 /// </summary>
-public static partial class DraftReferences
+internal static partial class DraftReferences
 {
     /// <summary>
     /// Returns the document with the decision. The choice of the writer has priority, then the earlier choice of the

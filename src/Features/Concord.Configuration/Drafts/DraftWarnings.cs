@@ -9,7 +9,7 @@ namespace Concord.Configuration.Drafts;
 /// <summary>
 /// Notes about what is allowed but often a mistake. The writer of a draft gets them at once, before it is published.
 /// </summary>
-public static partial class DraftWarnings
+internal static partial class DraftWarnings
 {
     /// <summary>
     /// A draft for an application or environment that does not exist creates it. The name may be misspelt, so the

@@ -12,7 +12,7 @@ namespace Concord.Configuration.Drafts;
 /// that one value. And a group replaces a single value, although Spring and .NET keep <c>logging.level.org</c> beside
 /// <c>logging.level.org.hibernate</c>.
 /// </summary>
-public static class HiddenGroups
+internal static class HiddenGroups
 {
     /// <summary>Notes of one kind for one layer. The writer sees further ones after correcting these.</summary>
     private const int NotesMax = 10;

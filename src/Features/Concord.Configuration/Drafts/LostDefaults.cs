@@ -9,7 +9,7 @@ namespace Concord.Configuration.Drafts;
 /// Finds a setting that the defaults alone no longer fill in. A publish accepts it, because defaults may leave keys to
 /// the environments. Only the writer knows whether services run in other environments.
 /// </summary>
-public static class LostDefaults
+internal static class LostDefaults
 {
     public static string? Note(ConfigState state, ConfigPath path, ConfigDocument document)
     {

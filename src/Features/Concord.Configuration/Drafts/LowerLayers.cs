@@ -4,7 +4,7 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Drafts;
 
 /// <summary>Finds the configurations that lie below one configuration for all services that get it.</summary>
-public static class LowerLayers
+internal static class LowerLayers
 {
     /// <summary>
     /// What the services import, then the same configuration, each in the defaults and in the environment. For an

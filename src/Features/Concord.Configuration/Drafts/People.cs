@@ -8,7 +8,7 @@ namespace Concord.Configuration.Drafts;
 /// person on every host. The name of a signed-in user is compared whole, because <c>ann@a.com</c> and <c>ann@b.com</c>
 /// are two users.
 /// </summary>
-public static partial class People
+internal static partial class People
 {
     /// <summary>Each author once, except <paramref name="self"/>.</summary>
     public static IReadOnlyList<string> Others(ConfigRights caller, IEnumerable<string> authors, string self)

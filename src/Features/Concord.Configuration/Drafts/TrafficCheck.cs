@@ -1,4 +1,3 @@
-using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -10,7 +9,7 @@ namespace Concord.Configuration.Drafts;
 /// Checks the fields and values of one document that steers traffic. Missing fields may be in another layer, so only a
 /// release checks whole views.
 /// </summary>
-public static class TrafficCheck
+internal static class TrafficCheck
 {
     /// <exception cref="ConfigException">A field or value of the document is invalid.</exception>
     public static void Layer(ConfigPath path, ConfigNode tree)

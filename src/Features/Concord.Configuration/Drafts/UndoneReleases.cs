@@ -9,7 +9,7 @@ namespace Concord.Configuration.Drafts;
 /// Finds what a document takes back of other people's releases. That may be intended, or the document may be an old
 /// copy. Only its writer knows, so the result is used for a note and nothing else.
 /// </summary>
-public static class UndoneReleases
+internal static class UndoneReleases
 {
     /// <summary>Each release has to be parsed, so only the newest ones are compared.</summary>
     private const int ReleasesCompared = 10;

@@ -1,7 +1,7 @@
 namespace Concord.Configuration.Model;
 
 /// <summary>The log messages of the configuration centre, with ids from 1300 to 1399.</summary>
-public sealed partial class ConfigsLog(ILogger logger)
+internal sealed partial class ConfigsLog(ILogger logger)
 {
     [LoggerMessage(1300, LogLevel.Error, "Following the configurations failed; trying again")]
     public partial void FollowFailed(Exception error);

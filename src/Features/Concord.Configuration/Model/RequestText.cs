@@ -2,7 +2,7 @@ using Concord.Documents.Model;
 
 namespace Concord.Configuration.Model;
 
-public static class RequestText
+internal static class RequestText
 {
     public static void CheckLength(string text, int charactersMax, string field)
     {

@@ -9,7 +9,7 @@ namespace Concord.Configuration.Releases;
 /// Plans a release that gives an application in one environment exactly these documents, such as those that another
 /// region has published. Drafts stay, and their authors see the collision when they publish.
 /// </summary>
-public static class AdoptionPlanner
+internal static class AdoptionPlanner
 {
     /// <exception cref="ConfigException">Nothing would change, or too much.</exception>
     public static ChangeSet Plan(

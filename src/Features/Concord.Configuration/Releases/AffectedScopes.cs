@@ -8,7 +8,7 @@ namespace Concord.Configuration.Releases;
 /// Finds every application and environment whose views a release can change. Defaults are checked as the environments
 /// see them: alone, they may refer to keys that only environments define.
 /// </summary>
-public static class AffectedScopes
+internal static class AffectedScopes
 {
     public static IEnumerable<Scope> Of(ConfigState before, ConfigState after, IReadOnlyList<DocumentChange> changes)
     {

@@ -10,7 +10,7 @@ namespace Concord.Configuration.Releases;
 /// such an application is probably a mistake. Entries that were there before are not checked again: people must be able
 /// to correct a list step by step.
 /// </summary>
-public static class ImportCheck
+internal static class ImportCheck
 {
     public static void Check(
         ConfigState before,

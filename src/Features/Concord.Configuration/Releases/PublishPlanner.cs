@@ -8,7 +8,7 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Releases;
 
 /// <summary>Plans a release of drafts.</summary>
-public static class PublishPlanner
+internal static class PublishPlanner
 {
     /// <exception cref="ConfigException">The drafts cannot become a release; the error says why and what to
     /// do.</exception>

@@ -10,7 +10,7 @@ namespace Concord.Configuration.Releases;
 /// not exist then are removed. The history and all drafts stay. The rollback is itself a release and can be rolled
 /// back.
 /// </summary>
-public static class RollbackPlanner
+internal static class RollbackPlanner
 {
     /// <summary>The objects of a change, without its labels and texts.</summary>
     private const int ChangeBytes = 400;

@@ -5,7 +5,7 @@ using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
 
-public static class TargetCheck
+internal static class TargetCheck
 {
     /// <summary>Each target must exist, and be at the release that the client expects.</summary>
     public static void Require(IReadOnlyList<ReleaseTarget> targets, ConfigState state)

@@ -8,7 +8,7 @@ using Concord.Routing;
 namespace Concord.Configuration.Releases;
 
 /// <summary>Checks the routing rules or routes of a view as a whole, as callers and gateways read them.</summary>
-public sealed class TrafficViewCheck(Action checkpoint)
+internal sealed class TrafficViewCheck(Action checkpoint)
 {
     /// <summary>
     /// The views that callers and gateways follow, one for each configuration. Only those that the release can change

@@ -14,7 +14,7 @@ namespace Concord.Configuration.Releases;
 /// one of them. But most services read only some of them, so a reference that works there must go on working.
 /// Configurations that steer traffic are checked one by one, as they are used.
 /// </summary>
-public sealed class ViewCheck(
+internal sealed class ViewCheck(
     ConfigState before,
     ConfigState after,
     IReadOnlyList<DocumentChange> changes,

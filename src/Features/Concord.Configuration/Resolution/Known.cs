@@ -6,7 +6,7 @@ using Concord.Routing;
 namespace Concord.Configuration.Resolution;
 
 /// <summary>Refuses names that do not exist, and suggests the name that was probably meant.</summary>
-public static class Known
+internal static class Known
 {
     private const int NamesListed = 20;
 

@@ -8,7 +8,7 @@ namespace Concord.Configuration.Resolution;
 /// shorter. If the kinds differ (a value over an object, an object over a value or a list), the upper one replaces the
 /// lower one too. An empty object changes nothing. An empty list empties the list below.
 /// </summary>
-public static class LayerMerge
+internal static class LayerMerge
 {
     /// <param name="target">The merged tree so far, owned by the merge.</param>
     /// <param name="upper">A document's tree; shared, never changed.</param>

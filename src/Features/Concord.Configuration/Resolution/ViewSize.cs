@@ -9,7 +9,7 @@ namespace Concord.Configuration.Resolution;
 /// may combine any overlays. Older servers had no such limits. So only the memory limits the settings that they have
 /// published, and their services keep them.
 /// </summary>
-public sealed class ViewSize(ConfigState state, ViewLayers layers)
+internal sealed class ViewSize(ConfigState state, ViewLayers layers)
 {
     // What older servers needed to serve a view, as measured.
     private const int GroupBytes = 700;

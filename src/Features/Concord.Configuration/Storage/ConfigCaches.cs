@@ -1,4 +1,3 @@
-using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Storage;

@@ -18,7 +18,7 @@ namespace Concord.Configuration.Storage;
 /// /concord/config/counter                                  the number of the last release
 /// </code>
 /// </summary>
-public static class ConfigKeys
+internal static class ConfigKeys
 {
     public const string Prefix = "/concord/config/";
 

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
 using Concord.Documents.Formats;
-using Concord.Documents.Merging;
 
 namespace Concord.Configuration.Storage;
 
@@ -11,7 +10,7 @@ namespace Concord.Configuration.Storage;
 /// of a release (big endian) and means "the document of that release". So a rollback copies no documents, and always
 /// fits into one transaction.
 /// </summary>
-public abstract record ReleaseContent
+internal abstract record ReleaseContent
 {
     private const byte RemovedMark = 0;
     private const byte ReferenceMark = 255;

@@ -8,7 +8,7 @@ namespace Concord.Configuration.Storage;
 /// Lists applications and environments in ordinal order, without keeping them. Only the quota limits their number, and
 /// a set of their names takes about as much memory as their keys.
 /// </summary>
-public static class StoredNames
+internal static class StoredNames
 {
     /// <summary>A name may have one key or very many. So a read takes a few, and then skips the rest.</summary>
     private const int KeysPerRead = 16;

@@ -8,7 +8,7 @@ namespace Concord.Documents.Editing;
 /// program that reads the rendered document treats the text <c>"false"</c> as true. So the editor writes a placeholder,
 /// and the literal takes its place.
 /// </summary>
-public static partial class CopiedValues
+internal static partial class CopiedValues
 {
     /// <summary>As <see cref="DocumentEditor.Edit"/>, but the caller must check the values of the result.</summary>
     /// <param name="inherited">

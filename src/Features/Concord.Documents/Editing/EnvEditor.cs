@@ -7,7 +7,7 @@ namespace Concord.Documents.Editing;
 /// <summary>
 /// Edits .env files. Two underscores separate the parts of a new key, and values get quotes if a shell needs them.
 /// </summary>
-public static partial class EnvEditor
+internal static partial class EnvEditor
 {
     public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)
     {

@@ -6,7 +6,7 @@ namespace Concord.Documents.Editing;
 /// <summary>
 /// Edits INI line by line. A new key goes to the end of its section. If there is no such section, it is added.
 /// </summary>
-public static class IniEditor
+internal static class IniEditor
 {
     public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)
     {

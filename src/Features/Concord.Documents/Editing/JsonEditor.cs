@@ -7,7 +7,7 @@ using Concord.Documents.Model;
 namespace Concord.Documents.Editing;
 
 /// <summary>Edits JSON documents by cutting and inserting at the positions of their tokens.</summary>
-public static class JsonEditor
+internal static class JsonEditor
 {
     /// <summary>Sets keys. The document is parsed once, and once more for each level of new groups.</summary>
     public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)

@@ -4,7 +4,7 @@ using Concord.Documents.Formats;
 namespace Concord.Documents.Editing;
 
 /// <summary>The positions of the parts of a JSON document, in bytes of its UTF-8 text.</summary>
-public sealed class JsonSyntax
+internal sealed class JsonSyntax
 {
     private JsonSyntax(JsonTokenType kind, int start)
     {

@@ -7,7 +7,7 @@ namespace Concord.Documents.Editing;
 /// A text in double quotes that JSON and YAML read in the same way. Letters of all scripts stay as they are, because
 /// people read documents. Quotes, backslashes, control characters and the line breaks that only YAML knows are escaped.
 /// </summary>
-public static class QuotedText
+internal static class QuotedText
 {
     public static string Of(string text)
     {

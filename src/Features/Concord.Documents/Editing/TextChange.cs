@@ -7,7 +7,7 @@ namespace Concord.Documents.Editing;
 /// The depth of the group that gets new lines. The new lines begin on a line of their own. -1 for a change within a
 /// line.
 /// </param>
-public readonly record struct TextChange(int Start, int End, string Text, int Depth = -1)
+internal readonly record struct TextChange(int Start, int End, string Text, int Depth = -1)
 {
     /// <summary>
     /// Makes all changes. Their places are those of the unchanged text. If several groups end at the same place, the

@@ -12,7 +12,7 @@ namespace Concord.Documents.Editing;
 /// Edits TOML by the positions in its syntax tree. A new key goes into its table. If there is no such table, it goes to
 /// the top as a dotted key.
 /// </summary>
-public static partial class TomlEditor
+internal static partial class TomlEditor
 {
     /// <inheritdoc cref="JsonEditor.Set"/>
     public static string Set(string text, IReadOnlyList<KeyValuePair<string, string>> set, Action? checkpoint)

@@ -9,7 +9,7 @@ namespace Concord.Documents.Editing;
 /// Edits YAML where that is safe: it sets values on one line, adds to block mappings and block lists, and removes their
 /// members. Everything else (block texts, aliases, flow mappings) is refused.
 /// </summary>
-public static class YamlEditor
+internal static class YamlEditor
 {
     public const string MergeKey = "<<";
 

@@ -11,7 +11,7 @@ namespace Concord.Documents.Editing;
 /// The positions of the parts of a YAML document. An alias has no members here, because what it refers to is at another
 /// place.
 /// </summary>
-public sealed class YamlSyntax
+internal sealed class YamlSyntax
 {
     private YamlSyntax(ParsingEvent start)
     {

@@ -4,7 +4,7 @@ namespace Concord.Documents.Formats;
 /// Lines and columns of places in a string, for readers that go from its start to its end. Each character is looked at
 /// once. <see cref="TextPositions"/> does the same for bytes.
 /// </summary>
-public struct CharPositions
+internal struct CharPositions
 {
     private int _passed;
     private int _newlines;

@@ -7,7 +7,7 @@ namespace Concord.Documents.Formats;
 /// Characters that look like a space or a quotation mark but are different characters. Word processors, chats and web
 /// pages put them into texts that people copy. They are a common fault in documents, and nobody can see them.
 /// </summary>
-public static class ConfusableCharacters
+internal static class ConfusableCharacters
 {
     private const string Quotes = "“”„‟«»‘’‚";
     private const string Spaces = "\u00a0\u2007\u200b\u202f\u2060\u3000\uFEFF";

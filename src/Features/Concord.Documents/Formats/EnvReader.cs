@@ -10,14 +10,14 @@ namespace Concord.Documents.Formats;
 /// a comment.
 /// </param>
 /// <param name="End">The end of the last line of the value, before its line break.</param>
-public readonly record struct EnvLine(string Key, int Start, int ValueStart, int ValueEnd, int End);
+internal readonly record struct EnvLine(string Key, int Start, int ValueStart, int ValueEnd, int End);
 
 /// <summary>
 /// A .env file: lines <c>KEY=VALUE</c>, also with <c>export</c> before them, so that a shell can read them. Two
 /// underscores separate the parts of a key, as in .NET's environment variables. In single quotes everything is literal.
 /// In double quotes there are escapes. Without quotes <c> #</c> begins a comment.
 /// </summary>
-public ref struct EnvReader
+internal ref struct EnvReader
 {
     private readonly ReadOnlySpan<char> _text;
     private readonly DocumentTree _tree;

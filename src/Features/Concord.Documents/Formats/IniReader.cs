@@ -4,7 +4,7 @@ namespace Concord.Documents.Formats;
 /// Reads INI like .NET's provider. The section is the first part of the key. <c>;</c>, <c>#</c> and <c>/</c> begin a
 /// comment only at the start of a line. Double quotes around a value are not part of the value.
 /// </summary>
-public static class IniReader
+internal static class IniReader
 {
     public static ConfigNode Read(string text, DocumentTree tree)
     {

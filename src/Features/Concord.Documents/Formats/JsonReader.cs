@@ -6,7 +6,7 @@ using Concord.Documents.Model;
 namespace Concord.Documents.Formats;
 
 /// <summary>Reads JSON with comments and trailing commas, because people write settings files that way.</summary>
-public readonly ref struct JsonReader
+internal readonly ref struct JsonReader
 {
     private readonly DocumentTree _tree;
     private readonly TextPositions _positions;

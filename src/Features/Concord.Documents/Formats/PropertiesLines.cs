@@ -10,7 +10,7 @@ namespace Concord.Documents.Formats;
 /// The start of its first line. <paramref name="End"/> is after the line break of its last one.
 /// </param>
 /// <param name="ValueEnd">After the last character of the value, before the line break.</param>
-public readonly record struct PropertiesLine(
+internal readonly record struct PropertiesLine(
     IReadOnlyList<PropertiesSegment> Key,
     string Value,
     int Start,
@@ -21,7 +21,7 @@ public readonly record struct PropertiesLine(
 );
 
 /// <param name="IsIndex">Written <c>[0]</c>: an element of a list.</param>
-public readonly record struct PropertiesSegment(string Name, bool IsIndex);
+internal readonly record struct PropertiesSegment(string Name, bool IsIndex);
 
 /// <summary>
 /// The lines of a .properties document, in Java's syntax: <c>#</c> and <c>!</c> comments, <c>=</c>, <c>:</c> or
@@ -32,7 +32,7 @@ public readonly record struct PropertiesSegment(string Name, bool IsIndex);
 /// If true, values have <c>$${</c> where the document writes <c>\${</c> or <c>\u0024{</c>
 /// (<see cref="ReferenceText"/>).
 /// </param>
-public ref struct PropertiesLines(string text, bool marksEscapedReferences = false)
+internal ref struct PropertiesLines(string text, bool marksEscapedReferences = false)
 {
     private const int IndexDigits = 9;
 

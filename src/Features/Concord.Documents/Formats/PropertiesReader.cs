@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Concord.Documents.Formats;
 
-public static class PropertiesReader
+internal static class PropertiesReader
 {
     public static ConfigNode Read(string text, DocumentTree tree)
     {

@@ -7,7 +7,7 @@ namespace Concord.Documents.Formats;
 /// the elements of an array of tables, so it refuses valid documents. It also quotes the whole earlier definition for
 /// each conflict, which can fill the memory.
 /// </summary>
-public sealed class TomlConflicts
+internal sealed class TomlConflicts
 {
     private Conflict? _first;
 

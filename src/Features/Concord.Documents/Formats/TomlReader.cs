@@ -10,7 +10,7 @@ namespace Concord.Documents.Formats;
 /// TOML 1.1. It is read from the syntax tree of the library, because that has the spelling of every number. Spellings
 /// that only TOML has are changed to common ones: 1_000 is 1000, 0x1F is 31, a date has a <c>T</c> before its time.
 /// </summary>
-public sealed class TomlReader
+internal sealed class TomlReader
 {
     private readonly DocumentTree _tree;
 

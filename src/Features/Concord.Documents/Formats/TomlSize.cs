@@ -9,7 +9,7 @@ namespace Concord.Documents.Formats;
 /// several objects for each character of a dense text, and it continues after errors. So it gets longer and longer
 /// beginnings of the text, and each result is measured.
 /// </summary>
-public static class TomlSize
+internal static class TomlSize
 {
     /// <summary>So many characters add at most some 20 MB.</summary>
     internal const int StepCharacters = 64 * 1024;

@@ -10,7 +10,7 @@ namespace Concord.Documents.Formats;
 /// numbered. <c>&lt;a&gt;&lt;/a&gt;</c> is an empty text. <c>&lt;a/&gt;</c> sets nothing, but keeps its place among its
 /// siblings. DTDs and namespaces are not supported.
 /// </summary>
-public sealed class XmlDocumentReader
+internal sealed class XmlDocumentReader
 {
     private const string AsText = "or keep the whole file as one text, with the format 'text'";
 

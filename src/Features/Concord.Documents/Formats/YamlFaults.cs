@@ -4,7 +4,7 @@ using YamlDotNet.Core;
 namespace Concord.Documents.Formats;
 
 /// <summary>Turns an error of the YAML parser into one that names the place where a person has to look.</summary>
-public static class YamlFaults
+internal static class YamlFaults
 {
     public static ConfigException Malformed(string text, YamlException e)
     {

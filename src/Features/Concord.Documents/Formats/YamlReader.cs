@@ -11,7 +11,7 @@ namespace Concord.Documents.Formats;
 /// not from its object model. So the depth can be checked before each level, and nodes can be counted while aliases
 /// expand. Neither deep nesting nor aliases of aliases can exhaust the server.
 /// </summary>
-public sealed class YamlReader
+internal sealed class YamlReader
 {
     private readonly string _text;
     private readonly Scanner _scanner;

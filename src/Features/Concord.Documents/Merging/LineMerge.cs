@@ -6,7 +6,7 @@ namespace Concord.Documents.Merging;
 /// Makes the changes of two writers in the text that both started from, line by line. Changes of neighbouring lines are
 /// merged too, so the caller must check what the result means.
 /// </summary>
-public static class LineMerge
+internal static class LineMerge
 {
     /// <summary>Null if both have changed the same line, or if a line could get into another group.</summary>
     public static string? Of(string before, string theirs, string yours)

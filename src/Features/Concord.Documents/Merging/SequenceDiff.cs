@@ -1,13 +1,13 @@
 namespace Concord.Documents.Merging;
 
 /// <summary>Replaces the elements from <paramref name="Start"/> up to <paramref name="End"/>, which stays.</summary>
-public readonly record struct Hunk(int Start, int End, ArraySegment<string> Added);
+internal readonly record struct Hunk(int Start, int End, ArraySegment<string> Added);
 
 /// <summary>
 /// Finds the differences of two lists of texts, with the greedy algorithm of Myers. The work is bounded. Beyond the
 /// bounds, all that lies between the equal start and the equal end is one hunk, which is right but not the shortest.
 /// </summary>
-public static class SequenceDiff
+internal static class SequenceDiff
 {
     /// <summary>The memory grows with the square of this number. Elements that only one list has are free.</summary>
     private const int DifferencesMax = 1_000;

@@ -4,7 +4,7 @@ namespace Concord.Registry.Expiry;
 
 /// <summary>The decision about a service's instances that have expired or whose host is dead.</summary>
 /// <param name="Held">The number of expired instances that stay unchanged for now.</param>
-public sealed record ExpiryVerdict(
+internal sealed record ExpiryVerdict(
     IReadOnlyList<RegistryInstance> Critical,
     IReadOnlyList<RegistryInstance> Gone,
     int Held
@@ -16,7 +16,7 @@ public sealed record ExpiryVerdict(
 /// count. The leader keeps this state. A new leader reads from the store what its predecessor did, so that a change of
 /// leader makes nothing expire earlier. It has no clock of its own.
 /// </summary>
-public sealed class ExpiryPlan(ExpiryRules rules)
+internal sealed class ExpiryPlan(ExpiryRules rules)
 {
     private readonly Dictionary<string, Page> _pages = [];
 

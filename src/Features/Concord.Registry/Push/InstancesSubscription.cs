@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Tasks.Sources;
-using Concord.Admission;
 using Concord.Protocol.V1;
 using Concord.Registry.Model;
 using Concord.Registry.Views;

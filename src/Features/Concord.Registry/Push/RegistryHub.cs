@@ -1,5 +1,4 @@
 using Concord.Admission;
-using Concord.Configuration.Delivery;
 using Concord.Mvcc;
 using Concord.Registry.Model;
 using Concord.Registry.Records;

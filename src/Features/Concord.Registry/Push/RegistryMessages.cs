@@ -1,5 +1,3 @@
-using Concord.Documents.Formats;
-using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Concord.Registry.Model;
 using Concord.Registry.Views;

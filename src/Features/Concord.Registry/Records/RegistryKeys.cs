@@ -15,7 +15,7 @@ namespace Concord.Registry.Records;
 /// /concord/registry/agents/NODE/USER                   empty, on a lease: an agent runs health checks as this user
 /// </code>
 /// </summary>
-public static class RegistryKeys
+internal static class RegistryKeys
 {
     public const string Prefix = "/concord/registry/";
 

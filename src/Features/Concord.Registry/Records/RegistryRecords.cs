@@ -14,9 +14,9 @@ namespace Concord.Registry.Records;
 [JsonSerializable(typeof(InstanceRecord))]
 [JsonSerializable(typeof(MaintenanceRecord))]
 [JsonSerializable(typeof(ServiceRecord))]
-public sealed partial class RegistryRecordsJson : JsonSerializerContext;
+internal sealed partial class RegistryRecordsJson : JsonSerializerContext;
 
-public static class RegistryRecords
+internal static class RegistryRecords
 {
     /// <summary>More than the longest reason and author take, even if each character is escaped.</summary>
     private const int MaintenanceBytesMax = 16 << 10;

@@ -8,7 +8,7 @@ namespace Concord.Registry.Views;
 /// Caches decoded records by the version of their key. A version never changes, and many views use it, so each record
 /// is decoded only once. The cache keeps only present versions, because the history may be much larger.
 /// </summary>
-public static class RecordCache
+internal static class RecordCache
 {
     private static readonly ConditionalWeakTable<KeyVersion, Decoded> Instances = [];
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Concord.Admission;
 using Concord.Http.Grpc;
-using Concord.Store;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 

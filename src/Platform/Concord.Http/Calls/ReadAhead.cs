@@ -9,7 +9,7 @@ namespace Concord.Http.Calls;
 /// Takes the body of a call within the process as it arrives, and counts it for its client. The calls of all clients of
 /// the JSON gateway and the web console share one connection. Unread bodies would use up its window and stop them all.
 /// </summary>
-public sealed class ReadAhead : IAsyncDisposable
+internal sealed class ReadAhead : IAsyncDisposable
 {
     private readonly Pipe _pipe = new(new(pauseWriterThreshold: 0, useSynchronizationContext: false));
     private readonly CancellationTokenSource _stop = new();

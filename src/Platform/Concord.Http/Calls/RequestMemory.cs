@@ -107,7 +107,7 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
         }
         else if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true)
         {
-            http.Request.Body = new CountedBody(
+            http.Request.Body = new CountedStream(
                 http.Request.Body,
                 this,
                 http.Request.HasFormContentType ? CopiesOfForm : CopiesOfJson,

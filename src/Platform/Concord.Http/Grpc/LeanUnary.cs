@@ -32,9 +32,13 @@ public sealed class MessageWriter<TAnswer> : IAnswerWriter<MessageWriter<TAnswer
 {
     private MessageWriter() { }
 
-    public static long Size(TAnswer answer) => answer.CalculateSize();
+    static long IAnswerWriter<MessageWriter<TAnswer>, TAnswer>.Size(TAnswer answer) => answer.CalculateSize();
 
-    public static void Write(TAnswer answer, int size, IBufferWriter<byte> output) => answer.WriteTo(output);
+    static void IAnswerWriter<MessageWriter<TAnswer>, TAnswer>.Write(
+        TAnswer answer,
+        int size,
+        IBufferWriter<byte> output
+    ) => answer.WriteTo(output);
 }
 
 /// <summary>A unary gRPC method that is answered without the gRPC framework.</summary>

@@ -11,7 +11,7 @@ namespace Concord.Http.Http2;
 /// entries, and the encoded one is part of the frame. Its content does not matter, because the server does not use the
 /// authority.
 /// </remarks>
-public static class AuthorityField
+internal static class AuthorityField
 {
     /// <summary>The entry with the name ":authority" in the static table.</summary>
     private const int AuthorityIndex = 1;

@@ -1,7 +1,7 @@
 namespace Concord.Http.Http2;
 
 /// <summary>What a field or a block does to the header table.</summary>
-public enum TableChange
+internal enum TableChange
 {
     None,
 
@@ -18,7 +18,7 @@ public enum TableChange
 /// <summary>
 /// Steps through the fields of a header block (RFC 7541, section 6). It has no header table and decodes no text.
 /// </summary>
-public ref struct HeaderFields(ReadOnlySpan<byte> block)
+internal ref struct HeaderFields(ReadOnlySpan<byte> block)
 {
     private readonly ReadOnlySpan<byte> _block = block;
     private int _position;

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 namespace Concord.Http.InProcess;
 
 /// <summary>The server's end of a connection in memory.</summary>
-public sealed class InProcessConnection : DefaultConnectionContext
+internal sealed class InProcessConnection : DefaultConnectionContext
 {
     private readonly CancellationTokenSource _closed = new();
 

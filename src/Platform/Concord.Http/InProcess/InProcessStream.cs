@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 namespace Concord.Http.InProcess;
 
 /// <summary>The client's end of a connection in memory.</summary>
-public sealed class InProcessStream(PipeReader input, PipeWriter output) : Stream
+internal sealed class InProcessStream(PipeReader input, PipeWriter output) : Stream
 {
     private readonly Stream _input = input.AsStream();
     private readonly Stream _output = output.AsStream();

@@ -9,7 +9,7 @@ namespace Concord.Http.Tls;
 /// A list of revoked certificates (RFC 5280, section 5). .NET can create such lists and download them, but not read
 /// them from a file. The signature is not checked: anybody who can write the file can also replace the server's key.
 /// </summary>
-public sealed class RevocationList
+internal sealed class RevocationList
 {
     private const string AuthorityKeyOid = "2.5.29.35";
     private const byte SequenceTag = 0x30;

@@ -7,7 +7,7 @@ namespace Concord.Http.Tls;
 /// The certificates that the other side has sent in a handshake. The TLS library keeps them outside of the heap. One
 /// with thousands of short names takes up to forty times its size there.
 /// </summary>
-public static class ShownCertificates
+internal static class ShownCertificates
 {
     /// <summary>The memory of one decoded value, as measured.</summary>
     private const long ValueBytes = 112;

@@ -2,7 +2,7 @@ namespace Concord.Http.Tls;
 
 /// <summary>The content of a file.</summary>
 /// <param name="Flag">The flag with its name.</param>
-public sealed record TlsFile(string Flag, string Path, byte[] Content)
+internal sealed record TlsFile(string Flag, string Path, byte[] Content)
 {
     /// <summary>
     /// The lists of large authorities have some megabytes. A larger file is a mistake, and would be read again and

@@ -7,7 +7,7 @@ namespace Concord.Http.Tls;
 /// second. Their content is compared, not their dates, so it does not matter how they are replaced. If a new file
 /// cannot be used, this is logged once and the old one stays in use.
 /// </summary>
-public sealed class TlsFiles
+internal sealed class TlsFiles
 {
     /// <summary>
     /// To read some kilobytes costs less than a handshake, and one second is fast enough for an operator.

@@ -10,7 +10,7 @@ namespace Concord.Http.Tls;
 /// <param name="Certificate">The certificate to show, with the intermediate ones.</param>
 /// <param name="Authorities">The trusted authorities. Null means those of the system.</param>
 /// <param name="Revoked">The revoked certificates, or null.</param>
-public sealed record TlsMaterial(
+internal sealed record TlsMaterial(
     SslStreamCertificateContext Certificate,
     X509Certificate2Collection? Authorities,
     RevocationList? Revoked

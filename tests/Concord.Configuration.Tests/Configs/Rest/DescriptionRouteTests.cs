@@ -1,5 +1,4 @@
 using Concord.Api;
-using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Rest;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -14,12 +14,12 @@ namespace Concord.Api.Native.Configs.Rest;
 
 // The JSON bodies of the REST API. They have the names of the protocol, in camel case.
 
-public sealed record ApplicationList(
+internal sealed record ApplicationList(
     IReadOnlyList<ApplicationEntry> Applications,
     [property: Description("Pass it as 'after' to get the next page. The last page does not have it.")] string? Next
 );
 
-public sealed record ConfigurationName(
+internal sealed record ConfigurationName(
     string Application,
     string Environment,
     string Name,
@@ -33,7 +33,7 @@ public sealed record ConfigurationName(
         new(path.Application, path.Environment, path.Name, path.Selector.Text);
 }
 
-public sealed record ConfigurationListItem(
+internal sealed record ConfigurationListItem(
     ConfigurationName Id,
     string Format,
     long Release,
@@ -45,9 +45,9 @@ public sealed record ConfigurationListItem(
         new(ConfigurationName.Of(entry.Path), entry.Format.Word(), entry.Release, entry.HasDraft, entry.SizeBytes);
 }
 
-public sealed record ConfigurationList(IReadOnlyList<ConfigurationListItem> Configurations, string? Next);
+internal sealed record ConfigurationList(IReadOnlyList<ConfigurationListItem> Configurations, string? Next);
 
-public sealed record DocumentBody(
+internal sealed record DocumentBody(
     string Format,
     string Content,
     [property: Description("'keep' if references such as ${…} stay as they are. It is absent if they are filled in.")]
@@ -64,7 +64,7 @@ public sealed record DocumentBody(
             );
 }
 
-public sealed record DraftBody(
+internal sealed record DraftBody(
     ConfigurationName Id,
     DocumentBody? Document,
     bool Removes,
@@ -89,18 +89,18 @@ public sealed record DraftBody(
         );
 }
 
-public sealed record ConfigurationBody(ConfigurationName Id, long Release, DocumentBody? Document, DraftBody? Draft);
+internal sealed record ConfigurationBody(ConfigurationName Id, long Release, DocumentBody? Document, DraftBody? Draft);
 
-public sealed record DraftEdit(
+internal sealed record DraftEdit(
     IReadOnlyDictionary<string, string>? Set = null,
     IReadOnlyList<string>? Remove = null,
     string? Format = null,
     string? Author = null
 );
 
-public sealed record DiscardBody(bool Discarded);
+internal sealed record DiscardBody(bool Discarded);
 
-public sealed record ChangeBody(
+internal sealed record ChangeBody(
     ConfigurationName Id,
     string Key,
     string Kind,
@@ -127,9 +127,9 @@ public sealed record ChangeBody(
         );
 }
 
-public sealed record DiffBody(IReadOnlyList<ChangeBody> Changes, IReadOnlyList<ConfigurationName> TextOnly);
+internal sealed record DiffBody(IReadOnlyList<ChangeBody> Changes, IReadOnlyList<ConfigurationName> TextOnly);
 
-public sealed record TargetBody(
+internal sealed record TargetBody(
     string? Application,
     string? Environment,
     [property: Description("Without a name, it means every configuration of the environment that has a draft.")]
@@ -153,7 +153,7 @@ public sealed record TargetBody(
         );
 }
 
-public sealed record PublishBody(
+internal sealed record PublishBody(
     IReadOnlyList<TargetBody>? Targets,
     string? Message = null,
     string? Author = null,
@@ -165,7 +165,7 @@ public sealed record PublishBody(
         new(RestRequests.Author(request, Author), Message ?? "", DryRun, OwnOnly);
 }
 
-public sealed record RollbackBody(
+internal sealed record RollbackBody(
     [property: Description("Without targets, everything is rolled back that this release and the later ones changed.")]
         IReadOnlyList<TargetBody>? Targets = null,
     string? Message = null,
@@ -177,9 +177,9 @@ public sealed record RollbackBody(
         new(RestRequests.Author(request, Author), Message ?? "", DryRun);
 }
 
-public sealed record DraftedBody(ConfigurationName Id, IReadOnlyList<string> Authors);
+internal sealed record DraftedBody(ConfigurationName Id, IReadOnlyList<string> Authors);
 
-public sealed record PublishedBody(
+internal sealed record PublishedBody(
     long Release,
     long Revision,
     bool DryRun,
@@ -207,9 +207,9 @@ public sealed record PublishedBody(
         );
 }
 
-public sealed record ReleaseItemBody(ConfigurationName Id, string? Format, bool Removed, long PreviousRelease);
+internal sealed record ReleaseItemBody(ConfigurationName Id, string? Format, bool Removed, long PreviousRelease);
 
-public sealed record ReleaseBody(
+internal sealed record ReleaseBody(
     long Number,
     long Revision,
     string Author,
@@ -238,11 +238,11 @@ public sealed record ReleaseBody(
         );
 }
 
-public sealed record ReleaseList(IReadOnlyList<ReleaseBody> Releases, bool More);
+internal sealed record ReleaseList(IReadOnlyList<ReleaseBody> Releases, bool More);
 
-public sealed record ReleaseDetails(ReleaseBody Release, IReadOnlyList<ChangeBody> Changes);
+internal sealed record ReleaseDetails(ReleaseBody Release, IReadOnlyList<ChangeBody> Changes);
 
-public sealed record EffectiveBody(
+internal sealed record EffectiveBody(
     string Application,
     string Environment,
     IReadOnlyList<string> Names,
@@ -276,14 +276,14 @@ public sealed record EffectiveBody(
         );
 }
 
-public sealed record SourceBody(
+internal sealed record SourceBody(
     ConfigurationName Id,
     [property: Description("The release that gave the key this value in the layer.")] long Release,
     string Value,
     [property: Description("The person who published that release.")] string Author
 );
 
-public sealed record ExplainedBody(
+internal sealed record ExplainedBody(
     string Key,
     string Value,
     string RawValue,
@@ -291,9 +291,9 @@ public sealed record ExplainedBody(
     IReadOnlyList<SourceBody> Hidden
 );
 
-public sealed record LayerBody(ConfigurationName Id, long Release, string Kind);
+internal sealed record LayerBody(ConfigurationName Id, long Release, string Kind);
 
-public sealed record ExplainBody(IReadOnlyList<ExplainedBody> Entries, IReadOnlyList<LayerBody> Layers)
+internal sealed record ExplainBody(IReadOnlyList<ExplainedBody> Entries, IReadOnlyList<LayerBody> Layers)
 {
     public static ExplainBody Of(ResolvedView view, IReadOnlyList<ExplainedSetting> explained) =>
         new(
@@ -318,7 +318,7 @@ public sealed record ExplainBody(IReadOnlyList<ExplainedBody> Entries, IReadOnly
         new(ConfigurationName.Of(origin.Layer.Head.Path), origin.Release, origin.Value, origin.Author);
 }
 
-public sealed record InstanceBody(
+internal sealed record InstanceBody(
     string Id,
     string Host,
     int ProcessId,
@@ -359,7 +359,7 @@ public sealed record InstanceBody(
     }
 }
 
-public sealed record InstanceList(IReadOnlyList<InstanceBody> Instances, string? Next);
+internal sealed record InstanceList(IReadOnlyList<InstanceBody> Instances, string? Next);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
@@ -381,4 +381,4 @@ public sealed record InstanceList(IReadOnlyList<InstanceBody> Instances, string?
 [JsonSerializable(typeof(EffectiveBody))]
 [JsonSerializable(typeof(ExplainBody))]
 [JsonSerializable(typeof(InstanceList))]
-public sealed partial class RestJson : JsonSerializerContext;
+internal sealed partial class RestJson : JsonSerializerContext;

@@ -1,7 +1,5 @@
 using Concord.Api.Errors;
 using Concord.Configuration.Drafts;
-using Concord.Configuration.Storage;
-using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -10,7 +8,7 @@ namespace Concord.Api.Native.Configs.Rest;
 /// <summary>
 /// Errors as problem details (RFC 9457), with everything that the gRPC trailer carries as extensions.
 /// </summary>
-public static class ConfigProblems
+internal static class ConfigProblems
 {
     public static ProblemHttpResult Of(ConfigError error) => Of(error, Status(error));
 

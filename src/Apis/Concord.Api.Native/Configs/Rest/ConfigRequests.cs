@@ -7,7 +7,7 @@ using Concord.Documents.Model;
 namespace Concord.Api.Native.Configs.Rest;
 
 /// <summary>Reads paths, views and documents from a request. Every error names the parameter.</summary>
-public static class ConfigRequests
+internal static class ConfigRequests
 {
     /// <summary>The name of the header in errors. Only errors with this name have the status 415.</summary>
     public const string ContentTypeField = "Content-Type";

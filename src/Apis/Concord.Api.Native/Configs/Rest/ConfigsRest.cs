@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 namespace Concord.Api.Native.Configs.Rest;
 
 /// <summary>The REST routes for configurations.</summary>
-public static class ConfigsRest
+internal static class ConfigsRest
 {
     public static EndpointPolicy Read { get; } = NativeApi.Rest with { Work = WorkClass.ConfigRead };
 

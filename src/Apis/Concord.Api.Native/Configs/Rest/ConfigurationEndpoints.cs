@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 namespace Concord.Api.Native.Configs.Rest;
 
 /// <summary>Configurations as they are written, and their drafts.</summary>
-public static class ConfigurationEndpoints
+internal static class ConfigurationEndpoints
 {
     private const string MatchDescription =
         "With If-Match, changes that others made since the read are merged key by key; "

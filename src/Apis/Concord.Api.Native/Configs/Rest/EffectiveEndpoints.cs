@@ -15,7 +15,7 @@ using Microsoft.AspNetCore.Mvc;
 namespace Concord.Api.Native.Configs.Rest;
 
 /// <summary>Configuration as services see it.</summary>
-public static class EffectiveEndpoints
+internal static class EffectiveEndpoints
 {
     public static void Map(RouteGroupBuilder app)
     {

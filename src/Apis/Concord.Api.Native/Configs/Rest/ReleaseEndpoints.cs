@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Concord.Api.Native.Configs.Rest;
 
-public static class ReleaseEndpoints
+internal static class ReleaseEndpoints
 {
     public static void MapDiff(RouteGroupBuilder app) =>
         app.MapGet("/diff", DiffAsync)

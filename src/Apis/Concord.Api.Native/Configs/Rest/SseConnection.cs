@@ -5,7 +5,7 @@ using Concord.Http.Calls;
 namespace Concord.Api.Native.Configs.Rest;
 
 /// <summary>One server-sent events response.</summary>
-public sealed class SseConnection(PipeWriter output, RequestMemory? call, CancellationToken aborted) : WatchConnection
+internal sealed class SseConnection(PipeWriter output, RequestMemory? call, CancellationToken aborted) : WatchConnection
 {
     private string _version = "";
 

@@ -1,4 +1,3 @@
-using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;

@@ -18,7 +18,7 @@ namespace Concord.Api.Native.Configs.Rpc;
 /// One Watch call. It takes subscriptions and reports, and writes encoded events. These go directly into the pipe of
 /// the response, because the writer of the stream would encode each message again.
 /// </summary>
-public sealed class GrpcWatchConnection(
+internal sealed class GrpcWatchConnection(
     ConfigHub hub,
     ConfigReader reader,
     RequestMemory? call,
@@ -191,7 +191,7 @@ public sealed class GrpcWatchConnection(
 /// Begins a WatchConfigResponse with its gRPC prefix. The number of the subscription belongs to the stream. The event
 /// after it was encoded once for all streams.
 /// </summary>
-public static class WatchFrame
+internal static class WatchFrame
 {
     private const byte SubscriptionTag =
         (WatchConfigResponse.SubscriptionFieldNumber << 3) | (int)WireFormat.WireType.Varint;

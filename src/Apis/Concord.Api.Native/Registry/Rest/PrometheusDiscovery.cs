@@ -9,7 +9,7 @@ namespace Concord.Api.Native.Registry.Rest;
 /// Lists instances in the format of Prometheus' HTTP service discovery
 /// (https://prometheus.io/docs/prometheus/latest/http_sd/).
 /// </summary>
-public static class PrometheusDiscovery
+internal static class PrometheusDiscovery
 {
     private const string MetricsEndpoint = "metrics";
 

@@ -3,15 +3,14 @@ using System.Globalization;
 using System.Text.Json.Serialization;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Views;
 
 namespace Concord.Api.Native.Registry.Rest;
 
-public sealed record EndpointBody(string Scheme, string Host, int Port, string? Name = null);
+internal sealed record EndpointBody(string Scheme, string Host, int Port, string? Name = null);
 
-public sealed record CheckBody(
+internal sealed record CheckBody(
     [property: Description("http, tcp, grpc or ttl.")] string Kind,
     [property: Description("A URL, or host:port for tcp. Without it, the endpoint of the instance is checked.")]
         string? Target = null,
@@ -68,7 +67,7 @@ public sealed record CheckBody(
 }
 
 [Description("What is registered under the service and id of the path.")]
-public sealed record RegistrationBody(
+internal sealed record RegistrationBody(
     IReadOnlyList<EndpointBody>? Endpoints = null,
     string? Zone = null,
     string? Region = null,
@@ -88,7 +87,7 @@ public sealed record RegistrationBody(
         long Generation = 0
 );
 
-public sealed record RegisteredBody(
+internal sealed record RegisteredBody(
     long Generation,
     long Revision,
     [property: Description(
@@ -97,25 +96,25 @@ public sealed record RegisteredBody(
         int TtlSeconds
 );
 
-public sealed record RenewedBody(int TtlSeconds);
+internal sealed record RenewedBody(int TtlSeconds);
 
-public sealed record StateBody(string State, string? Reason = null, long Generation = 0);
+internal sealed record StateBody(string State, string? Reason = null, long Generation = 0);
 
-public sealed record MaintenanceBody(string? Reason = null, string? Author = null);
+internal sealed record MaintenanceBody(string? Reason = null, string? Author = null);
 
-public sealed record ServiceSettingsBody(
+internal sealed record ServiceSettingsBody(
     [property: Description(
         "If fewer instances than this percentage are healthy, callers who ask for healthy ones get all of them."
     )]
         int PanicPercent
 );
 
-public sealed record ChangedBody(
+internal sealed record ChangedBody(
     [property: Description("False if nothing had to be changed.")] bool Changed,
     long Revision
 );
 
-public sealed record ServiceInstanceBody(
+internal sealed record ServiceInstanceBody(
     string Service,
     string Id,
     long Generation,
@@ -170,7 +169,7 @@ public sealed record ServiceInstanceBody(
     private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
 }
 
-public sealed record ServiceBody(
+internal sealed record ServiceBody(
     string Name,
     int Total,
     int Healthy,
@@ -187,7 +186,7 @@ public sealed record ServiceBody(
         new(view.Name, view.Total, view.Healthy, view.Held, view.IsPanic, view.PanicPercent, view.Tags);
 }
 
-public sealed record ServiceList(
+internal sealed record ServiceList(
     IReadOnlyList<ServiceBody> Services,
     long Revision,
     [property: Description("Pass it as 'after' to get the next page. The last page does not have it.")]
@@ -195,7 +194,7 @@ public sealed record ServiceList(
         string? Next
 );
 
-public sealed record ServiceInstancesBody(
+internal sealed record ServiceInstancesBody(
     IEnumerable<ServiceInstanceBody> Instances,
     IReadOnlyList<ServiceBody> Services,
     [property: Description("Pass it as 'since' to wait for the next change.")] long Revision,
@@ -221,7 +220,7 @@ public sealed record ServiceInstancesBody(
 }
 
 [Description("One group of Prometheus' HTTP service discovery.")]
-public sealed record PrometheusTargets(IReadOnlyList<string> Targets, IReadOnlyDictionary<string, string> Labels);
+internal sealed record PrometheusTargets(IReadOnlyList<string> Targets, IReadOnlyDictionary<string, string> Labels);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
@@ -244,4 +243,4 @@ public sealed record PrometheusTargets(IReadOnlyList<string> Targets, IReadOnlyD
 [JsonSerializable(typeof(long?))]
 [JsonSerializable(typeof(bool?))]
 [JsonSerializable(typeof(string[]))]
-public sealed partial class RegistryRestJson : JsonSerializerContext;
+internal sealed partial class RegistryRestJson : JsonSerializerContext;

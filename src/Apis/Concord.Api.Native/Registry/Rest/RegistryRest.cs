@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Mvc;
 namespace Concord.Api.Native.Registry.Rest;
 
 /// <summary>The REST API: services and their instances, long polls, and service discovery for Prometheus.</summary>
-public static class RegistryRest
+internal static class RegistryRest
 {
     private const string Tag = "Services";
 

@@ -7,7 +7,6 @@ using Concord.Protocol.V1;
 using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Planning;
-using Concord.Registry.Push;
 using Concord.Store;
 using Grpc.Core;
 
@@ -20,7 +19,7 @@ namespace Concord.Api.Native.Registry.Rpc;
 /// <param name="caller">Writes with the client's permissions.</param>
 /// <param name="server">Writes with the server's own permissions, for changes after the client is gone.</param>
 /// <param name="share">Counts the list of the instances. Null where memory is not counted.</param>
-public sealed class RegistrationSession(
+internal sealed class RegistrationSession(
     RegistryWriter caller,
     RegistryWriter server,
     RegistryStore store,

@@ -1,9 +1,7 @@
 using System.IO.Pipelines;
 using Concord.Admission;
 using Concord.Http.Calls;
-using Concord.Http.Grpc;
 using Concord.Store;
-using Google.Protobuf;
 
 namespace Concord.Api.Native.Registry.Rpc;
 
@@ -11,7 +9,7 @@ namespace Concord.Api.Native.Registry.Rpc;
 /// Counts long messages before they are copied to the buffers of the web server. A flush counts them too late, because
 /// many calls may be copying megabytes at that time.
 /// </summary>
-public static class RegistryAnswers
+internal static class RegistryAnswers
 {
     /// <summary>Writes a message that followers share. A long one is written as fast as the client reads it.</summary>
     /// <exception cref="StoreException">There is no room for the message. Nothing was written.</exception>

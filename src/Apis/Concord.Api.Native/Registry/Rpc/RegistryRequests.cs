@@ -9,7 +9,7 @@ namespace Concord.Api.Native.Registry.Rpc;
 /// Converts messages to the values of the slice. Everything is checked here, and errors use the field names of the
 /// proto.
 /// </summary>
-public static class RegistryRequests
+internal static class RegistryRequests
 {
     public static Registration Registration(InstanceRegistration? message)
     {

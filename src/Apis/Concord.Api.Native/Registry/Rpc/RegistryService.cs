@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using Concord.Admission;
 using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Protocol.V1;
@@ -14,7 +13,7 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace Concord.Api.Native.Registry.Rpc;
 
 /// <summary>The gRPC API of the slice.</summary>
-public sealed class RegistryService(
+internal sealed class RegistryService(
     RegistryAccess access,
     RegistryStore store,
     RegistryHub hub,

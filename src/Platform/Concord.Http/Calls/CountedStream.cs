@@ -8,7 +8,7 @@ namespace Concord.Http.Calls;
 /// <summary>Counts a body that is read as a whole, or as a stream of JSON messages.</summary>
 /// <param name="copies">How many times the body is in memory while it is worked with.</param>
 /// <param name="abort">Aborts the request.</param>
-public sealed class CountedBody(Stream inner, RequestMemory share, int copies, Action abort) : Stream
+public sealed class CountedStream(Stream inner, RequestMemory share, int copies, Action abort) : Stream
 {
     /// <summary>An object takes about this much when it is parsed, even if its text is "{}".</summary>
     private const int ObjectBytes = 128;
