@@ -14,6 +14,8 @@ internal static class AgentCommand
 {
     public const int DefaultPort = 2378;
 
+    private const int DefaultMetricsPort = 2382;
+
     private const int Settings = 1;
 
     public static RootCommand Create(Func<AgentOptions, CancellationToken, Task<int>> run)
@@ -29,6 +31,11 @@ internal static class AgentCommand
             "ADDRESS:PORT",
             $"The loopback address for processes on this host; "
                 + $"they set it as CONCORD_ENDPOINTS [default: 127.0.0.1:{DefaultPort}]"
+        );
+        var metrics = Text(
+            "--listen-metrics",
+            "ADDRESS[:PORT]",
+            $"Serves /metrics for Prometheus there, without sign-in. The default port is {DefaultMetricsPort}"
         );
         var gossip = Text(
             "--gossip-listen",
@@ -93,6 +100,7 @@ internal static class AgentCommand
             name,
             endpoints,
             listen,
+            metrics,
             gossip,
             advertise,
             keys,
@@ -120,6 +128,9 @@ internal static class AgentCommand
                             TlsOfEnvironment() != new ConcordTlsOptions()
                         ),
                         Listen = Loopback(parsed.GetValue(listen) ?? $"127.0.0.1:{DefaultPort}"),
+                        ListenMetrics = parsed.GetValue(metrics) is { } scraped
+                            ? EndPoint("--listen-metrics", scraped, DefaultMetricsPort)
+                            : null,
                         GossipListen = EndPoint(
                             "--gossip-listen",
                             parsed.GetValue(gossip) ?? $"127.0.0.1:{GossipSeed.DefaultPort}",

@@ -18,6 +18,9 @@ internal sealed record AgentOptions
     /// <summary>The loopback address at which the processes of this host reach the agent.</summary>
     public required IPEndPoint Listen { get; init; }
 
+    /// <summary>The address of <c>/metrics</c>. Null: there is no such port.</summary>
+    public IPEndPoint? ListenMetrics { get; init; }
+
     /// <summary>The address of the agent for gossip.</summary>
     public required IPEndPoint GossipListen { get; init; }
 

@@ -125,6 +125,11 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddHostedService<HostChecks>();
             services.AddHostedService<RightsWatch>();
             services.AddHostedService<DiskRetry>();
+            if (options.ListenMetrics is { } metrics)
+            {
+                services.AddHostedService(provider => ActivatorUtilities.CreateInstance<MetricsPort>(provider, metrics));
+            }
+
             services.AddGrpc(static grpc =>
             {
                 grpc.MaxReceiveMessageSize = MessageBytesMax;

@@ -60,7 +60,7 @@ public sealed partial class AdmissionRulesTests
     [GeneratedRegex(@"\b(RequestMemory|MemoryPool\.Requests)\b")]
     private static partial Regex Charge();
 
-    /// <summary>The agent has no metrics.</summary>
+    /// <summary>The agent's names share one row.</summary>
     [GeneratedRegex("\"(?!agent_)([a-z_]+)\"")]
     private static partial Regex ExportedName();
 }
