@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Concord.Server.Hosting;
 using Concord.Settings;
 
 namespace Concord.Server.CommandLine;

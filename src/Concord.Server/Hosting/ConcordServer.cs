@@ -9,6 +9,7 @@ using Concord.Regions;
 using Concord.Replica;
 using Concord.Replica.Peers;
 using Concord.Server.Administration;
+using Concord.Server.CommandLine;
 using Concord.Server.Hosting.Logging;
 using Concord.Server.Members;
 using Concord.Server.Telemetry;

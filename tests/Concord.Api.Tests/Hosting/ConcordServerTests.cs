@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Concord.Mvcc;
+using Concord.Server.CommandLine;
 using Concord.Server.Hosting;
 using Concord.Storage;
 using Concord.Store;

@@ -1,6 +1,5 @@
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
-using Concord.Server.Hosting;
 using Concord.Settings;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
 using Concord.Transport;
 
-namespace Concord.Server.Hosting;
+namespace Concord.Server.CommandLine;
 
 /// <summary>The exit codes of the process. The help and the operating guide list them.</summary>
 internal static class ExitCode
