@@ -110,6 +110,29 @@ public sealed class ChangePipelineTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_validator_gets_the_views_of_defaults_overlays_and_importers()
+    {
+        await _centre.ReleaseAsync("orders/prod/application@zone=z", "a=4");
+        await _centre.PutAsync("shop/prod/imports", ConfigFormat.Text, "orders");
+        await _centre.PublishAsync("shop/prod");
+        await _centre.PutAsync("orders/default", "a=0");
+        List<string> seen = [];
+        var recorder = new Stage(context =>
+            seen.AddRange(
+                context.AffectedViews().Select(static view => $"{view.Key.Application}/{view.Key.Environment} {view.Settings.Single().Value}")
+            )
+        );
+        var releases = new ConfigReleases(_centre.Store, _centre.Time, NullLogger<ConfigReleases>.Instance)
+        {
+            Pipeline = new([recorder], []),
+        };
+
+        await releases.PublishAsync([ConfigCentre.Target("orders/default")], new("ann", ""), default);
+
+        Assert.Equal(["orders/prod 2", "orders/prod 4", "shop/prod 2", "shop/prod 4", "orders/default 0"], seen);
+    }
+
+    [Fact]
     public async Task A_comparison_that_never_holds_ends_as_contention()
     {
         var attempts = 0;

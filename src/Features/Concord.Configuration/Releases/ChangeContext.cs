@@ -1,5 +1,6 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
@@ -30,7 +31,10 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// <summary>What an error may show. The other members ignore the actor's permissions.</summary>
     public PublisherVisibility Visibility { get; } = new(before.Rights, change.Documents);
 
-    /// <summary>Each application and environment whose views may change, importers included.</summary>
+    /// <summary>
+    /// The environments whose views may change, importers included. An application's defaults are listed only if it has
+    /// no environment, because they may leave keys to the environments.
+    /// </summary>
     public IReadOnlyList<Scope> Affected => field ??= [.. AffectedScopes.Of(before, After, change.Documents)];
 
     /// <summary>The changed keys of all documents.</summary>
@@ -52,6 +56,29 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     public IReadOnlyList<Comparison> Comparisons => _comparisons;
 
     public IReadOnlyList<Operation> Writes => _writes;
+
+    /// <summary>
+    /// The effective settings after the change, wherever it reaches: environments, importers and the defaults alone,
+    /// each without labels and with each overlay. A view has all configurations of its application.
+    /// </summary>
+    public IEnumerable<ResolvedView> AffectedViews()
+    {
+        var keys = Affected
+            .Union(AffectedScopes.OfImportedDefaults(before, change.Documents, except: []))
+            .Union(AffectedScopes.OfOwnDefaults(before, change.Documents, except: []))
+            .Select(scope => ViewKey.OfAll(After, scope.Application, scope.Environment));
+        foreach (var key in keys)
+        {
+            // An application may have only imports.
+            var named = key.Names.Count > 0 ? key : new(key.Application, key.Environment, [ConfigNames.DefaultName], Labels.Empty);
+            var plain = ResolvedView.Of(After, named);
+            yield return plain;
+            foreach (var selector in plain.Layers.Selectors.DistinctBy(static selector => selector.Text))
+            {
+                yield return ResolvedView.Of(After, named.With(selector));
+            }
+        }
+    }
 
     /// <summary>
     /// Reads a key, and requires that it is unchanged at the commit. Use it for everything that is not published
