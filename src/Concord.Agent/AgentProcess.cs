@@ -127,7 +127,9 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddHostedService<DiskRetry>();
             if (options.ListenMetrics is { } metrics)
             {
-                services.AddHostedService(provider => ActivatorUtilities.CreateInstance<MetricsPort>(provider, metrics));
+                services.AddHostedService(provider =>
+                    ActivatorUtilities.CreateInstance<MetricsPort>(provider, metrics)
+                );
             }
 
             services.AddGrpc(static grpc =>

@@ -30,7 +30,9 @@ internal sealed class MetricsPort : IHostedService, IAsyncDisposable
         builder.Services.Configure<ConsoleLifetimeOptions>(static console => console.SuppressStatusMessages = true);
         builder
             .WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel => kestrel.Listen(address, static listen => listen.Use(ConnectionSlot.LeaveAtEnd)));
+            .ConfigureKestrel(kestrel =>
+                kestrel.Listen(address, static listen => listen.Use(ConnectionSlot.LeaveAtEnd))
+            );
         LimitedSockets.Put(builder.Services, (_, _) => new(ConnectionsMax, TimeProvider.System, log));
         _app = builder.Build();
         _app.Map("/metrics", (IApplicationBuilder metrics) => metrics.Run(WriteAsync));

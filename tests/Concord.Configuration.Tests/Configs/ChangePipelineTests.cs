@@ -119,7 +119,11 @@ public sealed class ChangePipelineTests : IAsyncLifetime
         List<string> seen = [];
         var recorder = new Stage(context =>
             seen.AddRange(
-                context.AffectedViews().Select(static view => $"{view.Key.Application}/{view.Key.Environment} {view.Settings.Single().Value}")
+                context
+                    .AffectedViews()
+                    .Select(static view =>
+                        $"{view.Key.Application}/{view.Key.Environment} {view.Settings.Single().Value}"
+                    )
             )
         );
         var releases = new ConfigReleases(_centre.Store, _centre.Time, NullLogger<ConfigReleases>.Instance)

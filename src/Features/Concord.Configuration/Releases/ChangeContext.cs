@@ -70,7 +70,10 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
         foreach (var key in keys)
         {
             // An application may have only imports.
-            var named = key.Names.Count > 0 ? key : new(key.Application, key.Environment, [ConfigNames.DefaultName], Labels.Empty);
+            var named =
+                key.Names.Count > 0
+                    ? key
+                    : new(key.Application, key.Environment, [ConfigNames.DefaultName], Labels.Empty);
             var plain = ResolvedView.Of(After, named);
             yield return plain;
             foreach (var selector in plain.Layers.Selectors.DistinctBy(static selector => selector.Text))
