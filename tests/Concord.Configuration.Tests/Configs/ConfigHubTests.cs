@@ -6,6 +6,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Store;
+using Concord.Tests.Client;
 
 namespace Concord.Tests.Configs;
 
@@ -45,7 +46,7 @@ public sealed class ConfigHubTests
 
         await centre.ReleaseAsync("orders/prod@zone=eu", "a=2\n");
         Assert.Equal("delta +a=2", await eu.NextAsync());
-        Assert.Equal(2, centre.Hub.ViewCount);
+        await Wait.UntilAsync(() => centre.Hub.ViewCount == 2, "the overlay has divided the view");
 
         await centre.PutAsync("orders/default/imports", ConfigFormat.Text, "shared");
         await centre.PublishAsync("orders/default");
@@ -57,7 +58,7 @@ public sealed class ConfigHubTests
         await centre.Drafts.PutAsync(ConfigCentre.Path("orders/prod@zone=eu"), null, "ann", default);
         await centre.PublishAsync("orders/prod");
         Assert.Equal("delta +a=1", await eu.NextAsync());
-        Assert.Equal(1, centre.Hub.ViewCount);
+        await Wait.UntilAsync(() => centre.Hub.ViewCount == 1, "both subscribers share one view again");
     }
 
     [Fact]
