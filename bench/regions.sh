@@ -1,5 +1,5 @@
 #!/bin/bash
-# Measures values that three regions share (docs/regions.md), and one etcd cluster that spans the same regions.
+# Measures values that three regions share (docs/operate/regions.md), and one etcd cluster that spans the same regions.
 # Traffic between regions takes DELAY milliseconds in each direction. Each region asks its own server. In the last
 # round, one region is lost. Writes bench/results/regions.md. Takes about two minutes, plus the build.
 #

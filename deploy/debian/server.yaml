@@ -2,7 +2,7 @@
 # After a change: systemctl restart concord-server
 data-dir: /var/lib/concord-server
 
-# Only this host can reach the server until you set a network address here. Read docs/security.md before you do.
+# Only this host can reach the server until you set a network address here. Read docs/secure/security.md before you do.
 listen-client-urls: http://127.0.0.1:2379
 
 # For a cluster of three, use the same list on every host, and set the host's own name and addresses.

@@ -1,7 +1,7 @@
 # Three Concord servers that keep working when one is lost: kubectl apply -f cluster.yaml
 # Give services of the same namespace every member, so that they get their settings even without a quorum:
 #   CONCORD_ENDPOINTS=http://concord-0.concord-members:2379,http://concord-1.concord-members:2379,http://concord-2.concord-members:2379
-# http://concord:2379 leads only to ready members. docs/install.md says what to change before production.
+# http://concord:2379 leads only to ready members. docs/start/install.md says what to change before production.
 apiVersion: v1
 kind: Service
 metadata:

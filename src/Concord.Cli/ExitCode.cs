@@ -1,7 +1,7 @@
 namespace Concord.Cli;
 
 /// <summary>
-/// The exit codes. Scripts rely on these numbers, and docs/command-line.md lists them.
+/// The exit codes. Scripts rely on these numbers, and docs/reference/command-line.md lists them.
 /// </summary>
 internal enum ExitCode
 {

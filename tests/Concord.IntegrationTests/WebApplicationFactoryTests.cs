@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.IntegrationTests;
 
-/// <summary>Tests the sample service as its own developers would, with the line from docs/dotnet.md.</summary>
+/// <summary>Tests the sample service as its own developers would, with the line from docs/connect/dotnet.md.</summary>
 public sealed class WebApplicationFactoryTests
 {
     /// <summary>These tests do not reference the sample, so the type for the factory is found at run time.</summary>

@@ -2,7 +2,7 @@ using Concord.Client.Balancing.Policies;
 
 namespace Concord.Client.Balancing;
 
-/// <summary>The available policies. docs/balancing.md says how to choose one.</summary>
+/// <summary>The available policies. docs/services/balancing.md says how to choose one.</summary>
 public static class BalancingPolicies
 {
     /// <summary>The names that <see cref="Parse"/> knows.</summary>
@@ -66,7 +66,7 @@ public static class BalancingPolicies
     /// <param name="caller">Identifies this caller, for example by host and process. The same text gives the same
     /// part.</param>
     /// <param name="size">The number of instances in the part. With 20 or more, the load stays even (see
-    /// docs/balancing.md).</param>
+    /// docs/services/balancing.md).</param>
     public static IBalancingPolicy Subset(
         string caller,
         int size,

@@ -18,13 +18,14 @@ internal static class ServerCommand
             Examples:
               concord-server --dev                          a server with a demonstration, for experiments
               concord-server --data-dir /var/lib/concord    a single server
-            docs/operating.md shows how to start a cluster.
+            docs/operate/operating.md shows how to start a cluster.
 
             Every option can also be set as an environment variable (--data-dir is CONCORD_DATA_DIR) or in the YAML file of
             --config-file (data-dir: …). Options take precedence over variables, and variables over the file. etcd's variables
             (ETCD_DATA_DIR) and its configuration file work too.
 
-            Flags of etcd that have no effect here are accepted with a warning. docs/etcd-compatibility.md lists them.
+            Flags of etcd that have no effect here are accepted with a warning.
+            docs/reference/etcd-compatibility.md lists them.
 
             Exit codes: 0 stopped normally; 1 wrong settings, or an address is in use; 3 the data directory is damaged or in
             use; 4 the disk has failed; 5 a bug in the program; 6 this member's data differs from the majority's; 7 this

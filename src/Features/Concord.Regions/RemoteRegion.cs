@@ -273,7 +273,7 @@ internal sealed class RemoteRegion : IRegionStore
             { StatusCode: StatusCode.DeadlineExceeded } => $"Region '{_region.Name}' does not answer in time.",
             _ when cause is AuthenticationException =>
                 $"The certificate of region '{_region.Name}' is not trusted here: {cause.Message.TrimEnd('.')}. "
-                    + $"The servers of this region must know its authority (docs/regions.md).",
+                    + $"The servers of this region must know its authority (docs/operate/regions.md).",
             { StatusCode: StatusCode.Unavailable } or { Status.DebugException: not null } =>
                 $"Region '{_region.Name}' does not answer at {string.Join(", ", _region.Urls)}: "
                     + $"{cause.Message.TrimEnd('.')}.",

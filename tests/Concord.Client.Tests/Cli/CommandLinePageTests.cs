@@ -4,10 +4,10 @@ using Concord.Tests.Rules;
 
 namespace Concord.Tests.Cli;
 
-/// <summary>Compares docs/command-line.md with the command line, in both directions.</summary>
+/// <summary>Compares docs/reference/command-line.md with the command line, in both directions.</summary>
 public sealed class CommandLinePageTests
 {
-    private static readonly string Page = File.ReadAllText(Repository.PathOf("docs/command-line.md"));
+    private static readonly string Page = File.ReadAllText(Repository.PathOf("docs/reference/command-line.md"));
 
     [Fact]
     public void Every_command_is_on_the_page_with_its_options()

@@ -7,7 +7,7 @@ using KeyRange = Concord.Client.Kv.KeyRange;
 
 namespace Concord.Tests.Client;
 
-/// <summary>Runs the snippets of docs/client.md unchanged.</summary>
+/// <summary>Runs the snippets of docs/connect/client.md unchanged.</summary>
 public sealed class TourTests(EtcdServer server) : IClassFixture<EtcdServer>
 {
     /// <summary>
@@ -178,7 +178,7 @@ public sealed class TourTests(EtcdServer server) : IClassFixture<EtcdServer>
     {
         var here = WithoutSpaces(Repository.Read("tests/Concord.Client.Tests/Client/TourTests.cs"));
         var snippets = Repository
-            .Read("docs/client.md")
+            .Read("docs/connect/client.md")
             .Split("```csharp\n")
             .Skip(1)
             .Select(part => part[..part.IndexOf("```", StringComparison.Ordinal)])

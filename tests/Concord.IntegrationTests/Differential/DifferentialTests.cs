@@ -4,8 +4,8 @@ namespace Concord.IntegrationTests.Differential;
 
 /// <summary>
 /// Sends the same random requests to Concord and to Debian's etcd. Every answer, every error and every sequence of
-/// events must be the same, except for the differences in docs/etcd-compatibility.md. CONCORD_LONG=1 runs more seeds,
-/// and CONCORD_SEED=N runs only one.
+/// events must be the same, except for the differences in docs/reference/etcd-compatibility.md. CONCORD_LONG=1 runs
+/// more seeds, and CONCORD_SEED=N runs only one.
 /// </summary>
 [SystemTest]
 public sealed class DifferentialTests

@@ -18,7 +18,7 @@ internal sealed partial record PageBlock(
 {
     public string Text => string.Join('\n', Lines);
 
-    /// <summary>The page and the first line, such as "docs/tls.md:12".</summary>
+    /// <summary>The page and the first line, such as "docs/secure/tls.md:12".</summary>
     public string Place => $"{Page}:{Line}";
 
     /// <summary>Whether it holds commands or a program for a shell or an interpreter.</summary>
@@ -30,7 +30,8 @@ internal sealed partial record PageBlock(
     /// <summary>The blocks of the README, of the pages in docs, and of the pages that packages show.</summary>
     public static IEnumerable<PageBlock> OfAllPages() =>
         Directory
-            .EnumerateFiles(Repository.PathOf("docs"), "*.md")
+            .EnumerateFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories)
+            .Where(file => Path.GetFileName(Path.GetDirectoryName(file)) != "design")
             .Concat(Directory.EnumerateFiles(Repository.PathOf("src"), "README.md", SearchOption.AllDirectories))
             .Select(file => Path.GetRelativePath(Repository.Root, file))
             .Append("README.md")

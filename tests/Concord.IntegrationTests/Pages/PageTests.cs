@@ -13,21 +13,21 @@ public sealed class PageTests
     private static readonly Dictionary<string, string> Needs = new()
     {
         ["README.md"] = "curl etcdctl redis-cli",
-        ["docs/balancing.md"] = "curl",
-        ["docs/coming-from.md"] = "unzip python3",
-        ["docs/discovery.md"] = "curl",
-        ["docs/engines.md"] = "redis-server",
-        ["docs/gateway.md"] = "curl",
-        ["docs/migrating-from-etcd.md"] = "etcd etcdctl",
-        ["docs/redis.md"] = "redis-cli redis-server etcd /usr/lib/python3/dist-packages/redis/__init__.py",
-        ["docs/tls.md"] = "openssl etcdctl curl",
+        ["docs/services/balancing.md"] = "curl",
+        ["docs/migrate/coming-from.md"] = "unzip python3",
+        ["docs/services/discovery.md"] = "curl",
+        ["docs/operate/engines.md"] = "redis-server",
+        ["docs/services/gateway.md"] = "curl",
+        ["docs/migrate/migrating-from-etcd.md"] = "etcd etcdctl",
+        ["docs/connect/redis.md"] = "redis-cli redis-server etcd /usr/lib/python3/dist-packages/redis/__init__.py",
+        ["docs/secure/tls.md"] = "openssl etcdctl curl",
     };
 
-    private static readonly string[] Long = ["docs/command-line.md", "docs/operating.md"];
+    private static readonly string[] Long = ["docs/reference/command-line.md", "docs/operate/operating.md"];
 
     /// <summary>
-    /// All pages with commands. With `-preEnumerateTheories -trait page=docs/tls.md`, the test program runs one of
-    /// them.
+    /// All pages with commands. With `-preEnumerateTheories -trait page=docs/secure/tls.md`, the test program runs one
+    /// of them.
     /// </summary>
     public static IEnumerable<TheoryDataRow<string>> Pages =>
         PageBlock
@@ -45,16 +45,16 @@ public sealed class PageTests
         // FirstStartTests runs the first line.
         "README.md: the second line is what runs this, and the first line builds for a minute",
         // CommandsOnPagesTests reads these.
-        "docs/command-line.md: operating.md runs these",
-        "docs/command-line.md: needs these shells",
+        "docs/reference/command-line.md: operating.md runs these",
+        "docs/reference/command-line.md: needs these shells",
         // PackageTests installs the tools, PublishedFileTests makes the file, DebianPackageTests the package,
         // ImageTests the image. ManifestTests reads the manifests.
-        "docs/install.md: it builds for minutes",
-        "docs/install.md: it builds for minutes",
-        "docs/install.md: it installs for the whole machine",
-        "docs/install.md: it needs a container engine",
-        "docs/install.md: it needs Kubernetes",
-        "docs/operating.md: needs two more servers",
+        "docs/start/install.md: it builds for minutes",
+        "docs/start/install.md: it builds for minutes",
+        "docs/start/install.md: it installs for the whole machine",
+        "docs/start/install.md: it needs a container engine",
+        "docs/start/install.md: it needs Kubernetes",
+        "docs/operate/operating.md: needs two more servers",
         // AspireTests has the same calls.
         "src/Concord.Aspire.Hosting/README.md: Aspire's SDK writes the class Projects.Orders",
     ];

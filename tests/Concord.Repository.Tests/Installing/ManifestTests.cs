@@ -75,7 +75,7 @@ public sealed class ManifestTests
 
     [Theory]
     [InlineData("deploy/kubernetes/cluster.yaml")]
-    [InlineData("docs/install.md")]
+    [InlineData("docs/start/install.md")]
     public void The_recommended_endpoints_are_reachable_without_a_quorum(string page)
     {
         var all = Read("cluster.yaml");

@@ -195,7 +195,7 @@ public sealed class EtcdFlagsTests
     [Fact]
     public void The_page_on_compatibility_names_every_flag_and_every_method()
     {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "etcd-compatibility.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "etcd-compatibility.md"));
 
         Assert.All(ServerFlags.All, flag => Assert.Contains($"`{flag.Option}`", page, StringComparison.Ordinal));
         Assert.All(

@@ -139,8 +139,8 @@ public sealed class DisruptionTests
     }
 
     /// <summary>
-    /// The figure in docs/balancing.md: with subsets of 20 the busiest of 100 instances has at most 1.5 times the mean
-    /// number of callers.
+    /// The figure in docs/services/balancing.md: with subsets of 20 the busiest of 100 instances has at most 1.5 times
+    /// the mean number of callers.
     /// </summary>
     [Fact]
     public void Subsets_of_twenty_spread_callers_well_enough()
