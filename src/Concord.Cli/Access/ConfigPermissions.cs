@@ -44,6 +44,11 @@ internal static class ConfigPermissions
     /// </summary>
     public static IReadOnlyList<KeyPermission> Of(string target, string right)
     {
+        if (Grant(target, right) is { IsKeyRanges: false } grant)
+        {
+            return [new(KeyAccess.ReadWrite, KeyRange.Single(grant.Key))];
+        }
+
         var needed = ConfigurationRight
             .All.Single(one => one.Name == right)
             .Keys.Select(keys => new KeyPermission(
@@ -67,7 +72,13 @@ internal static class ConfigPermissions
                 .Select(static keys => keys.Begin)
                 .Distinct()
                 .Select(begin => Range(begin, target)),
+            .. ConfigurationRight.All.Select(right => KeyRange.Single(Grant(target, right.Name).Key)),
         ];
+
+    public static ConfigurationGrant Grant(string target, string right) =>
+        target.ToLowerInvariant().Split('/') is [var app, var env]
+            ? new(ConfigurationRight.Find(right)!, app, env)
+            : new(ConfigurationRight.Find(right)!, target.ToLowerInvariant(), NamePattern.Any);
 
     private static KeyRange Range(string begin, string target) =>
         KeyRange.Prefix($"{begin}{target.ToLowerInvariant()}/");

@@ -1,10 +1,11 @@
+using System.Net;
 using Concord.Settings;
 
 namespace Concord.Server.CommandLine;
 
 /// <summary>
-/// Which web pages may use the server, and which host names are allowed. Both flags have the name and the meaning of
-/// etcd.
+/// Which web pages may use the server, and which host names are allowed. These flags have the name and the meaning of
+/// etcd. A third one names the trusted proxies.
 /// </summary>
 internal static class WebFlags
 {
@@ -28,7 +29,35 @@ internal static class WebFlags
             o => string.Join(',', o.HostWhitelist),
             static (ref o, text) => Hosts(text, ref o)
         ),
+        new(
+            "trusted-proxies",
+            "ADDRESS,…",
+            "Addresses or networks (10.0.0.0/8) of proxies. Only their X-Forwarded-For and X-Forwarded-Proto "
+                + "headers are accepted. Default: none",
+            o => string.Join(',', o.TrustedProxies),
+            static (ref o, text) => Proxies(text, ref o)
+        ),
     ];
+
+    private static string? Proxies(string text, ref ServerOptions options)
+    {
+        var networks = new List<IPNetwork>();
+        foreach (var item in Items(text))
+        {
+            // The parser would also take "10.1" for 10.0.0.1.
+            var isV6 = item.Contains(':', StringComparison.Ordinal);
+            var withLength = item.Contains('/', StringComparison.Ordinal) ? item : $"{item}/{(isV6 ? 128 : 32)}";
+            if (!(isV6 || item.AsSpan().Count('.') == 3) || !IPNetwork.TryParse(withLength, out var network))
+            {
+                return $"'{item}' is not an address or a network; write it as 10.0.0.5, 10.0.0.0/8 or fd00::/8";
+            }
+
+            networks.Add(network);
+        }
+
+        options = options with { TrustedProxies = networks };
+        return null;
+    }
 
     private static string? Origins(string text, ref ServerOptions options)
     {

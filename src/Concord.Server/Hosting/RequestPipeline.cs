@@ -22,6 +22,11 @@ internal static class RequestPipeline
         var web = new WebGate(services.GetRequiredService<ServerOptions>(), admission, refusals);
 
         app.Use(StreamMemory.Weigh);
+        if (services.GetRequiredService<ServerOptions>().TrustedProxies is { Count: > 0 } proxies)
+        {
+            app.Use(new TrustedProxies(proxies).InvokeAsync);
+        }
+
         foreach (var listener in services.GetServices<ProtocolListener>().Where(static one => one.Urls.Count > 0))
         {
             app.MapWhen(listener.HasAccepted, branch =>

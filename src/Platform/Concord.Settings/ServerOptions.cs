@@ -46,6 +46,9 @@ public sealed record ServerOptions
     /// <summary>Origins of web pages that may use this server besides its own pages. "*" allows all.</summary>
     public IReadOnlyList<string> Cors { get; init; } = [];
 
+    /// <summary>The proxies whose X-Forwarded-For and X-Forwarded-Proto are believed.</summary>
+    public IReadOnlyList<System.Net.IPNetwork> TrustedProxies { get; init; } = [];
+
     /// <summary>
     /// The only host names that HTTP requests without TLS may use. "*" allows all. Empty allows the names that no
     /// foreign web page can have.

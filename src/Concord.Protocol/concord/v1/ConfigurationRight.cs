@@ -25,5 +25,32 @@ public sealed record ConfigurationRight(string Name, string Meaning, IReadOnlyLi
     public static ConfigurationRight Publish { get; } =
         new("publish", "includes rolling back and reading", [(Published, true), (Drafts, false)]);
 
-    public static IReadOnlyList<ConfigurationRight> All { get; } = [Read, Edit, Publish];
+    public static ConfigurationRight ReadSecrets { get; } =
+        new("read-secrets", "secret values; includes reading", [(Published, false)]) { FollowsFromKeys = false };
+
+    public static ConfigurationRight Approve { get; } =
+        new("approve", "reviews; includes reading drafts", [(Published, false), (Drafts, false)])
+        {
+            FollowsFromKeys = false,
+        };
+
+    public static ConfigurationRight Emergency { get; } =
+        new("emergency", "lets a publisher skip approvals", [(Published, false)]) { FollowsFromKeys = false };
+
+    public static ConfigurationRight Owner { get; } =
+        new("owner", "grants rights; includes editing and publishing", [(Published, true), (Drafts, true)])
+        {
+            FollowsFromKeys = false,
+        };
+
+    public static IReadOnlyList<ConfigurationRight> All { get; } =
+    [Read, Edit, Publish, ReadSecrets, Approve, Emergency, Owner];
+
+    /// <summary>
+    /// True if permissions on <see cref="Keys"/> are enough. Otherwise only a <see cref="ConfigurationGrant"/> gives
+    /// the right, and the keys say what else it includes.
+    /// </summary>
+    public bool FollowsFromKeys { get; private init; } = true;
+
+    public static ConfigurationRight? Find(string name) => All.FirstOrDefault(right => right.Name == name);
 }

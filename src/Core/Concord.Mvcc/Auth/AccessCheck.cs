@@ -62,6 +62,8 @@ internal struct AccessCheck(AccessRights rights, IReadOnlyDictionary<LeaseId, Le
             WriteCommand write => Allows(write.Operation),
             LeaseGrantCommand grant => AllowsGranting(grant.Lease),
             LeaseRevokeCommand revoke => AllowsUsing(revoke.Lease),
+            AuthCommand { Change: AuthBatch, Caller.Required: { } required } => Allows(required),
+            AuthCommand { Change: AuthBatch { Changes: [ChangePassword own] } } => own.User == command.Caller!.User,
             _ => false,
         };
 

@@ -23,6 +23,9 @@ public sealed class AccessRights
     /// <summary>True if the user has the root role, which also allows administration.</summary>
     public bool IsRoot { get; }
 
+    /// <summary>The roles that these permissions come from. Empty for <see cref="Everything"/>.</summary>
+    public IReadOnlyList<AuthRole> Roles { get; private init; } = [];
+
     /// <summary>The permissions of the root role, and of all users while access control is off.</summary>
     public static AccessRights Everything { get; } = new(isRoot: true, RangeSet.All, RangeSet.All, RangeSet.All);
 
@@ -63,13 +66,16 @@ public sealed class AccessRights
                 RangeSet.Union(roles.Select(static role => role._read)),
                 RangeSet.Union(roles.Select(static role => role._write)),
                 RangeSet.Union(roles.Select(static role => role._plainWrite))
-            );
+            )
+            {
+                Roles = [.. roles.SelectMany(static role => role.Roles)],
+            };
     }
 
     private static AccessRights Of(AuthRole role)
     {
         var write = Ranges(Access.Write);
-        return new(isRoot: false, Ranges(Access.Read), write, write.Without(AuthNames.Reserved));
+        return new(isRoot: false, Ranges(Access.Read), write, write.Without(AuthNames.Reserved)) { Roles = [role] };
 
         RangeSet Ranges(Access access) =>
             RangeSet.Of(role.Permissions.Where(one => (one.Access & access) != 0).Select(static one => one.Range));

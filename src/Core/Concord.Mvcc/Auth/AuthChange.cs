@@ -38,3 +38,10 @@ public sealed record DeleteRole(string Role) : AuthChange;
 public sealed record GrantPermission(string Role, Permission Permission) : AuthChange;
 
 public sealed record RevokePermission(string Role, KeyRange Range) : AuthChange;
+
+/// <summary>
+/// Changes that are applied together or not at all. Unlike single changes, they are not only for root: a caller may
+/// change its own password, or name the permissions that allow the changes (<see cref="Caller.Required"/>).
+/// </summary>
+/// <param name="Changes">None of them is a batch.</param>
+public sealed record AuthBatch(IReadOnlyList<AuthChange> Changes) : AuthChange;

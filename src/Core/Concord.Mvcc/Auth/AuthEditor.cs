@@ -6,6 +6,11 @@ internal static class AuthEditor
     /// <summary>After an error, <paramref name="state"/> is unchanged.</summary>
     public static StoreError Apply(ref AuthState state, AuthChange change)
     {
+        if (change is AuthBatch batch)
+        {
+            return ApplyAll(ref state, batch.Changes);
+        }
+
         var before = state;
         var error = change switch
         {
@@ -29,6 +34,21 @@ internal static class AuthEditor
         }
 
         return error;
+    }
+
+    private static StoreError ApplyAll(ref AuthState state, IReadOnlyList<AuthChange> changes)
+    {
+        var next = state;
+        foreach (var change in changes)
+        {
+            if (Apply(ref next, change) is not StoreError.None and var error)
+            {
+                return error;
+            }
+        }
+
+        state = next;
+        return StoreError.None;
     }
 
     private static StoreError Enable(ref AuthState state, EnableAuth enable)

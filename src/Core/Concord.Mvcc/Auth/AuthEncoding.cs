@@ -21,6 +21,7 @@ internal static class AuthEncoding
         DeleteRole = 10,
         GrantPermission = 11,
         RevokePermission = 12,
+        Batch = 13,
     }
 
     public static void Write(CommandWriter writer, Caller caller)
@@ -103,6 +104,15 @@ internal static class AuthEncoding
                 WriteNames(writer, Kind.RevokePermission, revoke.Role);
                 writer.KeyRange(revoke.Range);
                 break;
+            case AuthBatch batch when !batch.Changes.Any(static one => one is AuthBatch):
+                writer.Byte((byte)Kind.Batch);
+                writer.Count(batch.Changes.Count);
+                foreach (var one in batch.Changes)
+                {
+                    Write(writer, one);
+                }
+
+                break;
             default:
                 throw new ArgumentException($"{change.GetType().Name} has no binary form.", nameof(change));
         }
@@ -111,7 +121,22 @@ internal static class AuthEncoding
     public static AuthChange ReadChange(ref CommandReader reader)
     {
         var kind = (Kind)reader.Byte();
-        return kind switch
+        if (kind != Kind.Batch)
+        {
+            return ReadSingle(ref reader, kind);
+        }
+
+        var changes = new AuthChange[reader.Count(bytesPerElement: 1)];
+        for (var i = 0; i < changes.Length; i++)
+        {
+            changes[i] = ReadSingle(ref reader, (Kind)reader.Byte());
+        }
+
+        return new AuthBatch(changes);
+    }
+
+    private static AuthChange ReadSingle(ref CommandReader reader, Kind kind) =>
+        kind switch
         {
             Kind.Enable => new EnableAuth(reader.Bytes(), reader.Number()),
             Kind.Disable => new DisableAuth(),
@@ -130,7 +155,6 @@ internal static class AuthEncoding
             Kind.RevokePermission => new RevokePermission(reader.Text(), reader.KeyRange()),
             _ => throw new FormatException($"{(byte)kind} is not a kind of change of rights."),
         };
-    }
 
     private static void WriteNames(CommandWriter writer, Kind kind, params ReadOnlySpan<string> names)
     {

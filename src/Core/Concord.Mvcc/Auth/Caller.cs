@@ -19,4 +19,7 @@ public sealed record Caller(string User, long AuthRevision)
     /// in reserved keys set it. Null means that the operations decide. It is never empty.
     /// </summary>
     public IReadOnlyList<RequiredRight>? Required { get; init; }
+
+    /// <summary>The subject of the JWT that the caller has sent. It gives no rights, and is not in the log.</summary>
+    public string? Subject { get; init; }
 }

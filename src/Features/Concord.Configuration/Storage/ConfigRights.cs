@@ -1,3 +1,4 @@
+using System.Text;
 using Concord.Configuration.Model;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -11,35 +12,85 @@ namespace Concord.Configuration.Storage;
 /// <summary>
 /// The permissions of a caller for configurations. They follow from its permissions for two kinds of keys. For the key
 /// of a head, read permission shows the published settings, and write permission allows publishing. For the key of a
-/// draft, read permission shows the draft, and write permission allows editing.
+/// draft, read permission shows the draft, and write permission allows editing. Patterns and all further rights come
+/// from <see cref="StoredGrants"/>.
 /// </summary>
 /// <param name="user">The name for refusals.</param>
 public sealed class ConfigRights(AccessRights rights, string user)
 {
+    private static readonly string[] Folders = [ConfigurationRight.Published, ConfigurationRight.Drafts];
+
     public static ConfigRights Everything { get; } = new(AccessRights.Everything, "");
 
     public bool IsSignedIn => user.Length > 0;
 
     public bool IsRoot => rights.IsRoot;
 
-    public bool MayRead(ConfigPath path) => rights.Allows(Access.Read, Head(path));
+    private IEnumerable<ConfigurationGrant> Grants => rights.Roles.SelectMany(StoredGrants.Of);
 
-    public bool MayReadDraft(ConfigPath path) => rights.Allows(Access.Read, Draft(path));
+    public bool MayRead(ConfigPath path) => Allows(Access.Read, Head(path));
 
-    public bool MayEdit(ConfigPath path) => rights.Allows(Access.Write, Draft(path));
+    public bool MayReadDraft(ConfigPath path) => Allows(Access.Read, Draft(path));
 
-    public bool MayPublish(ConfigPath path) => rights.Allows(Access.Write, Head(path));
+    public bool MayEdit(ConfigPath path) => Allows(Access.Write, Draft(path));
+
+    public bool MayPublish(ConfigPath path) => Allows(Access.Write, Head(path));
+
+    public bool MayReadSecrets(ConfigPath path) =>
+        Has(ConfigurationRight.ReadSecrets, path.Application, path.Environment);
+
+    /// <summary>True if the caller has a right on a whole environment, or with "*" on all of them.</summary>
+    public bool Has(ConfigurationRight right, string application, string environment) =>
+        IsRoot
+        || GrantOf(right, application, environment) is not null
+        || (
+            new ConfigurationGrant(right, application, environment) is { IsKeyRanges: true } plain
+            && Deciding(plain) is var (access, range)
+            && rights.Allows(access, range)
+        );
+
+    public void Require(ConfigurationRight right, string application, string environment)
+    {
+        if (!Has(right, application, environment))
+        {
+            var target = new ConfigurationGrant(right, application, environment).Target;
+            throw Denied($"use the right {right.Name} on", target, (target, null), right);
+        }
+    }
+
+    public void RequireReadSecrets(ConfigPath path) =>
+        Require(MayReadSecrets(path), "read the secrets of", path, ConfigurationRight.ReadSecrets);
+
+    /// <summary>Requires a right, and returns the permission that the store must check again at the commit.</summary>
+    public RequiredRight ToUse(ConfigurationRight right, string application, string environment)
+    {
+        Require(right, application, environment);
+        var asked = new ConfigurationGrant(right, application, environment);
+        return GrantOf(right, application, environment) is { } grant ? Holding(grant)
+            : asked.IsKeyRanges ? Deciding(asked)
+            : Holding(asked);
+    }
+
+    /// <summary>The store knows no patterns. So where a grant gives the access, it checks that grant.</summary>
+    public IReadOnlyList<RequiredRight> AsGranted(IReadOnlyList<RequiredRight> required) =>
+        [
+            .. required.Select(one =>
+                !rights.Allows(one.Access, one.Range) && GrantOf(one.Access, one.Range) is { } grant
+                    ? Holding(grant)
+                    : one
+            ),
+        ];
 
     /// <summary>
     /// True if the caller may see at least something there. Then the caller may also know that other things do not
     /// exist.
     /// </summary>
     public bool MayReadSome(string application, string? environment) =>
-        rights.AllowsSome(
+        AllowsSome(
             Access.Read,
             environment is null ? ConfigKeys.Heads(application) : ConfigKeys.Heads(application, environment)
         )
-        || rights.AllowsSome(
+        || AllowsSome(
             Access.Read,
             environment is null ? ConfigKeys.Drafts(application) : ConfigKeys.Drafts(application, environment)
         );
@@ -60,7 +111,7 @@ public sealed class ConfigRights(AccessRights rights, string user)
     /// <summary>Refuses callers who may see no draft there. An empty list would tell them that there is none.</summary>
     public void RequireSomeDrafts(string application, string environment)
     {
-        if (!rights.AllowsSome(Access.Read, ConfigKeys.Drafts(application, environment)))
+        if (!AllowsSome(Access.Read, ConfigKeys.Drafts(application, environment)))
         {
             throw Denied(
                 "read the drafts of",
@@ -73,7 +124,7 @@ public sealed class ConfigRights(AccessRights rights, string user)
 
     public bool MayPublishSome(ReleaseTarget target) =>
         target.Name is null
-            ? rights.AllowsSome(Access.Write, ConfigKeys.Heads(target.Application, target.Environment))
+            ? AllowsSome(Access.Write, ConfigKeys.Heads(target.Application, target.Environment))
             : MayPublish(new(target.Application, target.Environment, target.Name, target.Selector));
 
     /// <summary>Call this before a publish is planned, because the errors of the plan show what exists.</summary>
@@ -185,6 +236,44 @@ public sealed class ConfigRights(AccessRights rights, string user)
                 "",
                 remedy
             )
+        );
+    }
+
+    private bool Allows(Access access, KeyRange key) => rights.Allows(access, key) || GrantOf(access, key) is not null;
+
+    private bool AllowsSome(Access access, KeyRange prefix) =>
+        rights.AllowsSome(access, prefix) || GrantOf(access, prefix, isPartEnough: true) is not null;
+
+    private ConfigurationGrant? GrantOf(ConfigurationRight right, string application, string environment) =>
+        Grants.FirstOrDefault(grant => grant.Gives(right, application, environment));
+
+    /// <param name="keys">A head or a draft, or all those of an application or environment.</param>
+    private ConfigurationGrant? GrantOf(Access access, KeyRange keys, bool isPartEnough = false)
+    {
+        var key = Encoding.UTF8.GetString(keys.Start.Span);
+        var begin = Array.Find(Folders, folder => key.StartsWith(folder, StringComparison.Ordinal));
+        if (begin is null || key[begin.Length..].Split('/', 3) is not [var application, var named, ..])
+        {
+            return null;
+        }
+
+        var environment =
+            named.Length > 0 ? named
+            : isPartEnough ? null
+            : NamePattern.Any;
+        return Grants.FirstOrDefault(grant => grant.GivesKeys(begin, access != Access.Read, application, environment));
+    }
+
+    private static RequiredRight Holding(ConfigurationGrant grant) =>
+        new(Access.ReadWrite, StoredGrants.PermissionOf(grant).Range);
+
+    /// <summary>If a right includes writing, the keys that it writes decide.</summary>
+    private static RequiredRight Deciding(ConfigurationGrant grant)
+    {
+        var (begin, writes) = grant.Right.Keys.MaxBy(static keys => keys.Writes);
+        return new(
+            writes ? Access.Write : Access.Read,
+            KeyRange.Prefix(Encoding.UTF8.GetBytes($"{begin}{grant.Target}/"))
         );
     }
 

@@ -151,7 +151,7 @@ public sealed class ConfigStore : CallerStore
     )
     {
         var result = await Store.ProposeAsync(
-            new WriteCommand(operation) { Caller = Requiring(required) },
+            new WriteCommand(operation) { Caller = Requiring(Rights(View()).AsGranted(required)) },
             cancellation
         );
         return result.Error switch
