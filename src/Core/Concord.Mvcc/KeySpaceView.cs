@@ -224,7 +224,7 @@ public sealed class KeySpaceView
             if (range.Contains(loaded.KeySpan))
             {
                 changes.Add(loaded);
-                bytes += bytesMax == long.MaxValue ? 0 : loaded.Length + LiveBefore(loaded, CompactedRevision).Length;
+                bytes += bytesMax == long.MaxValue ? 0 : EventBytes(loaded);
             }
             else if (change.InMemory is null)
             {
@@ -307,6 +307,9 @@ public sealed class KeySpaceView
     /// <summary>The same for a view with this <see cref="CompactedRevision"/>.</summary>
     public static KeyVersion? Before(KeyVersion change, long compactedRevision) =>
         LiveBefore(change, compactedRevision).Load();
+
+    /// <summary>The keys and values of a change and of the version before it. It loads nothing.</summary>
+    public long EventBytes(KeyVersion change) => change.Length + LiveBefore(change, CompactedRevision).Length;
 
     /// <summary>The version that a change has replaced, unless it was spilled or trimmed.</summary>
     public static KeyVersion? BeforeInMemory(KeyVersion change) => change.PreviousRef.InMemory;

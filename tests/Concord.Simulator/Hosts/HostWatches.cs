@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Simulator.Load;
 using Concord.Simulator.Runs;
 using Concord.Store;
 
@@ -38,7 +39,8 @@ internal sealed class HostWatches : IDisposable
         _dice = new(process.Host.NextSeed());
         Hub = WatchHub.Stepped(
             view,
-            TimeProvider.System,
+            // A clock that stands still, so that no real timer changes a run.
+            new VirtualTime(new()),
             Timeout.InfiniteTimeSpan,
             WaitingMax,
             process.Host.Rules.WatchesSkipCatchUp

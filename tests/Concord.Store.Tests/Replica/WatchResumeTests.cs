@@ -9,13 +9,14 @@ namespace Concord.Tests.Replica;
 public sealed class WatchResumeTests : IDisposable
 {
     private readonly KeySpace _space = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly WatchHub _hub;
     private readonly WatchStream _stream;
     private readonly List<WatchNotice> _notices = [];
 
     public WatchResumeTests()
     {
-        _hub = WatchHub.Stepped(_space.View, new FakeTimeProvider(), TimeSpan.FromMinutes(10), 10_000, false);
+        _hub = WatchHub.Stepped(_space.View, _time, TimeSpan.FromMinutes(10), 10_000, false);
         _stream = _hub.OpenStream();
     }
 
@@ -60,6 +61,62 @@ public sealed class WatchResumeTests : IDisposable
             Enumerable.Range(0, Watches).Select(watch => ((long)watch, from + (2 * watch) + 1)),
             _notices.OfType<WatchNotice.Events>().Select(static one => (one.WatchId, one.Changes.Single().ModRevision))
         );
+    }
+
+    /// <summary>The prefix gets a tenth of the writes, which is too much for a search.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(37)]
+    [InlineData(199)]
+    public void Thousands_of_watches_of_a_busy_prefix_scan_the_log_once(int stride)
+    {
+        var range = KeyRange.Prefix(Bytes("own/"));
+        for (var i = 0; i < 200; i++)
+        {
+            Put("own/", 10);
+            Put("other/", 90);
+        }
+
+        for (var watch = 1; watch <= 2_000; watch++)
+        {
+            var from = 2 + (watch * stride % 200);
+            using var stream = _hub.OpenStream();
+            stream.Create(new(range, from));
+            Put(watch % 10 == 0 ? "own/" : "other/", 1);
+            List<KeyVersion> received = [];
+            while (stream.TryRead(out var notice))
+            {
+                received.AddRange((notice as WatchNotice.Events)?.Changes ?? []);
+            }
+
+            Assert.Equal(0, _hub.State.Behind);
+            if (watch % 41 == 1)
+            {
+                List<KeyVersion> expected = [];
+                _space.View.ReadChanges(range, from, int.MaxValue, expected);
+                Assert.True(expected.SequenceEqual(received), $"Watch {watch} got other changes.");
+            }
+        }
+
+        Assert.InRange(_hub.History.MissedWork, 1, 2 * _space.View.CountChanges(1, _space.Revision + 1));
+    }
+
+    [Fact]
+    public void Shared_history_is_dropped_after_a_few_seconds()
+    {
+        Put("own/", 100);
+        Assert.NotEqual(0, Resume());
+        Assert.Equal(0, Resume());
+        _time.Advance(TimeSpan.FromSeconds(5));
+        Assert.NotEqual(0, Resume());
+
+        long Resume()
+        {
+            var before = _hub.History.MissedWork;
+            _stream.Create(new(KeyRange.All, StartRevision: 2));
+            ReadAll();
+            return _hub.History.MissedWork - before;
+        }
     }
 
     /// <summary>The first case needs only searches, and the last one begins with the log.</summary>

@@ -4,7 +4,8 @@ namespace Concord.Store;
 
 /// <summary>
 /// Reads the history for a watch that is behind. The change log has the writes to all keys. If thousands of watches
-/// each read it, new writes could come faster than they read. So a watch first searches its own keys.
+/// each read it, new writes could come faster than they read. So a watch first takes what others have found, and then
+/// searches its own keys.
 /// </summary>
 internal static class WatchHistory
 {
@@ -29,29 +30,54 @@ internal static class WatchHistory
     /// </summary>
     private const int ChangesPerSearchStep = 4;
 
-    /// <summary>Appends the next piece. Only the reader of the watch's stream may call it.</summary>
+    /// <summary>Fills an empty list with the next piece. Only the reader of the watch's stream may call it.</summary>
     /// <param name="work">Grows by the changes of the log and the steps that this has needed.</param>
     /// <returns>The revision after the piece, or 0 as in <see cref="KeySpaceView.ReadChanges"/>.</returns>
-    public static long Read(KeySpaceView view, Watch watch, List<KeyVersion> changes, ref long work)
+    public static long Read(
+        KeySpaceView view,
+        SharedHistory shared,
+        Watch watch,
+        List<KeyVersion> changes,
+        ref long work
+    )
     {
-        var (range, from, next) = (watch.Options.Range, watch.Next, 0L);
+        var range = watch.Options.Range;
+        var (from, gapEnd) = shared.Copy(view, range, watch.Next, changes, out var bytes);
+        work += changes.Count;
+        if (from == gapEnd)
+        {
+            return from;
+        }
+
+        // The same piece continues after the cached part. Under steady writes, the cache never reaches the present.
+        var (changesMax, bytesMax) = (ChangesMax - changes.Count, BytesMax - bytes);
+        var (gap, next, steps) = (view.CountChanges(from, gapEnd), 0L, 0L);
+        List<KeyVersion> found = [];
         if (watch.ChangesUntilSearch == 0)
         {
-            var allowed = Math.Min(view.CountChanges(from, view.Revision + 1) / ChangesPerSearchStep, SearchStepsMax);
+            var allowed = Math.Min(gap / ChangesPerSearchStep, SearchStepsMax);
             var left = allowed;
-            next = view.SearchChanges(range, from, ChangesMax, changes, BytesMax, ref left);
-            work += allowed - left;
-            watch.ChangesUntilSearch = ChangesPerSearchStep * (allowed - left);
+            next = view.SearchChanges(range, from, changesMax, found, bytesMax, ref left);
+            steps = allowed - left;
+            watch.ChangesUntilSearch = ChangesPerSearchStep * steps;
         }
 
-        var readsLog = next == 0;
-        if (readsLog)
+        if (next == 0)
         {
-            next = view.ReadChanges(range, from, ChangesMax, changes, BytesMax, WorkMax);
+            next = view.ReadChanges(range, from, changesMax, found, bytesMax, Math.Clamp(gap, 1, WorkMax));
+            steps += next == 0 ? 0 : view.CountChanges(from, next);
         }
 
-        var passed = next == 0 ? 0 : view.CountChanges(from, next);
-        work += readsLog ? passed : 0;
+        work += steps;
+        if (next == 0)
+        {
+            changes.Clear();
+            return 0;
+        }
+
+        shared.Add(view, range, from, next, found, steps);
+        changes.AddRange(found);
+        var passed = view.CountChanges(from, next);
         watch.ChangesUntilSearch = next > view.Revision ? 0 : Math.Max(0, watch.ChangesUntilSearch - passed);
         return next;
     }

@@ -88,6 +88,7 @@ public sealed class WatchHub : IDisposable
         _view = view;
         _position = view.Revision;
         _progressInterval = progressInterval;
+        History = new(time);
         _progressTimer = time.CreateTimer(
             static hub => ((WatchHub)hub!).NotifyIdle(),
             this,
@@ -137,6 +138,8 @@ public sealed class WatchHub : IDisposable
     internal bool SkipsOnCatchUp { get; init; }
 
     internal KeySpaceView View => _view;
+
+    internal SharedHistory History { get; }
 
     /// <summary>
     /// Creates a hub without a thread, for tests in simulated time. <see cref="Step"/> does what the thread does with
@@ -249,6 +252,7 @@ public sealed class WatchHub : IDisposable
         }
 
         _progressTimer.Dispose();
+        History.Dispose();
         if (Thread.CurrentThread != _thread)
         {
             _thread?.Join();

@@ -664,7 +664,7 @@ public sealed class WatchStream : IDisposable
         var next = watch.Next;
         if (next <= view.Revision)
         {
-            next = WatchHistory.Read(view, watch, changes, ref _work);
+            next = WatchHistory.Read(view, _hub.History, watch, changes, ref _work);
             if (next == 0 && watch.Next < view.CompactedRevision)
             {
                 _hub.CancelCompacted(watch, view);
