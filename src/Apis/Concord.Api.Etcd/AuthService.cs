@@ -1,5 +1,6 @@
 using Concord.AccessControl;
 using Concord.Api.Errors;
+using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
 using Concord.Http.InProcess;
@@ -327,8 +328,9 @@ internal sealed class AuthService(
             throw EtcdErrors.NoRoomForUsers(room.Reason);
         }
 
+        var audit = AuthAudit.Of(change).By(context.Context());
         var result = await store
-            .ProposeAsync(new AuthCommand(change) { Caller = caller }, context.CancellationToken)
+            .ProposeAsync(new AuthCommand(change) { Caller = caller, Audit = audit }, context.CancellationToken)
             .ConfigureAwait(false);
         await KeepOverRestartAsync().ConfigureAwait(false);
         return store.Header(result.Revision);

@@ -31,8 +31,10 @@ public static class AuthSlice
             provider.GetRequiredService<TokenIssuer>(),
             provider.GetRequiredService<PasswordVerifier>(),
             provider.GetRequiredService<ConsoleSessions>(),
+            provider.GetRequiredService<SignInAudit>(),
             options.ClientTls.ClientCertAuth
         ));
+        services.AddSingleton<SignInAudit>();
         services.AddSingleton<AuthRoom>();
         services.AddSingleton<TokenKeyRotation>();
         services.AddSingleton<ConsoleSessions>();

@@ -22,6 +22,7 @@ public sealed class CallerAuthenticator(
     TokenIssuer tokens,
     PasswordVerifier passwords,
     ConsoleSessions sessions,
+    SignInAudit audit,
     bool trustsCertificates
 )
 {
@@ -102,6 +103,15 @@ public sealed class CallerAuthenticator(
             && await passwords
                 .VerifyAsync(user, state.User(user), password, address, cancellation)
                 .ConfigureAwait(false);
+        if (isGood)
+        {
+            audit.Succeeded(user, address, "password");
+        }
+        else if (state.IsEnabled)
+        {
+            audit.Failed(user, address, "password");
+        }
+
         return (state, isGood);
     }
 

@@ -390,6 +390,7 @@ internal static class ServerFlags
             o => string.Join(',', o.MirrorTargets),
             static (ref o, text) => FlagValue.Hosts(text, ref o, static (o, v) => o with { MirrorTargets = v })
         ),
+        .. AuditFlags.All,
         .. GossipFlags.All,
         .. RedisFlags.All,
         new(

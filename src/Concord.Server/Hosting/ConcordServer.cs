@@ -327,6 +327,7 @@ internal sealed class ConcordServer : IAsyncDisposable
                 Identity = identity,
                 AdvertiseUrls = [.. options.InitialAdvertisePeerUrls.Select(UrlText.Of)],
                 ListenUrls = options.ListenPeerUrls,
+                Versions = options.DefersNewFeatures ? PeerVersions.Deferring : PeerVersions.Spoken,
                 ListensAlone = options.HasPeerPort,
 
                 // The limit is half of the share, because the running turn may hold the other half.
@@ -362,6 +363,8 @@ internal sealed class ConcordServer : IAsyncDisposable
             CatchUpBytes = logBytes,
             TransferLogBytes = ResourceLimits.TransferLogBytes(ProcessLimits.MemoryBytes),
             PendingBytesMax = logBytes / 2,
+            AuditRetentionBytes = options.AuditRetentionBytes,
+            AuditRetention = TimeSpan.FromDays(options.AuditRetentionDays),
             QuotaBytes = options.QuotaBackendBytes,
             RequestBytesMax = options.MaxRequestBytes,
             RequestTimeout = TimeSpan.FromSeconds(5) + 2 * options.ElectionTimeout,

@@ -148,7 +148,14 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Auth
         Check(
             (
                 await store
-                    .ProposeAsync(new AuthCommand(change) { Caller = Caller.Server }, cancellation)
+                    .ProposeAsync(
+                        new AuthCommand(change)
+                        {
+                            Caller = Caller.Server,
+                            Audit = AuthAudit.Of(change) with { Reason = "sign-in at the provider" },
+                        },
+                        cancellation
+                    )
                     .ConfigureAwait(false)
             ).Error
         );

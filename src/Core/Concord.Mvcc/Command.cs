@@ -17,6 +17,9 @@ public abstract record Command
     /// </summary>
     public Caller? Caller { get; init; }
 
+    /// <summary>Goes into the audit log if the command succeeds; for a transaction, if its comparisons hold.</summary>
+    public AuditEvent? Audit { get; init; }
+
     /// <summary>The version of the command's meaning, see <see cref="CommandCodec"/>.</summary>
     public byte Version { get; init; } = CommandCodec.WrittenVersion;
 }

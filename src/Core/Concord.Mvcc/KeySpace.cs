@@ -97,7 +97,7 @@ public sealed class KeySpace
     public KeySpaceView Publish()
     {
         var state = new ReadState(_editor.Tree.Freeze(), Revision, CompactedRevision, _editor.Horizon);
-        View = new(state, _editor.Log.View, _editor.Leases.Freeze(), SizeBytes, _editor.Auth);
+        View = new(state, _editor.Log.View, _editor.Leases.Freeze(), SizeBytes, _editor.Auth, _editor.Audit);
         return View;
     }
 
@@ -125,6 +125,7 @@ public sealed class KeySpace
     {
         (_editor.SharesBytes, _editor.HasShared) = (sharesBytes, false);
         OperationResult? result = null;
+        var before = Revision;
         var denied = AccessCheck.Check(_editor.Auth, _editor.Leases.Entries, command, isProposal: false);
         var error =
             denied != StoreError.None
@@ -141,7 +142,34 @@ public sealed class KeySpace
                         $"{command.GetType().Name} is not a command of the key space."
                     ),
                 };
+        if (
+            command.Audit is { } audit
+            && error == StoreError.None
+            && (
+                audit.Options.IsRawWrite
+                    ? HasReservedChange(before)
+                    : result is not TransactionResult { Succeeded: false }
+            )
+        )
+        {
+            _editor.Audit = _editor.Audit.Append(audit, Revision);
+        }
+
         return new(error, Revision, result);
+    }
+
+    private bool HasReservedChange(long afterRevision)
+    {
+        var log = _editor.Log.View;
+        for (var position = log.End - 1; position >= log.Start && log[position].ModRevision > afterRevision; position--)
+        {
+            if (AuthNames.Reserved.Contains(log[position].InMemory!.KeySpan))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private StoreError Write(Operation operation, out OperationResult? result)

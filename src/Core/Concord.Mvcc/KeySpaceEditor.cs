@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Concord.Mvcc.Audit;
 using Concord.Mvcc.Auth;
 using Concord.Mvcc.Tree;
 
@@ -49,6 +50,8 @@ internal sealed class KeySpaceEditor(KeyTreeEditor tree, ChangeLog log, LeaseTab
     public long SpilledTo { get; set; }
 
     public AuthState Auth { get; set; } = AuthState.Initial;
+
+    public AuditLog Audit { get; set; } = AuditLog.Empty;
 
     public TrimHorizon Horizon { get; } = new();
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Concord.Mvcc.Audit;
 using Concord.Mvcc.Auth;
 using Concord.Mvcc.Tree;
 
@@ -26,7 +27,8 @@ public sealed class KeySpaceView
         ChangeLogView log,
         ImmutableSortedDictionary<LeaseId, Lease> leases,
         long sizeBytes,
-        AuthState auth
+        AuthState auth,
+        AuditLog audit
     )
     {
         _state = state;
@@ -34,6 +36,7 @@ public sealed class KeySpaceView
         _leases = leases;
         SizeBytes = sizeBytes;
         Auth = auth;
+        Audit = audit;
     }
 
     public long Revision => _state.Revision;
@@ -49,6 +52,8 @@ public sealed class KeySpaceView
 
     /// <summary>The users, roles and permissions of this view.</summary>
     public AuthState Auth { get; }
+
+    public AuditLog Audit { get; }
 
     public bool HasLeases => !_leases.IsEmpty;
 

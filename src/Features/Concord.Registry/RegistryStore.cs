@@ -97,9 +97,17 @@ public sealed class RegistryStore : CallerStore
     /// Writes a plan. Returns its revision, or null if the state has changed since the plan was made.
     /// </summary>
     /// <exception cref="Concord.Registry.Model.RegistryException">The caller no longer has the permission.</exception>
-    public async ValueTask<long?> TryWriteAsync(RegistryPlan plan, CancellationToken cancellation)
+    public async ValueTask<long?> TryWriteAsync(
+        RegistryPlan plan,
+        CancellationToken cancellation,
+        AuditEvent? audit = null
+    )
     {
-        var write = new WriteCommand(plan.Transaction) { Caller = IsServer ? Caller.Server : Requiring(plan.Required) };
+        var write = new WriteCommand(plan.Transaction)
+        {
+            Caller = IsServer ? Caller.Server : Requiring(plan.Required),
+            Audit = audit?.By(Context),
+        };
         var result = await ProposeAsync(write, plan.IsAboutKnown, cancellation);
         return result.Error switch
         {

@@ -194,7 +194,10 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                     stream
                 ),
             $"{service}/{id}",
-            cancellation
+            cancellation,
+            said == InstanceState.Draining
+                ? RegistryAudit.OfOperator("instance.drain", service, id, generation, reason)
+                : null
         );
     }
 
@@ -279,7 +282,8 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                     stream
                 ),
             $"{service}/{id}",
-            cancellation
+            cancellation,
+            RegistryAudit.OfOperator("instance.deregister", service, id, generation, "")
         );
 
     public Task<long?> MaintainAsync(
@@ -301,7 +305,8 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                     record is null ? null : record with { Reason = Fit(record.Reason) }
                 ),
             $"{service}/{id}",
-            cancellation
+            cancellation,
+            RegistryAudit.Maintenance("instance", $"{service}/{id}", enabled, reason, author)
         );
     }
 
@@ -314,12 +319,22 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     )
     {
         var record = enabled ? Maintenance(reason, author) : null;
-        return WriteAsync(state => RegistryPlanner.MaintainZone(state, zone, record), zone, cancellation);
+        return WriteAsync(
+            state => RegistryPlanner.MaintainZone(state, zone, record),
+            zone,
+            cancellation,
+            RegistryAudit.Maintenance("zone", zone, enabled, reason, author)
+        );
     }
 
     public Task<long?> ConfigureAsync(string service, int panicPercent, CancellationToken cancellation) =>
         panicPercent is >= 0 and <= 100
-            ? WriteAsync(state => RegistryPlanner.Configure(state, service, new(panicPercent)), service, cancellation)
+            ? WriteAsync(
+                state => RegistryPlanner.Configure(state, service, new(panicPercent)),
+                service,
+                cancellation,
+                new("service.configure", service) { Detail = $"panic at {panicPercent} %" }
+            )
             : throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
                 $"{panicPercent} is not a valid percentage.",
@@ -340,7 +355,8 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     private async Task<long?> WriteAsync(
         Func<RegistryState, RegistryPlan?> make,
         string what,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        AuditEvent? audit = null
     )
     {
         for (var attempt = 0; attempt < RegistryLimits.WriteAttempts; attempt++)
@@ -350,7 +366,7 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                 return null;
             }
 
-            if (await store.TryWriteAsync(plan, cancellation) is { } revision)
+            if (await store.TryWriteAsync(plan, cancellation, audit) is { } revision)
             {
                 return revision;
             }

@@ -142,6 +142,18 @@ public sealed record ServerOptions
     /// </summary>
     public long QuotaBackendBytes { get; init; } = 8L << 30;
 
+    /// <summary>The audit log is in memory and outside the quota, so its default must suit small servers.</summary>
+    public long AuditRetentionBytes { get; init; } = 16 << 20;
+
+    /// <summary>0 means no limit.</summary>
+    public int AuditRetentionDays { get; init; }
+
+    /// <summary>Audit entries are also written to the server's log.</summary>
+    public bool LogsAudit { get; init; }
+
+    /// <summary>The cluster writes nothing that the previous release cannot read.</summary>
+    public bool DefersNewFeatures { get; init; }
+
     /// <summary>
     /// The number of members without a vote that may be added. Each takes the leader's bandwidth and does not count for
     /// a majority.

@@ -118,6 +118,12 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     public bool IsAlone => Members.Count <= 1;
 
+    /// <remarks>An older member stops at the first audit entry, so from then on there is none.</remarks>
+    public IReadOnlyList<string> OutdatedMembers =>
+        View.Audit.Count > 0
+            ? []
+            : [.. Members.Where(MayBeOutdated).Select(static one => one.Name.Length > 0 ? one.Name : $"{one.Id:x}")];
+
     public long PendingBytes => _shared.CommandBytes;
 
     /// <summary>The leader that this member knows; 0 if there is none.</summary>
@@ -332,7 +338,33 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             > voters.Count / 2;
     }
 
-    private ValueTask<CommandResult> Propose(Command command, bool isBrief, CancellationToken cancellation)
+    /// <summary>A member that has never started holds nothing back: it has no version yet.</summary>
+    private bool MayBeOutdated(ClusterMember member)
+    {
+        var version =
+            member.Id == _options.Identity.MemberId
+                ? (_options.Peers?.Versions ?? PeerVersions.Spoken).Newest
+                : _engine.Network?.LastVersionOf(new(member.Id)) ?? 0;
+        return version < PeerVersions.WithNewFeatures
+            && (version > 0 || member.ClientUrls.Count > 0 || member.Id == LeaderId);
+    }
+
+    private ValueTask<CommandResult> Propose(Command command, bool isBrief, CancellationToken cancellation) =>
+        command.Audit is null ? Enqueue(command, isBrief, cancellation) : ProposeAuditedAsync(command, cancellation);
+
+    private async ValueTask<CommandResult> ProposeAuditedAsync(Command command, CancellationToken cancellation)
+    {
+        if (View.Audit.Count == 0 && !_engine.IsDiskFull)
+        {
+            // A member that lags knows neither whether the audit log has begun, nor who the members are.
+            await ReadAsync(cancellation).ConfigureAwait(false);
+        }
+
+        var audit = this.HasNewFeatures() ? AuditStamp.Apply(command.Audit!, _options) : null;
+        return await Enqueue(command with { Audit = audit }, isBrief: false, cancellation).ConfigureAwait(false);
+    }
+
+    private ValueTask<CommandResult> Enqueue(Command command, bool isBrief, CancellationToken cancellation)
     {
         if (_engine.IsDiskFull)
         {

@@ -35,6 +35,12 @@ public sealed record ReplicaOptions
     /// <summary>The options of the peer network. Null means that the cluster has this member only.</summary>
     internal PeerOptions? Peers { get; init; }
 
+    /// <summary>The size of the audit log. 0 means no limit.</summary>
+    public long AuditRetentionBytes { get; init; }
+
+    /// <summary>The age at which audit entries are dropped. Zero means no limit.</summary>
+    public TimeSpan AuditRetention { get; init; }
+
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     public int ElectionTicks { get; init; } = 10;

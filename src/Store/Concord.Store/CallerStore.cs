@@ -28,6 +28,15 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// <summary>The newest applied view. It does not wait.</summary>
     public KeySpaceView View() => store.View;
 
+    public bool HasNewFeatures() => store.HasNewFeatures();
+
+    /// <inheritdoc cref="NewFeatures.RequireNewFeatures"/>
+    public void RequireNewFeatures(string feature) => store.RequireNewFeatures(feature);
+
+    /// <inheritdoc cref="Auditing.RecordAsync"/>
+    public Task RecordAsync(AuditEvent audit, CancellationToken cancellation) =>
+        store.RecordAsync(audit.By(Context), cancellation);
+
     /// <summary>For background work that follows the store.</summary>
     /// <param name="failed">Gets each failure, for the log.</param>
     public StoreFollower Follower(TimeProvider time, Action<Exception> failed) => new(store, time, failed);

@@ -27,6 +27,9 @@ public interface IStore
     /// <summary>True if no other server shares the store.</summary>
     bool IsAlone { get; }
 
+    /// <summary>The names of the members that may not know the <see cref="NewFeatures"/>.</summary>
+    IReadOnlyList<string> OutdatedMembers { get; }
+
     /// <summary>The size of the calls of this server that the store has accepted and not answered yet.</summary>
     long PendingBytes { get; }
 

@@ -47,6 +47,9 @@ public enum StoreFailure
 
     /// <summary>Leadership can only be transferred to another voter.</summary>
     BadTransferTarget,
+
+    /// <summary>Not all members know the <see cref="NewFeatures"/>.</summary>
+    MembersOutdated,
 }
 
 /// <summary>The replica could not accept or finish a call.</summary>

@@ -35,6 +35,8 @@ internal class BareStore : IStore, IDisposable
 
     public bool IsAlone { get; set; } = true;
 
+    public IReadOnlyList<string> OutdatedMembers { get; set; } = [];
+
     public long PendingBytes => 0;
 
     public bool IsStalled { get; set; }

@@ -73,6 +73,11 @@ public sealed record ApiError(ErrorKind Kind, string Word, string Message, strin
                 "Raise the quota of the key space, or delete and compact."
             ),
             StoreFailure.RequestTooLarge => (ErrorKind.TooLarge, "too_large", "Split the change into smaller ones."),
+            StoreFailure.MembersOutdated => (
+                ErrorKind.WrongState,
+                "members_outdated",
+                "Start these members with this version and without that flag, or remove them from the cluster."
+            ),
             _ => throw new UnreachableException($"Only a change of the members fails with {error.Failure}.", error),
         };
         return new(kind, word, error.Message, remedy);

@@ -303,7 +303,7 @@ public static class EtcdErrors
             StoreFailure.TimedOut => TimedOut(),
             StoreFailure.ConnectionLost => TimedOutConnectionLost(),
             StoreFailure.LeaderFailed => TimedOutLeaderFailed(),
-            StoreFailure.InvalidChange => InvalidChange(exception.Message),
+            StoreFailure.InvalidChange or StoreFailure.MembersOutdated => InvalidChange(exception.Message),
             StoreFailure.LearnerNotReady => LearnerNotReady(),
             StoreFailure.NotEnoughStarted => NotEnoughStarted(),
             StoreFailure.Unhealthy => Unhealthy(),

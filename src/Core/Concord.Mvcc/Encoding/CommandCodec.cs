@@ -70,7 +70,10 @@ public static class CommandCodec
     public static LeaseId RevokedLease(ReadOnlyMemory<byte> data)
     {
         const int KindAt = 1;
-        if (data.Length <= KindAt || data.Span[KindAt] is not (CommandTags.LeaseRevoke or CommandTags.OnBehalf))
+        if (
+            data.Length <= KindAt
+            || data.Span[KindAt] is not (CommandTags.LeaseRevoke or CommandTags.OnBehalf or CommandTags.Audited)
+        )
         {
             return LeaseId.None;
         }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Concord.Mvcc.Audit;
 using Concord.Mvcc.Auth;
 
 namespace Concord.Mvcc.Encoding;
@@ -18,25 +19,20 @@ internal struct CommandReader(ReadOnlyMemory<byte> data)
     public Command Command()
     {
         var tag = Byte();
-        if (tag != CommandTags.OnBehalf)
+        if (tag is not (CommandTags.OnBehalf or CommandTags.Audited))
         {
             return Command(tag);
         }
 
-        var caller = AuthEncoding.ReadCaller(ref this);
-        return Command(Byte()) with { Caller = caller };
+        var (caller, audit) = Prefixes(ref tag);
+        return Command(tag) with { Caller = caller, Audit = audit };
     }
 
     /// <summary>See <see cref="CommandCodec.RevokedLease"/>.</summary>
     public LeaseId RevokedLease()
     {
         var tag = Byte();
-        if (tag == CommandTags.OnBehalf)
-        {
-            AuthEncoding.ReadCaller(ref this);
-            tag = Byte();
-        }
-
+        Prefixes(ref tag);
         return tag == CommandTags.LeaseRevoke ? Lease() : LeaseId.None;
     }
 
@@ -58,6 +54,26 @@ internal struct CommandReader(ReadOnlyMemory<byte> data)
         {
             throw new FormatException($"A command has {_rest.Length} bytes after its end.");
         }
+    }
+
+    /// <summary>Reads what precedes the command, and leaves the command's own tag.</summary>
+    private (Caller? Caller, AuditEvent? Audit) Prefixes(ref byte tag)
+    {
+        Caller? caller = null;
+        AuditEvent? audit = null;
+        if (tag == CommandTags.OnBehalf)
+        {
+            caller = AuthEncoding.ReadCaller(ref this);
+            tag = Byte();
+        }
+
+        if (tag == CommandTags.Audited)
+        {
+            audit = AuditEncoding.Read(ref this);
+            tag = Byte();
+        }
+
+        return (caller, audit);
     }
 
     private Command Command(byte tag) =>

@@ -10,6 +10,7 @@ internal static class CommandTags
     public const byte LeaseExpire = 5;
     public const byte OnBehalf = 6;
     public const byte Auth = 7;
+    public const byte Audited = 8;
 
     public const byte Range = 1;
     public const byte Put = 2;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Concord.Mvcc.Audit;
 using Concord.Mvcc.Auth;
 
 namespace Concord.Mvcc.Encoding;
@@ -7,13 +8,19 @@ namespace Concord.Mvcc.Encoding;
 /// <summary>Encodes a command. <see cref="CommandReader"/> has a matching method for each method here.</summary>
 internal readonly struct CommandWriter(IBufferWriter<byte> output)
 {
-    /// <summary>If the command has a caller, the caller is written before it.</summary>
+    /// <summary>The caller and the audit event, if any, are written before the command.</summary>
     public void Command(Command command)
     {
         if (command.Caller is { } caller)
         {
             Byte(CommandTags.OnBehalf);
             AuthEncoding.Write(this, caller);
+        }
+
+        if (command.Audit is { } audit)
+        {
+            Byte(CommandTags.Audited);
+            AuditEncoding.Write(this, audit);
         }
 
         switch (command)

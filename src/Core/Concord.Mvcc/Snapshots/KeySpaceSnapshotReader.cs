@@ -43,6 +43,7 @@ public sealed class KeySpaceSnapshotReader
         Lease,
         BlockOrEnd,
         Block,
+        AuditEntry,
         Done,
     }
 
@@ -54,7 +55,7 @@ public sealed class KeySpaceSnapshotReader
         {
             data = _step switch
             {
-                Step.Block or Step.Users => FillBlock(data),
+                Step.Block or Step.Users or Step.AuditEntry => FillBlock(data),
                 Step.Done => throw new FormatException($"The snapshot has {data.Length} bytes after its end."),
                 _ => ReadNumbers(data),
             };
@@ -137,25 +138,25 @@ public sealed class KeySpaceSnapshotReader
     private void ReadHeader(ref SnapshotFields fields)
     {
         var version = fields.Byte();
-        if (version is not (SnapshotFormat.WithoutUsers or SnapshotFormat.WithUsers))
+        if (version is < SnapshotFormat.WithoutUsers or > SnapshotFormat.WithAudit)
         {
             throw new FormatException(
                 $"A snapshot has format {version}; "
-                    + $"this version reads formats {SnapshotFormat.WithoutUsers} and {SnapshotFormat.WithUsers}."
+                    + $"this version reads formats {SnapshotFormat.WithoutUsers} to {SnapshotFormat.WithAudit}."
             );
         }
 
         var revision = fields.Number();
         var compacted = fields.Number();
         var leases = fields.Number();
-        var usersLength = version == SnapshotFormat.WithUsers ? (int)fields.Number(Array.MaxLength) : 0;
+        var usersLength = version >= SnapshotFormat.WithUsers ? (int)fields.Number(Array.MaxLength) : 0;
         if (fields.IsComplete)
         {
             _assembly.Begin(revision, compacted);
             (_revision, _compactedRevision) = (revision, compacted);
             _leasesLeft = leases;
             _step = AfterUsers;
-            if (version == SnapshotFormat.WithUsers)
+            if (version == SnapshotFormat.WithUsers || usersLength > 0)
             {
                 Require.That(usersLength > 0, "an empty section of users");
                 Expect(Step.Users, usersLength);
@@ -198,7 +199,7 @@ public sealed class KeySpaceSnapshotReader
             return;
         }
 
-        if (tag != SnapshotFormat.BlockTag)
+        if (tag is not (SnapshotFormat.BlockTag or SnapshotFormat.AuditTag))
         {
             throw new FormatException($"{tag} is not a tag of a snapshot.");
         }
@@ -207,7 +208,7 @@ public sealed class KeySpaceSnapshotReader
         if (fields.IsComplete)
         {
             Require.That(length > 0, "an empty block");
-            Expect(Step.Block, length);
+            Expect(tag == SnapshotFormat.BlockTag ? Step.Block : Step.AuditEntry, length);
         }
     }
 
@@ -251,6 +252,14 @@ public sealed class KeySpaceSnapshotReader
             _assembly.SetUsers(AuthStateCodec.Decode(_block.AsMemory(0, _blockLength)));
             _block = [];
             _step = AfterUsers;
+            return;
+        }
+
+        if (_step == Step.AuditEntry)
+        {
+            _assembly.AddAuditEntry(_block[.._blockLength]);
+            _buffers.Push(_block);
+            _step = Step.BlockOrEnd;
             return;
         }
 

@@ -79,6 +79,12 @@ public sealed class KeySpaceSnapshotWriter
             yield return Numbers([], Varint.Fold(id.Value), (ulong)lease.TtlSeconds);
         }
 
+        foreach (var entry in _view.Audit.Encoded)
+        {
+            yield return Numbers([SnapshotFormat.AuditTag], (ulong)entry.Length);
+            yield return entry;
+        }
+
         var count = 0UL;
         var hash = auth.Length == 0 ? 0 : AuthStateCodec.Hash(auth);
         var walk = new HistoryWalk(_view.State.Tree, _view.CompactedRevision);
@@ -148,8 +154,9 @@ public sealed class KeySpaceSnapshotWriter
             (ulong)_view.CompactedRevision,
             (ulong)_view.LeaseEntries.Count
         );
-        return authBytes == 0
-            ? Numbers([SnapshotFormat.WithoutUsers], revision, compacted, leases)
+        return _view.Audit.Count > 0
+                ? Numbers([SnapshotFormat.WithAudit], revision, compacted, leases, (ulong)authBytes)
+            : authBytes == 0 ? Numbers([SnapshotFormat.WithoutUsers], revision, compacted, leases)
             : Numbers([SnapshotFormat.WithUsers], revision, compacted, leases, (ulong)authBytes);
     }
 

@@ -1,3 +1,4 @@
+using Concord.Mvcc.Audit;
 using Concord.Mvcc.Auth;
 using Concord.Mvcc.Tree;
 
@@ -12,6 +13,7 @@ internal sealed class SnapshotAssembly
     private readonly KeyTreeBuilder _tree = new();
     private readonly SortedDictionary<LeaseId, (long TtlSeconds, List<byte[]> Keys)> _leases = [];
     private readonly List<KeyVersion> _changes = [];
+    private readonly List<byte[]> _audit = [];
     private long _revision;
     private long _compactedRevision;
     private long _sizeBytes;
@@ -33,6 +35,8 @@ internal sealed class SnapshotAssembly
         _auth = auth;
         _hash += AuthStateCodec.Hash(auth);
     }
+
+    public void AddAuditEntry(byte[] entry) => _audit.Add(entry);
 
     public void AddLease(LeaseId lease, long ttlSeconds) =>
         Require.That(!lease.IsNone && _leases.TryAdd(lease, (ttlSeconds, [])), "a lease twice or without a number");
@@ -94,6 +98,7 @@ internal sealed class SnapshotAssembly
             SizeBytes = _sizeBytes,
             ReplacedBytes = _sizeBytes - _newestBytes,
             Auth = _auth,
+            Audit = AuditLog.Load(_audit),
         };
         return new(editor);
     }

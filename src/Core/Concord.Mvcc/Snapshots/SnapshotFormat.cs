@@ -4,8 +4,9 @@ namespace Concord.Mvcc.Snapshots;
 /// The format of a snapshot. Numbers are varints, and lease ids are signed ones:
 /// <code>
 /// format version (one byte), revision, compacted revision, number of leases
-/// users and roles:            length, bytes (see AuthStateCodec); only in the format with users
+/// users and roles:            length, bytes (see AuthStateCodec); not in the format without users
 /// per lease, by number:       lease, granted TTL in seconds
+/// per audit entry, in order:  tag 2, length, bytes (see AuditEncoding); only in the format with the audit log
 /// per block:                  tag 1, length in bytes, versions in key order, those of one key oldest first:
 ///   start of the version:     what follows (see VersionStart, one byte); if not Same: key length, key
 ///   the version:              mod revision, sub-revision, create revision, version, lease, value length, value
@@ -23,7 +24,12 @@ internal static class SnapshotFormat
 
     public const byte WithUsers = 3;
 
+    /// <summary>Written only if the audit log has entries. Its section of users may be empty.</summary>
+    public const byte WithAudit = 4;
+
     public const byte BlockTag = 1;
+
+    public const byte AuditTag = 2;
 
     public const byte EndTag = 0;
 

@@ -163,7 +163,10 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         Comparison[] comparisons = match is null or DraftWriter.Anything or DraftWriter.Overwrite
             ? []
             : [Unchanged.Key(key, draft.Revision)];
-        return new(true, new(comparisons, [new DeleteOperation(KeyRange.Single(key))], []), ConfigRights.ToEdit(path));
+        return new(true, new(comparisons, [new DeleteOperation(KeyRange.Single(key))], []), ConfigRights.ToEdit(path))
+        {
+            Audit = new("draft.discard", path.Text),
+        };
     }
 
     private static void Check(ConfigState state, ConfigPath path, ConfigDocument document, bool isNew)
@@ -325,7 +328,17 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 Mark = ConfigETag.Of(head, null),
                 Notes = writer.Notes,
             };
-            return new((state, planned), transaction, ConfigRights.ToEdit(spelled));
+            return new((state, planned), transaction, ConfigRights.ToEdit(spelled))
+            {
+                Audit = new("draft.edit", spelled.Text)
+                {
+                    Author = author,
+                    Detail =
+                        record.Document is null ? "deletion"
+                        : keys is null ? "whole document"
+                        : "single keys",
+                },
+            };
         }
     }
 }

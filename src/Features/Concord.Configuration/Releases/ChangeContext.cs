@@ -53,6 +53,13 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
                 .Where(static drafted => drafted.Authors.Count > 0),
         ];
 
+    /// <summary>The audit entry that commits with the release. A policy may amend it.</summary>
+    public AuditEvent Audit
+    {
+        get => field ??= ReleaseAudit.Of(this);
+        set;
+    }
+
     public IReadOnlyList<Comparison> Comparisons => _comparisons;
 
     public IReadOnlyList<Operation> Writes => _writes;

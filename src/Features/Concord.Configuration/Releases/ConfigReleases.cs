@@ -76,7 +76,10 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
             var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow());
             var transaction = Pipeline.Run(context, spelled);
-            return new(ReleasePlan.Of(context), transaction, ConfigRights.ToPublish(context.Change.Paths));
+            return new(ReleasePlan.Of(context), transaction, ConfigRights.ToPublish(context.Change.Paths))
+            {
+                Audit = context.Audit,
+            };
         }
     }
 }

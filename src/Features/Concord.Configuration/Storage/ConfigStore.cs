@@ -122,9 +122,12 @@ public sealed class ConfigStore : CallerStore
 
         async ValueTask<(T, long)?> TryCommitAsync(ConfigState state)
         {
-            var (result, transaction, rights) = plan(state);
+            var update = plan(state);
+            var (result, transaction, rights) = update;
             var revision =
-                options.IsDryRun || transaction is null ? 0 : await TryWriteAsync(transaction, rights, cancellation);
+                options.IsDryRun || transaction is null
+                    ? 0
+                    : await TryWriteAsync(transaction, rights, update.Audit, cancellation);
             return revision is null ? null : (result, revision.Value);
         }
     }
@@ -133,25 +136,38 @@ public sealed class ConfigStore : CallerStore
     /// <param name="required">The rights that the caller needs. They are checked again when the write is
     /// applied.</param>
     /// <exception cref="ConfigException">The caller no longer has the rights.</exception>
-    public async ValueTask<long?> TryWriteAsync(
+    public ValueTask<long?> TryWriteAsync(
         TransactionOperation transaction,
         IReadOnlyList<RequiredRight> required,
         CancellationToken cancellation
-    )
-    {
-        var result = await WriteAsync(transaction, required, cancellation);
-        return result.Result is TransactionResult { Succeeded: true } ? result.Revision : null;
-    }
+    ) => TryWriteAsync(transaction, required, null, cancellation);
 
-    /// <summary>As <see cref="TryWriteAsync"/>, for an operation that has nothing to compare.</summary>
-    public async ValueTask<CommandResult> WriteAsync(
-        Operation operation,
+    /// <summary>The same, with an entry for the audit log.</summary>
+    public async ValueTask<long?> TryWriteAsync(
+        TransactionOperation transaction,
         IReadOnlyList<RequiredRight> required,
+        AuditEvent? audit,
         CancellationToken cancellation
     )
     {
+        var result = await WriteAsync(transaction, required, cancellation, audit);
+        return result.Result is TransactionResult { Succeeded: true } ? result.Revision : null;
+    }
+
+    /// <summary>Runs an operation that has nothing to compare.</summary>
+    public async ValueTask<CommandResult> WriteAsync(
+        Operation operation,
+        IReadOnlyList<RequiredRight> required,
+        CancellationToken cancellation,
+        AuditEvent? audit = null
+    )
+    {
         var result = await Store.ProposeAsync(
-            new WriteCommand(operation) { Caller = Requiring(Rights(View()).AsGranted(required)) },
+            new WriteCommand(operation)
+            {
+                Caller = Requiring(Rights(View()).AsGranted(required)),
+                Audit = audit?.By(Context),
+            },
             cancellation
         );
         return result.Error switch

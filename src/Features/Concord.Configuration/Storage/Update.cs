@@ -9,7 +9,11 @@ namespace Concord.Configuration.Storage;
 /// <param name="Result">What the caller gets if the transaction commits.</param>
 /// <param name="Transaction">It must compare what the attempt has read. Null if there is nothing to write.</param>
 /// <param name="Rights">They are checked again when the transaction is applied.</param>
-public sealed record Update<T>(T Result, TransactionOperation? Transaction, IReadOnlyList<RequiredRight> Rights);
+public sealed record Update<T>(T Result, TransactionOperation? Transaction, IReadOnlyList<RequiredRight> Rights)
+{
+    /// <summary>Is committed with the transaction, in the name of the request.</summary>
+    public AuditEvent? Audit { get; init; }
+}
 
 /// <param name="Subject">Names what is written, for the error after the last attempt.</param>
 /// <param name="IsDryRun">The update is planned but not committed.</param>

@@ -152,6 +152,9 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
                 .Select(pair => pair.Key),
         ];
 
+    /// <inheritdoc cref="PeerSender.LastVersion"/>
+    public int LastVersionOf(MemberId member) => _senders.GetValueOrDefault(member)?.LastVersion ?? 0;
+
     /// <summary>The addresses that messages to a member go to. Empty if the member is unknown.</summary>
     public IReadOnlyList<string> AddressesOf(MemberId member)
     {

@@ -33,6 +33,7 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
     private IReadOnlyList<string> _urls = route.Urls;
     private IReadOnlyList<string> _fallback = [];
     private volatile int _version;
+    private volatile int _lastVersion;
     private volatile bool _isEnding;
 
     // Used only by the one who keeps the connection.
@@ -46,6 +47,9 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
 
     /// <summary>The protocol version of the connection. 0 while there is none.</summary>
     public int Version => _version;
+
+    /// <summary>The version of the last connection, also after its end. 0 if there was none.</summary>
+    public int LastVersion => _lastVersion;
 
     protected PeerRoute Route => route;
 
@@ -191,6 +195,7 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
     {
         lock (Gate)
         {
+            _lastVersion = version;
             _version = version;
             _fallback = [];
             _isDropping = false;

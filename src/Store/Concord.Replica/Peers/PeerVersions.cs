@@ -11,9 +11,15 @@ internal readonly record struct PeerVersions(int Oldest, int Newest)
     /// member says that its disk is full (<see cref="PeerMessage.Condition"/>). 5: questions for data that is in no log
     /// (<see cref="PeerConnectionKind.Inquiry"/>). 6: a change of a member may omit the name and addresses that do not
     /// change
-    /// (<see cref="PeerMessage.Change.LeavesOut"/>).
+    /// (<see cref="PeerMessage.Change.LeavesOut"/>). 7: <see cref="WithNewFeatures"/>.
     /// </summary>
-    public static PeerVersions Spoken { get; } = new(1, 6);
+    public static PeerVersions Spoken { get; } = new(1, 7);
+
+    /// <summary>What a member announces to hold the new features back.</summary>
+    public static PeerVersions Deferring { get; } = Spoken with { Newest = WithNewFeatures - 1 };
+
+    /// <summary>It has no new messages. It announces audit events and <see cref="Store.NewFeatures"/>.</summary>
+    public const int WithNewFeatures = 7;
 
     /// <summary>The first version with <see cref="PeerConnectionKind.Inquiry"/>.</summary>
     public const int WithInquiries = 5;

@@ -1,0 +1,91 @@
+using System.Collections.Immutable;
+
+namespace Concord.Mvcc.Audit;
+
+/// <summary>
+/// The audit log of one view. It lies beside the keys, so it makes no revision, and no range, delete or compaction
+/// reaches it. Immutable.
+/// </summary>
+public sealed class AuditLog
+{
+    /// <summary>The array and the tree node of an entry. Retention depends on it, so it never changes.</summary>
+    private const int EntryOverheadBytes = 80;
+
+    /// <summary>Encoded entries take a third of the memory of decoded ones.</summary>
+    private readonly ImmutableList<byte[]> _entries;
+
+    private AuditLog(ImmutableList<byte[]> entries, long sizeBytes) => (_entries, SizeBytes) = (entries, sizeBytes);
+
+    public static AuditLog Empty { get; } = new([], 0);
+
+    /// <summary>It never returns to 0, because retention keeps the newest entry.</summary>
+    public int Count => _entries.Count;
+
+    public long SizeBytes { get; }
+
+    public AuditEntry? Newest => Count == 0 ? null : this[Count - 1];
+
+    /// <summary>The entries for a backup, oldest first.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> Encoded => _entries.Select(static one => (ReadOnlyMemory<byte>)one);
+
+    private AuditEntry this[int index] => AuditEncoding.Decode(_entries[index]);
+
+    /// <summary>
+    /// Restores <see cref="Encoded"/>. A broken chain is kept as it is, so that a verification finds it.
+    /// </summary>
+    /// <exception cref="FormatException">An entry cannot be read.</exception>
+    public static AuditLog Load(IReadOnlyList<byte[]> entries)
+    {
+        var bytes = 0L;
+        foreach (var entry in entries)
+        {
+            AuditEncoding.Decode(entry);
+            bytes += SizeOf(entry);
+        }
+
+        return new([.. entries], bytes);
+    }
+
+    /// <summary>The entries between two sequence numbers, without these two.</summary>
+    public IEnumerable<AuditEntry> Entries(long after = 0, long before = long.MaxValue, bool newestFirst = false)
+    {
+        var (start, end) = (CountUpTo(after), CountUpTo(before - 1));
+        for (var i = 0; i < end - start; i++)
+        {
+            yield return this[newestFirst ? end - 1 - i : start + i];
+        }
+    }
+
+    internal AuditLog Append(AuditEvent audit, long revision)
+    {
+        var (keepBytes, keepSince, _) = audit.Options;
+        var (dropped, bytes) = (0, SizeBytes);
+        while (dropped < Count && ((keepBytes > 0 && bytes > keepBytes) || this[dropped].Event.TimeUnixMs < keepSince))
+        {
+            bytes -= SizeOf(_entries[dropped++]);
+        }
+
+        var previous = Newest;
+        var sequence = (previous?.Sequence ?? 0) + 1;
+
+        // Taken from the first stored entry, this number would cover up entries that somebody has removed.
+        var oldest = (previous?.Oldest ?? 1) + dropped;
+        var entry = new AuditEntry(sequence, oldest, revision, audit, previous?.Hash ?? "", "");
+        var encoded = AuditEncoding.Encode(entry with { Hash = entry.ComputeHash() });
+        return new(_entries.RemoveRange(0, dropped).Add(encoded), bytes + SizeOf(encoded));
+    }
+
+    private static long SizeOf(byte[] entry) => entry.Length + EntryOverheadBytes;
+
+    private int CountUpTo(long sequence)
+    {
+        var (low, high) = (0, Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = this[middle].Sequence <= sequence ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+}
