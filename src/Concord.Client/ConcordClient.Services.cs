@@ -35,6 +35,9 @@ public sealed partial class ConcordClient
     /// <summary>Writing, publishing and inspecting configurations.</summary>
     public ConfigsClient Configs => field ??= new ConfigsClient(Invoker);
 
+    /// <summary>Pruning and pinning releases.</summary>
+    public HistoryClient History => field ??= new HistoryClient(Invoker);
+
     /// <summary>Services and their instances: register, find and follow them.</summary>
     public RegistryClient Registry => field ??= new RegistryClient((FailoverInvoker)Invoker, Options);
 

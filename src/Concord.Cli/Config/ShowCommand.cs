@@ -35,6 +35,11 @@ internal sealed class ShowCommand : CliCommand
                 "changes",
                 JsonSerializer.SerializeToNode(details.Changes, OutputJson.Pretty.IReadOnlyListKeyChange)
             );
+            if (details.ChangesPruned)
+            {
+                shown.Add("changesPruned", true);
+            }
+
             call.WriteJson(shown, OutputJson.Pretty.JsonObject);
         }
         else
@@ -73,6 +78,13 @@ internal sealed class ShowCommand : CliCommand
         }
 
         screen.Line();
+
+        if (details.ChangesPruned)
+        {
+            ChangeList.Write(screen, new ConfigurationDiff { Changes = details.Changes, TextOnly = [] });
+            screen.Line(Ink.Dim("Some changes cannot be shown, because the versions to compare were pruned."));
+            return;
+        }
 
         var changed = details.Changes.Select(change => change.Path).ToHashSet();
         var diff = new ConfigurationDiff

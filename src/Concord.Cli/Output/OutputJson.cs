@@ -35,6 +35,8 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(ConfigurationDiff))]
 [JsonSerializable(typeof(PublishedRelease))]
 [JsonSerializable(typeof(ReleasePage))]
+[JsonSerializable(typeof(PruneResult))]
+[JsonSerializable(typeof(PinList))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(Explanation))]
 [JsonSerializable(typeof(ConfigEvent))]

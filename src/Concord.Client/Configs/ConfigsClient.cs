@@ -288,6 +288,9 @@ public sealed class ConfigsClient
             .ConfigureAwait(false);
         return response?.Release is { } release
             ? new(release.ToRecord(), [.. response.Changes.Select(ConfigsMapping.ToRecord)])
+            {
+                ChangesPruned = response.ChangesPruned,
+            }
             : null;
     }
 

@@ -35,7 +35,11 @@ public sealed record ReleaseItem
 }
 
 /// <summary>A release together with what it changed.</summary>
-public sealed record ReleaseDetails(Release Release, IReadOnlyList<KeyChange> Changes);
+public sealed record ReleaseDetails(Release Release, IReadOnlyList<KeyChange> Changes)
+{
+    /// <summary>Some changes are missing, because the versions to compare were pruned.</summary>
+    public bool ChangesPruned { get; init; }
+}
 
 /// <summary>Releases, the newest first. <paramref name="More"/> is true if there are older ones.</summary>
 public sealed record ReleasePage(IReadOnlyList<Release> Releases, bool More);

@@ -40,6 +40,7 @@ internal static class RetryRules
         "/concord.v1.Configs/Diff",
         "/concord.v1.Configs/ListReleases",
         "/concord.v1.Configs/GetRelease",
+        "/concord.v1.History/ListPins",
         "/concord.v1.Configs/GetEffective",
         "/concord.v1.Configs/Explain",
         "/concord.v1.Configs/ListInstances",

@@ -275,6 +275,23 @@ internal static class ServerFlags
                 )
         ),
         new(
+            "config-keep-versions",
+            "N",
+            "Prune old releases every hour, and keep so many versions of each configuration. "
+                + "Without this flag and --config-keep-days, all releases stay",
+            o => FlagValue.Show(o.ConfigKeepVersions),
+            static (ref o, text) =>
+                FlagValue.Number(text, 0, 1_000_000, ref o, static (o, v) => o with { ConfigKeepVersions = (int)v })
+        ),
+        new(
+            "config-keep-days",
+            "N",
+            "Prune old releases every hour, and keep the versions that were live within so many days",
+            o => FlagValue.Show(o.ConfigKeepDays),
+            static (ref o, text) =>
+                FlagValue.Number(text, 0, 36_500, ref o, static (o, v) => o with { ConfigKeepDays = (int)v })
+        ),
+        new(
             "max-learners",
             "N",
             "The maximum number of members without a vote",

@@ -178,6 +178,12 @@ public sealed record ServerOptions
     /// <summary>The operator has set <see cref="HistoryRetention"/>, so it applies to data of any origin.</summary>
     public bool IsHistoryRetentionGiven { get; init; }
 
+    /// <summary>The retention rule keeps so many versions of each configuration. 0 sets no such condition.</summary>
+    public int ConfigKeepVersions { get; init; }
+
+    /// <summary>It also keeps the versions of so many days. Without either condition, nothing is pruned.</summary>
+    public int ConfigKeepDays { get; init; }
+
     /// <summary>The largest command, in bytes of its log form. One write must not delay all others.</summary>
     public int MaxRequestBytes { get; init; } = 1_572_864;
 

@@ -49,6 +49,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
     private static readonly string[] UserServices =
     [
         "concord.v1.Configs",
+        "concord.v1.History",
         "concord.v1.Registry",
         "v3electionpb.Election",
         "v3lockpb.Lock",

@@ -122,7 +122,7 @@ public sealed class StrayKeyTests
                 {
                     WatchEvent.Full full => full.View.Settings,
                     WatchEvent.Delta delta => delta.View.Settings,
-                    _ => [],
+                    _ => null,
                 };
                 if (number == subscription && settings is [var only] && only.Value == value)
                 {

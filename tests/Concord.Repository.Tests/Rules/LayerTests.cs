@@ -65,7 +65,11 @@ public sealed partial class LayerTests
         );
 
     [Theory]
-    [InlineData("Concord.Configuration", "Concord.Configuration", "Model Storage Resolution Drafts Releases Delivery")]
+    [InlineData(
+        "Concord.Configuration",
+        "Concord.Configuration",
+        "Model Storage Resolution Drafts Releases Delivery Retention"
+    )]
     [InlineData(
         "Concord.Server",
         "concord-server",

@@ -38,6 +38,8 @@ internal sealed class ConfigCentre : IAsyncDisposable
 
     public ConfigStore Store { get; }
 
+    public BareStore Bare => _store;
+
     public ConfigDrafts Drafts { get; }
 
     public ReleaseHistory History => new(Store);

@@ -19,6 +19,7 @@ public static class ConfigsSlice
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<ConfigReader>();
         services.AddSingleton<FleetInstances>();
+        services.AddHistory();
         services.AddHostedService<ConfigStoreFollower>();
 
         services
@@ -49,6 +50,7 @@ public static class ConfigsSlice
                 },
             unknown: edit
         );
+        routes.MapHistory();
         app.Services.GetRequiredService<OtherServers>().Answer(app.Services.GetRequiredService<FleetInstances>().Tell);
     }
 }

@@ -136,6 +136,9 @@ public sealed class ConfigHub : IDisposable
                 )
             );
 
+    /// <summary>The releases that subscribers have asked for by number, with or without an identity.</summary>
+    public IReadOnlyList<long> FixedReleases() => _groups.FixedReleases();
+
     /// <summary>Ends all connections, so that their calls can end.</summary>
     public void Stop()
     {

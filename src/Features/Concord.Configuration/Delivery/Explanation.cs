@@ -55,7 +55,6 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
     /// <summary>It reads one layer at a time, because all of them together may be too large for the memory.</summary>
     private static List<ExplainedSetting> Explain(ConfigState state, ResolvedView view, List<ResolvedSetting> asked)
     {
-        var authors = new Dictionary<long, string>();
         var sources = new ValueOrigin[asked.Count];
         var hidden = asked.ConvertAll(static _ => new List<ValueOrigin>());
         var (hiddenCount, characters) = (0, 0L);
@@ -64,17 +63,18 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
             var layer = view.Layers.Layers[number];
             var values = ValuesOf(state, layer);
             var changes = state.LastChanges(layer.Head);
+            var authorOf = KeyHistory.Authors(state, layer.Head.Path, layer.Head.Release);
             var asWritten = WrittenValues.Of(state, layer.Head);
             for (var i = 0; i < asked.Count; i++)
             {
                 var (key, _, raw) = asked[i];
                 if (raw.Layer == number)
                 {
-                    sources[i] = Origin(layer, changes, key, asWritten(raw.Text));
+                    sources[i] = Origin(key, asWritten(raw.Text));
                 }
                 else if (raw.Layer > number && values.TryGetValue(key, out var value))
                 {
-                    hidden[i].Add(Origin(layer, changes, key, asWritten(state.Reveal(layer.Head.Path, key, value))));
+                    hidden[i].Add(Origin(key, asWritten(state.Reveal(layer.Head.Path, key, value))));
                     hiddenCount++;
                     characters += value.Length;
                 }
@@ -92,21 +92,15 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
                     )
                 );
             }
+
+            ValueOrigin Origin(string key, string value)
+            {
+                var release = changes.GetValueOrDefault(key, layer.Head.Release);
+                return new(layer, value, release, authorOf(release));
+            }
         }
 
         return [.. asked.Select((setting, i) => new ExplainedSetting(setting, sources[i], hidden[i]))];
-
-        ValueOrigin Origin(Layer layer, IReadOnlyDictionary<string, long> changes, string key, string value)
-        {
-            var release = changes.GetValueOrDefault(key, layer.Head.Release);
-            if (!authors.TryGetValue(release, out var author))
-            {
-                author = state.Release(release)?.Record.Author ?? "";
-                authors.Add(release, author);
-            }
-
-            return new(layer, value, release, author);
-        }
     }
 
     private static ConfigException NoKey(string key, string? nearest) =>

@@ -44,19 +44,23 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
 
     /// <param name="Silent">Members that did not answer.</param>
     /// <param name="Mark">It changes if the list has changed.</param>
-    public sealed record Others(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent, int Mark);
+    public sealed record Others(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent, int Mark)
+    {
+        public IReadOnlyList<long> FixedReleases { get; init; } = [];
+    }
 
     /// <summary>What this member answers to the others.</summary>
     public ReadOnlyMemory<byte> Tell()
     {
         var (room, bytes) = (ProcessLimits.MemoryBytes / 8, 0L);
+        var member = store.MemberName();
         var own = hub.Instances(store, null, null)
             .Take(ToldMax)
-            .Select(one => ConnectedInstance.Of(one, store.MemberName(), null))
+            .Select(one => ConnectedInstance.Of(one, member, null))
             .TakeWhile(one => (room -= one.AnswerBytes) >= 0)
             .Select(Messages.Instance)
             .TakeWhile(one => (bytes += one.CalculateSize()) <= ToldBytesMax);
-        return new ListInstancesResponse { Entries = { own } }.ToByteArray();
+        return new ListInstancesResponse { Entries = { own }, FixedReleases = { hub.FixedReleases() } }.ToByteArray();
     }
 
     /// <summary>As <see cref="LocalInstances.Instances"/>, but for all members.</summary>
@@ -90,7 +94,8 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
                 visible.Count > 0
                     ? hub.Connected(state, application, wanted)
                     : hub.Instances(asker, application, environment);
-            var own = found.Select(one => ConnectedInstance.Of(one, store.MemberName(), state.Rights));
+            var member = store.MemberName();
+            var own = found.Select(one => ConnectedInstance.Of(one, member, state.Rights));
             var told = visible
                 .GroupBy(static one => one.Status.View.With(Labels.Empty))
                 .SelectMany(family => ByView(state, family))
@@ -126,28 +131,37 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         }
     }
 
+    /// <summary>The fixed releases of the subscribers at all members, and the members that did not answer.</summary>
+    public async Task<(IReadOnlyList<long> Releases, IReadOnlyList<string> Silent)> FixedReleasesAsync()
+    {
+        var others = await AskAsync();
+        return ([.. hub.FixedReleases().Union(others.FixedReleases)], others.Silent);
+    }
+
     private async Task<Others> AskAsync()
     {
         using var timeLimit = new CancellationTokenSource(TimeLimit);
         var told = await servers.AskAsync(timeLimit.Token);
         var mark = default(HashCode);
         var instances = new List<ConnectedInstance>();
+        var releases = new List<long>();
         foreach (var (member, bytes) in told)
         {
             mark.Add(member);
             mark.AddBytes(bytes is { } known ? known.Span : default);
-            instances.AddRange(
-                bytes is { } answer
-                    ? ListInstancesResponse.Parser.ParseFrom(answer.Span).Entries.Select(Messages.Instance)
-                    : []
-            );
+            var answer = ListInstancesResponse.Parser.ParseFrom(bytes.GetValueOrDefault().Span);
+            instances.AddRange(answer.Entries.Select(Messages.Instance));
+            releases.AddRange(answer.FixedReleases);
         }
 
         return _last = new(
             instances,
             [.. told.Where(static one => one.Told is null).Select(static one => one.Member)],
             mark.ToHashCode()
-        );
+        )
+        {
+            FixedReleases = releases,
+        };
     }
 
     /// <summary>
@@ -161,8 +175,17 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         var bytes = 0L;
         foreach (var one in all.Where(one => string.CompareOrdinal(one.Place, page.After) > 0))
         {
-            kept.Enqueue(one, one.Place);
-            bytes += one.AnswerBytes - (kept.Count > page.Needed ? kept.Dequeue().AnswerBytes : 0);
+            // Once the page is full, an instance after it costs one comparison.
+            if (kept.Count < page.Needed)
+            {
+                kept.Enqueue(one, one.Place);
+            }
+            else
+            {
+                bytes -= kept.EnqueueDequeue(one, one.Place).AnswerBytes;
+            }
+
+            bytes += one.AnswerBytes;
             request?.Retain(bytes);
         }
 

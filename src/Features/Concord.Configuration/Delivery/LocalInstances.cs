@@ -8,7 +8,8 @@ namespace Concord.Configuration.Delivery;
 public static class LocalInstances
 {
     /// <summary>
-    /// The subscriptions of instances that have identified themselves. Null is any application or environment.
+    /// The subscriptions of instances that have identified themselves, in no order. Null is any application or
+    /// environment.
     /// </summary>
     /// <exception cref="ConfigException">There is none, and no such application or environment either.</exception>
     public static IReadOnlyList<ViewSubscription> Instances(
@@ -52,8 +53,5 @@ public static class LocalInstances
     ) =>
         hub.Find(application, environment)
             .Where(one => state.Rights.MayReadSome(one.Key.Application, one.Key.Environment))
-            .OrderBy(static one => one.Key.Text, StringComparer.Ordinal)
-            .ThenBy(static one => one.Instance!.Id, StringComparer.Ordinal)
-            .ThenBy(static one => (one.ConnectedUnixMs, one.Number))
             .ToList();
 }

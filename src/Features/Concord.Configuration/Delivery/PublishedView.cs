@@ -20,7 +20,7 @@ public sealed class PublishedView
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, WatchEvent> _deltas = [];
-    private readonly IReadOnlyList<ResolvedView> _recent;
+    private readonly IReadOnlyList<Earlier> _recent;
     private readonly WatchEvent.Full _full;
 
     /// <summary>
@@ -29,13 +29,13 @@ public sealed class PublishedView
     /// </summary>
     private long _room;
 
-    private PublishedView(ResolvedView view, long storeRevision, IReadOnlyList<ResolvedView> recent)
+    private PublishedView(ResolvedView view, long storeRevision, IReadOnlyList<Earlier> recent)
     {
         View = view;
         StoreRevision = storeRevision;
         _recent = recent;
         _full = new(view, storeRevision);
-        _room = SpareCharacters + new ViewDelta(view.Settings, []).Characters;
+        _room = SpareCharacters + view.Settings.Size.TextBytes;
     }
 
     public ResolvedView View { get; }
@@ -54,7 +54,7 @@ public sealed class PublishedView
         var recent =
             view.Version == Version
                 ? _recent
-                : [.. _recent.Where(one => one.Version != view.Version).TakeLast(RecentMax - 1), View];
+                : [.. _recent.TakeLast(RecentMax - 1), new(Version, ViewDelta.Of(view.Settings, View.Settings))];
         return new(view, storeRevision, memory?.KeepSpare(recent, static one => one.HeldBytes) ?? recent);
     }
 
@@ -75,15 +75,11 @@ public sealed class PublishedView
         {
             if (!_deltas.TryGetValue(version, out var delta))
             {
-                var known = version == Version ? View : _recent.FirstOrDefault(recent => recent.Version == version);
-                if (known is null)
+                if ((version == Version ? ViewDelta.Empty : ChangesSince(version)) is not { } changes)
                 {
                     return _full;
                 }
 
-                var changes = ReferenceEquals(known, View)
-                    ? ViewDelta.Empty
-                    : ViewDelta.Of(known.Settings, View.Settings);
                 var fits = changes.Characters <= _room;
                 _room -= fits ? changes.Characters : 0;
                 delta = fits ? new WatchEvent.Delta(version, View, StoreRevision, changes) : _full;
@@ -92,6 +88,44 @@ public sealed class PublishedView
 
             return delta;
         }
+    }
+
+    /// <summary>It reads only the keys that have changed meanwhile. Null if the version is not a recent one.</summary>
+    private ViewDelta? ChangesSince(string version)
+    {
+        if (!_recent.Any(earlier => earlier.Version == version))
+        {
+            return null;
+        }
+
+        var before = new SortedDictionary<string, ResolvedSetting?>(KeyText.ByteOrder);
+        foreach (var (_, undo) in _recent.SkipWhile(earlier => earlier.Version != version))
+        {
+            foreach (var setting in undo.Set)
+            {
+                before.TryAdd(setting.Key, setting);
+            }
+
+            foreach (var key in undo.Removed)
+            {
+                before.TryAdd(key, null);
+            }
+        }
+
+        return ViewDelta.Of(ListOf(before.Values), ListOf(before.Keys.Select(View.Settings.Find)));
+
+        static SettingList ListOf(IEnumerable<ResolvedSetting?> settings) =>
+            new(settings.OfType<ResolvedSetting>().ToArray());
+    }
+
+    /// <summary>
+    /// A recent version, as its difference from the next one. So its memory depends on what has changed.
+    /// </summary>
+    private sealed record Earlier(string Version, ViewDelta Undo)
+    {
+        public long HeldBytes { get; } =
+            (ResolvedView.NodeBytes * (1L + Undo.Set.Count + Undo.Removed.Count))
+            + (sizeof(char) * (Undo.Characters + Undo.Set.Sum(static one => (long)one.Raw.Text.Length)));
     }
 }
 
@@ -107,34 +141,9 @@ public sealed record ViewDelta(IReadOnlyList<ResolvedSetting> Set, IReadOnlyList
     public long Characters { get; } =
         Set.Sum(static one => (long)one.Key.Length + one.Value.Length) + Removed.Sum(static key => (long)key.Length);
 
-    /// <summary>Walks both lists, which are in byte order, side by side.</summary>
-    public static ViewDelta Of(IReadOnlyList<ResolvedSetting> from, IReadOnlyList<ResolvedSetting> to)
+    public static ViewDelta Of(SettingList from, SettingList to)
     {
-        var set = new List<ResolvedSetting>();
-        var removed = new List<string>();
-        var (i, j) = (0, 0);
-        while (i < from.Count || j < to.Count)
-        {
-            var order =
-                i == from.Count ? 1
-                : j == to.Count ? -1
-                : KeyText.ByteOrder.Compare(from[i].Key, to[j].Key);
-            if (order < 0)
-            {
-                removed.Add(from[i++].Key);
-            }
-            else
-            {
-                if (order > 0 || from[i].Value != to[j].Value || from[i].IsNull != to[j].IsNull)
-                {
-                    set.Add(to[j]);
-                }
-
-                i += order == 0 ? 1 : 0;
-                j++;
-            }
-        }
-
+        var (set, removed) = to.ChangesFrom(from);
         return new(set, removed);
     }
 }

@@ -23,6 +23,7 @@ internal sealed class ViewGroups(
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<CachedView, ViewGroup> _groups = [];
+    private readonly SharedLayerMemory _memory = new();
 
     public int Count
     {
@@ -32,6 +33,14 @@ internal sealed class ViewGroups(
             {
                 return _groups.Count;
             }
+        }
+    }
+
+    public List<long> FixedReleases()
+    {
+        lock (_lock)
+        {
+            return [.. _groups.Keys.Select(static view => view.Key.Release).Where(static one => one != 0).Distinct()];
         }
     }
 
@@ -50,9 +59,7 @@ internal sealed class ViewGroups(
 
             if (!_groups.TryGetValue(view, out group))
             {
-                var memory = request?.RetainView();
-                memory?.Begin(view.HeldBytes);
-                group = Open(view, memory);
+                group = Open(view, request?.RetainView(), isRefresh: false);
             }
 
             subscription.Group = group;
@@ -201,8 +208,7 @@ internal sealed class ViewGroups(
             Remove(from, part);
             if (!_groups.TryGetValue(view, out to))
             {
-                var memory = from.Memory?.Another();
-                to = memory?.TryFollow(view.HeldBytes) == false ? throw ViewMemory.NoRoom() : Open(view, memory);
+                to = Open(view, from.Memory?.Another(), isRefresh: true);
             }
 
             to.Inherit(from);
@@ -243,8 +249,13 @@ internal sealed class ViewGroups(
         failed(group.Key, reason);
     }
 
-    private ViewGroup Open(CachedView view, ViewMemory? memory)
+    private ViewGroup Open(CachedView view, ViewMemory? memory, bool isRefresh)
     {
+        if (memory is not null)
+        {
+            _memory.Charge(view, memory, isRefresh);
+        }
+
         resolver.Cache.Pin(view);
         return _groups[view] = new(view, memory);
     }
@@ -261,7 +272,10 @@ internal sealed class ViewGroups(
             _groups.Remove(group.View);
             _groups.Shrink();
             resolver.Cache.Remove(group.View);
-            group.Memory?.End();
+            if (group.Memory is { } memory)
+            {
+                _memory.Release(group.View, memory);
+            }
         }
     }
 }

@@ -240,15 +240,12 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             return [];
         }
 
+        // The ranges need not be empty: they may hold keys that name no configuration.
         return
         [
-            NothingNew(ConfigKeys.Drafts(path.Application, twin)),
-            NothingNew(ConfigKeys.Heads(path.Application, twin)),
+            Unchanged.Range(ConfigKeys.Drafts(path.Application, twin), state),
+            Unchanged.Range(ConfigKeys.Heads(path.Application, twin), state),
         ];
-
-        // The range need not be empty: it may hold keys that name no configuration.
-        Comparison NothingNew(KeyRange range) =>
-            new(range, ComparisonTarget.ModRevision, ComparisonResult.Less) { Number = state.Store.Revision + 1 };
     }
 
     private void CheckEnvironmentLimit(ConfigState state, ConfigPath path)
@@ -330,6 +327,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             };
             return new((state, planned), transaction, ConfigRights.ToEdit(spelled))
             {
+                Quota = record.Removes ? QuotaRule.Overdraft : QuotaRule.Enforced,
                 Audit = new("draft.edit", spelled.Text)
                 {
                     Author = author,

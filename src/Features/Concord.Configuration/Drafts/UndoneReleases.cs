@@ -37,6 +37,7 @@ internal static class UndoneReleases
             .ToDictionary(key => WithoutIndexes(key, written));
         var releases = state
             .Newest(ConfigKeys.ContentsUpTo(head.Path, head.Release), ReleasesCompared + 1)
+            .TakeWhile(static item => !ReleaseContent.IsPruned(item.ValueSpan))
             .Select(ConfigKeys.NumberOf)
             .ToList();
         var after = published;

@@ -35,6 +35,9 @@ public sealed record DocumentChange(
 
     /// <summary>The earlier release that stores <see cref="After"/> already. Only a rollback has one.</summary>
     public long? RestoredFrom { get; init; }
+
+    /// <summary>False for a deletion and a rollback.</summary>
+    public bool StoresText => After is not null && RestoredFrom is null;
 }
 
 /// <summary>The result of a planner. It is not yet validated, and says nothing about how it is stored.</summary>

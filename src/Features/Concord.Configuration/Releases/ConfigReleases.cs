@@ -76,9 +76,20 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
             var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow());
             var transaction = Pipeline.Run(context, spelled);
+            if (!request.DryRun && store.HasNewFeatures())
+            {
+                transaction = transaction with
+                {
+                    Success = [.. transaction.Success, .. ReleaseEncoder.Deltas(context)],
+                };
+            }
+
             return new(ReleasePlan.Of(context), transaction, ConfigRights.ToPublish(context.Change.Paths))
             {
                 Audit = context.Audit,
+                Quota = context.Change.Documents.Any(static one => one.StoresText)
+                    ? QuotaRule.Enforced
+                    : QuotaRule.Overdraft,
             };
         }
     }

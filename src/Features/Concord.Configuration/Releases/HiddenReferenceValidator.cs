@@ -110,7 +110,6 @@ public sealed class HiddenReferenceValidator : IChangeValidator
     )
     {
         var view = ResolvedView.Of(state, key, visibility.MaySee, visibility.IsForeign);
-        var texts = view.Settings.ToDictionary(static setting => setting.Key, static setting => setting.Raw.Text);
         return view
             .Problems.Where(static problem => problem.HiddenTarget is not null)
             .ToDictionary(
@@ -118,7 +117,7 @@ public sealed class HiddenReferenceValidator : IChangeValidator
                 problem => new Reference(
                     view.Layers.Layers[problem.Layer].Head.Path,
                     problem.Line,
-                    texts[problem.Key],
+                    view.Settings.Find(problem.Key)!.Value.Raw.Text,
                     problem.HiddenTarget!
                 ),
                 KeyText.Identity

@@ -11,6 +11,13 @@ public static class ReleaseEncoder
     public static TransactionOperation Encode(ChangeContext context) =>
         new([.. Comparisons(context), .. context.Comparisons], [.. Writes(context), .. context.Writes], []);
 
+    /// <summary>Further writes that turn the replaced texts into deltas. Older members cannot read them.</summary>
+    public static IEnumerable<Operation> Deltas(ChangeContext context) =>
+        context
+            .Change.Documents.Where(static one => one.StoresText)
+            .Select(one => StoredTexts.PackPrevious(context.Before, one.Path, context.Number, one.After!))
+            .OfType<Operation>();
+
     /// <summary>
     /// Every release writes the counter, so its revision stands for each head, document and import that was read.
     /// Drafts can change between releases.
@@ -21,6 +28,7 @@ public static class ReleaseEncoder
             .OfType<StoredDraft>()
             .Concat(context.Change.UnchangedDrafts)
             .Select(static draft => Unchanged.Key(ConfigKeys.Draft(draft.Path), draft.Revision))
+            .Prepend(Unchanged.History(context.Before))
             .Prepend(Unchanged.Key(ConfigKeys.Counter, context.Before.LastRelease().Revision));
 
     private static IEnumerable<Operation> Writes(ChangeContext context)

@@ -20,10 +20,13 @@ public sealed class ReleaseHistory(ConfigStore store)
         CancellationToken cancellation
     ) => store.ReadAsync(state => List(state, application, environment, limit, before), cancellation);
 
-    public Task<(ReleaseRecord Record, long Revision, IReadOnlyList<KeyDifference> Changes)> GetAsync(
-        long number,
-        CancellationToken cancellation
-    ) => store.ReadAsync(state => Get(state, number), cancellation);
+    public Task<(
+        ReleaseRecord Record,
+        long Revision,
+        IReadOnlyList<KeyDifference> Changes,
+        bool ChangesPruned
+    )> GetAsync(long number, CancellationToken cancellation) =>
+        store.ReadAsync(state => Get(state, number), cancellation);
 
     /// <summary>
     /// Compares the drafts with what is published (both releases 0), or the targets after two releases.
@@ -84,21 +87,27 @@ public sealed class ReleaseHistory(ConfigStore store)
         return (page, numbers.Count > count);
     }
 
-    private (ReleaseRecord Record, long Revision, IReadOnlyList<KeyDifference> Changes) Get(
+    private (ReleaseRecord Record, long Revision, IReadOnlyList<KeyDifference> Changes, bool ChangesPruned) Get(
         ConfigState state,
         long number
     )
     {
-        var record = Visible(state, Known.RequireRelease(state, number, "number"));
+        var record = Visible(state, Known.RequireRecord(state, number, "number"));
+        var comparable = record
+            .Items.Where(item => IsKept(item, number) && IsKept(item, item.PreviousRelease))
+            .ToList();
 
         // An earlier version, or a member with more memory, may have allowed far more differences than this one does.
         // A character counts as one byte, because a growing list gets only half of the budget of a response.
-        var all = record.Items.SelectMany(item => Changes(state, record, item));
+        var all = comparable.SelectMany(item => Changes(state, record, item));
         var changes = store.Retain(all, static change => change.Characters).ToList();
 
         // From here on, the transport charges the response instead.
         store.Context?.Retain(0);
-        return (record, state.RevisionOf(number)!.Value, changes);
+        return (record, state.RevisionOf(number)!.Value, changes, comparable.Count < record.Items.Count);
+
+        bool IsKept(ReleaseItem item, long release) =>
+            release == 0 || StoredTexts.Find(state, item.ConfigPath, release) is not null;
     }
 
     private static (IReadOnlyList<KeyDifference> Changes, IReadOnlyList<ConfigPath> TextOnly) Diff(

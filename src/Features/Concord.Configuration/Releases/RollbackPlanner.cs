@@ -70,7 +70,13 @@ internal static class RollbackPlanner
         for (var number = from; number <= to; number++)
         {
             state.Checkpoint();
-            foreach (var path in state.Release(number)?.Record.Items.Select(static item => item.ConfigPath) ?? [])
+
+            // Without the record of a pruned release, the rollback would silently leave its changes in place.
+            var record =
+                state.HistoryRevision == 0
+                    ? state.Release(number)?.Record
+                    : Known.RequireRecord(state, number, "to_release");
+            foreach (var path in record?.Items.Select(static item => item.ConfigPath) ?? [])
             {
                 touched.Add((path.Application, path.Environment));
             }

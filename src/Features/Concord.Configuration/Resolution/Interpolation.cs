@@ -326,7 +326,7 @@ public sealed class Interpolation
         return false;
     }
 
-    private static string[] Spellings(string reference) =>
+    internal static string[] Spellings(string reference) =>
         [reference, reference.Replace('.', KeyText.Separator), reference.Replace("__", ":", StringComparison.Ordinal)];
 
     private bool MayReferTo(int from, int to)

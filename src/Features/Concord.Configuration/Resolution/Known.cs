@@ -58,16 +58,36 @@ internal static class Known
         );
     }
 
-    public static ReleaseRecord RequireRelease(ConfigState state, long number, string field)
+    /// <summary>
+    /// The record of the release may be pruned. Its number still names a state of the applications that have kept their
+    /// history.
+    /// </summary>
+    public static void RequireRelease(ConfigState state, long number, string field)
     {
         var (last, _) = state.LastRelease();
-        return state.Release(number)?.Record
-            ?? throw new ConfigException(
+        if (state.RevisionOf(number) is null && (number < 1 || number > last || state.HistoryRevision == 0))
+        {
+            throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.UnknownRelease,
                     $"There is no release {number}.",
                     field,
                     last == 0 ? "Nothing was released yet." : $"Releases go from 1 to {last}."
+                )
+            );
+        }
+    }
+
+    public static ReleaseRecord RequireRecord(ConfigState state, long number, string field)
+    {
+        RequireRelease(state, number, field);
+        return state.Release(number)?.Record
+            ?? throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.ReleasePruned,
+                    $"Release {number} was pruned.",
+                    field,
+                    "Choose a later release ('concord config history')."
                 )
             );
     }

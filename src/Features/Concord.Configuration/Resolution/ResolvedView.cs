@@ -1,7 +1,4 @@
-using System.Buffers.Binary;
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -22,10 +19,8 @@ public readonly record struct ResolvedSetting(string Key, string Value, ConfigVa
 /// <summary>The effective configuration of one view. Immutable.</summary>
 public sealed class ResolvedView
 {
-    private const int TextVersionDigits = 16;
-
     /// <summary>Memory for one group or setting in addition to its text, in the tree and in the list.</summary>
-    private const int NodeBytes = 256;
+    internal const int NodeBytes = 256;
 
     /// <summary>Memory of a followed view without settings: its lists, and its entries in the hub.</summary>
     private const int EmptyBytes = 4096;
@@ -36,49 +31,39 @@ public sealed class ResolvedView
     /// <summary>How many copies of the text are in memory: as strings, and encoded for followers.</summary>
     private const int CopiesOfText = 4;
 
-    /// <summary>An escape of JSON makes a character five bytes longer, in the whole view and in its changes.</summary>
-    private const int EscapeBytes = 10;
+    /// <summary>Of these copies, a stacked view has only the encoded ones. Its layers have the strings.</summary>
+    private const int EncodedCopiesOfText = 2;
+
+    /// <summary>Null for a view that has a <see cref="_stack"/> instead.</summary>
+    private readonly ConfigNode? _tree;
+    private readonly LayerStack? _stack;
 
     private ResolvedView(
         ViewKey key,
         ViewLayers layers,
-        ConfigNode tree,
-        ResolvedSetting[] settings,
-        long textBytes,
+        ConfigNode? tree,
+        LayerStack? stack,
+        SettingList settings,
         List<ViewProblem> problems
-    )
-    {
-        Key = key;
-        Layers = layers;
-        Tree = tree;
-        Settings = settings;
-        Problems = problems;
-        Version = VersionOf(settings);
-        var parts = layers.Layers.Count + layers.Scopes.Count + layers.AskedLabels.Count + layers.Selectors.Count;
-        HeldBytes =
-            EmptyBytes
-            + (BytesPerKeyCharacter * key.Text.Length)
-            + (NodeBytes * ((long)tree.Nodes + parts + (2 * problems.Count)))
-            + (CopiesOfText * textBytes)
-            + settings.Sum(ExtraBytes)
-            + layers.Selectors.Sum(static selector => (long)selector.HeldBytes)
-            + problems.Sum(static problem => (long)sizeof(char) * problem.Reason.Length);
-    }
+    ) => (Key, Layers, _tree, _stack, Settings, Problems) = (key, layers, tree, stack, settings, problems);
 
     public ViewKey Key { get; }
 
     public ViewLayers Layers { get; }
 
     /// <summary>The merged tree, before interpolation.</summary>
-    internal ConfigNode Tree { get; }
+    internal ConfigNode Tree => _tree ?? _stack!.Tree();
+
+    /// <summary>The layers that other views may hold too. <see cref="HeldBytes"/> includes them.</summary>
+    internal IReadOnlyList<FlatLayer> SharedLayers => _stack?.Layers ?? [];
 
     /// <summary>In byte order of the keys.</summary>
-    public IReadOnlyList<ResolvedSetting> Settings { get; }
+    public SettingList Settings { get; }
 
     public IReadOnlyList<ViewProblem> Problems { get; }
 
     /// <summary>The memory that the view needs, roughly.</summary>
-    public long HeldBytes { get; }
+    public long HeldBytes => field > 0 ? field : field = Measure();
 
     /// <summary>Stands for this object where it must not be kept in memory.</summary>
     public object Token { get; } = new();
@@ -91,7 +76,7 @@ public sealed class ResolvedView
     /// Equal versions have equal settings, and null is not equal to an empty text. It is the <see cref="TextVersion"/>
     /// and, if there are nulls, 8 more digits for their keys.
     /// </summary>
-    public string Version { get; }
+    public string Version => field ??= Settings.Hash();
 
     /// <summary>
     /// The version for programs that see null as an empty text: 16 hexadecimal digits of the SHA-256. When servers
@@ -104,7 +89,7 @@ public sealed class ResolvedView
     private int ProblemsOfMerge { get; init; }
 
     public static string TextOf(string version) =>
-        version.Length > TextVersionDigits ? version[..TextVersionDigits] : version;
+        version.Length > SettingList.TextVersionDigits ? version[..SettingList.TextVersionDigits] : version;
 
     /// <param name="maySee">Says whether other configurations may refer to this one; null if all may. It shows a view
     /// as a publisher may see it, and is not used for services.</param>
@@ -130,27 +115,24 @@ public sealed class ResolvedView
     /// <param name="viewer">As in <see cref="IValueRevealer.Reveal"/>.</param>
     internal ResolvedView Revealed(IValueRevealer revealer, ConfigRights? viewer)
     {
-        ResolvedSetting[]? revealed = null;
-        for (var i = 0; i < Settings.Count; i++)
+        var revealed = new List<ResolvedSetting>();
+        foreach (var (key, stored, raw) in Settings)
         {
-            var (key, stored, raw) = Settings[i];
             var source = Layers.Layers[raw.Layer].Head.Path;
             var value = revealer.Reveal(source, key, stored, viewer);
             var written = raw.Text == stored ? value : revealer.Reveal(source, key, raw.Text, viewer);
             if (value != stored || written != raw.Text)
             {
-                revealed ??= [.. Settings];
-                revealed[i] = new(key, value, raw with { Text = written });
+                revealed.Add(new(key, value, raw with { Text = written }));
             }
         }
 
-        if (revealed is null)
-        {
-            return this;
-        }
-
-        var bytes = revealed.Sum(static setting => (long)KeyText.Bytes(setting.Key) + KeyText.Bytes(setting.Value));
-        return new(Key, Layers, Tree, revealed, bytes, [.. Problems]) { ProblemsOfMerge = ProblemsOfMerge };
+        return revealed.Count == 0
+            ? this
+            : new(Key, Layers, _tree, _stack, Settings.With(revealed.ToArray()), [.. Problems])
+            {
+                ProblemsOfMerge = ProblemsOfMerge,
+            };
     }
 
     private static ResolvedView Merge(
@@ -177,6 +159,11 @@ public sealed class ResolvedView
             );
         }
 
+        if (!withoutHidden && LayerStack.Of(state, layers.Layers) is { } stack)
+        {
+            return FilledIn(key, layers, null, stack, Flat(stack.ToInterpolate()), problems, maySee, isForeign);
+        }
+
         var tree = new ConfigNode("");
         var size = new ViewSize(state, layers);
         for (var i = 0; i < layers.Layers.Count; i++)
@@ -201,7 +188,7 @@ public sealed class ResolvedView
             );
         }
 
-        return FilledIn(key, layers, tree, flat, problems, maySee, isForeign);
+        return FilledIn(key, layers, tree, null, flat, problems, maySee, isForeign);
     }
 
     /// <summary>
@@ -214,17 +201,23 @@ public sealed class ResolvedView
         FilledIn(
             Key,
             Layers,
-            Tree,
-            [.. Settings.Select(static setting => new FlatSetting(setting.Key, setting.Raw))],
+            _tree,
+            _stack,
+            Flat(_stack?.ToInterpolate() ?? Settings),
             [.. Problems.Take(ProblemsOfMerge)],
             maySee,
             isForeign
         );
 
+    private static List<FlatSetting> Flat(IEnumerable<ResolvedSetting> settings) =>
+        [.. settings.Select(static setting => new FlatSetting(setting.Key, setting.Raw))];
+
+    /// <param name="flat">All settings of the tree, or those of the stack that take part in references.</param>
     private static ResolvedView FilledIn(
         ViewKey key,
         ViewLayers layers,
-        ConfigNode tree,
+        ConfigNode? tree,
+        LayerStack? stack,
         List<FlatSetting> flat,
         List<ViewProblem> problems,
         Func<ConfigPath, bool>? maySee,
@@ -238,14 +231,14 @@ public sealed class ResolvedView
             isForeign is null ? null : layers.Layers.Select(layer => isForeign(layer.Head.Path)).ToList()
         );
         problems.AddRange(unresolved);
-        var settings = new ResolvedSetting[flat.Count];
-        var bytes = 0L;
-        for (var i = 0; i < settings.Length; i++)
+        var filled = new ResolvedSetting[flat.Count];
+        for (var i = 0; i < filled.Length; i++)
         {
-            settings[i] = new(flat[i].Key, values[i], flat[i].Value);
-            bytes += KeyText.Bytes(flat[i].Key) + KeyText.Bytes(values[i]);
+            filled[i] = new(flat[i].Key, values[i], flat[i].Value);
         }
 
+        var settings = stack?.Settings.With(filled) ?? new(filled);
+        var bytes = settings.Size.TextBytes;
         if (bytes > ConfigLimits.ViewBytes)
         {
             problems.Add(
@@ -259,7 +252,7 @@ public sealed class ResolvedView
             );
         }
 
-        return new(key, layers, tree, settings, bytes, problems) { ProblemsOfMerge = problemsOfMerge };
+        return new(key, layers, tree, stack, settings, problems) { ProblemsOfMerge = problemsOfMerge };
     }
 
     /// <summary>
@@ -302,20 +295,19 @@ public sealed class ResolvedView
                     )
                 );
 
-    /// <summary>The text as written is kept too, and its references may be far longer than their values.</summary>
-    private static long ExtraBytes(ResolvedSetting setting) =>
-        (ReferenceEquals(setting.Value, setting.Raw.Text) ? 0 : sizeof(char) * setting.Raw.Text.Length)
-        + (EscapeBytes * (Escapes(setting.Key) + Escapes(setting.Value)));
-
-    private static long Escapes(string text)
+    private long Measure()
     {
-        var count = 0;
-        foreach (var one in text)
-        {
-            count += (char.IsControl(one) && one is not ('\n' or '\r' or '\t')) || char.IsSurrogate(one) ? 1 : 0;
-        }
-
-        return count;
+        var parts = Layers.Layers.Count + Layers.Scopes.Count + Layers.AskedLabels.Count + Layers.Selectors.Count;
+        var (ownCount, ownBytes) = Settings.Unshared();
+        return EmptyBytes
+            + (BytesPerKeyCharacter * Key.Text.Length)
+            + (NodeBytes * ((long)(_tree?.Nodes ?? (ownCount + Settings.SliceCount)) + parts + (2 * Problems.Count)))
+            + (CopiesOfText * ownBytes)
+            + (EncodedCopiesOfText * (Settings.Size.TextBytes - ownBytes))
+            + Settings.Size.ExtraBytes
+            + SharedLayers.Sum(static layer => layer.HeldBytes)
+            + Layers.Selectors.Sum(static selector => (long)selector.HeldBytes)
+            + Problems.Sum(static problem => (long)sizeof(char) * problem.Reason.Length);
     }
 
     /// <returns>The <see cref="ViewSize.Weight"/> of the layer.</returns>
@@ -339,34 +331,5 @@ public sealed class ResolvedView
             problems.Add(new("", layer, e.Error.Line, e.Error.Code, $"{head.Path}: {e.Error.Message}"));
             return 0;
         }
-    }
-
-    private static string VersionOf(ResolvedSetting[] settings)
-    {
-        var texts = Hash(
-            settings.SelectMany(static setting => (string[])[setting.Key, setting.Value]),
-            TextVersionDigits
-        );
-        return Array.Exists(settings, static setting => setting.IsNull)
-            ? texts + Hash(settings.Where(static setting => setting.IsNull).Select(static setting => setting.Key), 8)
-            : texts;
-    }
-
-    /// <summary>
-    /// Each text has its length before it. So two different lists of texts never give the same bytes.
-    /// </summary>
-    private static string Hash(IEnumerable<string> texts, int digits)
-    {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        Span<byte> length = stackalloc byte[4];
-        foreach (var text in texts)
-        {
-            var bytes = Encoding.UTF8.GetBytes(text);
-            BinaryPrimitives.WriteInt32LittleEndian(length, bytes.Length);
-            hash.AppendData(length);
-            hash.AppendData(bytes);
-        }
-
-        return Convert.ToHexStringLower(hash.GetHashAndReset().AsSpan(0, digits / 2));
     }
 }

@@ -60,6 +60,11 @@ public sealed class SourceVersion
         // A view warns if the application has another environment with a similar name.
         yield return new(ConfigKeys.Heads(key.Application)) { CountOnly = true };
 
+        if (key.Release != 0)
+        {
+            yield return new(KeyRange.Single(ConfigKeys.HistoryEdited));
+        }
+
         if (key.Release != 0 && state.RevisionOf(key.Release) is not null)
         {
             yield return new(KeyRange.Single(ConfigKeys.Release(key.Release)));

@@ -23,8 +23,8 @@ public sealed class ViewRenderer
 
     /// <exception cref="ConfigException">The format cannot be rendered.</exception>
     public static string Render(ResolvedView view, ConfigFormat format) =>
-        Characters(view.Tree, view.Settings, format) <= ConfigLimits.DifferenceCharacters
-            ? Render(view.Tree, view.Settings, format)
+        view.Tree is var tree && Characters(tree, view.Settings, format) <= ConfigLimits.DifferenceCharacters
+            ? Render(tree, view.Settings, format)
             : throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.TooLarge,

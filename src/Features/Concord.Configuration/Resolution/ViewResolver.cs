@@ -52,6 +52,9 @@ internal sealed class ViewResolver(ViewCache cache)
             view = new(selection, stored, stored.Revealed(state.Revealer, viewer: null));
             cache.Add(view);
 
+            // The hash is lazy, because validators do not need it. It must not be left to a thread that holds a lock.
+            _ = view.Delivered.Version;
+
             // If two threads have resolved it at once, all subscribers should still share one.
             view = cache.Find(selection.Key, state.Store) ?? view;
         }

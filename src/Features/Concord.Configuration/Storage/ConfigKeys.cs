@@ -16,6 +16,8 @@ namespace Concord.Configuration.Storage;
 /// /concord/config/releases/RELEASE                         who, when, why and what (ReleaseRecord)
 /// /concord/config/history/APP/ENV/RELEASE                  empty: the release touched this environment
 /// /concord/config/counter                                  the number of the last release
+/// /concord/config/history-edited                           empty: written when versions are pruned or rewritten
+/// /concord/config/pins/RELEASE/HOLDER                      empty: the state after this release is not pruned
 /// </code>
 /// </summary>
 internal static class ConfigKeys
@@ -27,6 +29,8 @@ internal static class ConfigKeys
     private const string ReleasesPrefix = Prefix + "releases/";
 
     public static ReadOnlyMemory<byte> Counter { get; } = Bytes(Prefix + "counter");
+
+    public static ReadOnlyMemory<byte> HistoryEdited { get; } = Bytes(Prefix + "history-edited");
 
     public static KeyRange AllHeads { get; } = Under(HeadsPrefix);
 
@@ -58,6 +62,9 @@ internal static class ConfigKeys
     /// <summary>The contents of one configuration up to and including a release.</summary>
     public static KeyRange ContentsUpTo(ConfigPath path, long release) =>
         new(Bytes($"{Prefix}contents/{path.Text}/"), Content(path, release + 1));
+
+    public static KeyRange ContentsBetween(ConfigPath path, long from, long before) =>
+        new(Content(path, from), Content(path, before));
 
     public static ReadOnlyMemory<byte> Release(long number) => Bytes(ReleasesPrefix + Digits(number));
 

@@ -81,6 +81,11 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
 
     public KeySpaceView Store => store;
 
+    /// <summary>The revision in which stored versions were last pruned or rewritten; 0 if none ever was.</summary>
+    public long HistoryRevision => store.Get(ConfigKeys.HistoryEdited.Span)?.ModRevision ?? 0;
+
+    internal KeyHistory History => caches.History;
+
     /// <summary>What the caller may do in this state.</summary>
     public ConfigRights Rights => rights;
 
@@ -331,7 +336,8 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             .OfType<PublishedHead>();
 
     /// <summary>The release that gave each key of a configuration its value.</summary>
-    public IReadOnlyDictionary<string, long> LastChanges(PublishedHead head) => caches.History.LastChanges(this, head);
+    public IReadOnlyDictionary<string, long> LastChanges(PublishedHead head) =>
+        History.LastChanges(this, head.Path, head.Release, long.MaxValue)!;
 
     /// <summary>The tree of what is published.</summary>
     /// <exception cref="ConfigException">The document is malformed, or too much is planned at once.</exception>
@@ -340,7 +346,12 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         Checkpoint();
         if (!_planned.TryGetValue(head.Path, out var change))
         {
-            return caches.Documents.Get(head.Path, head.Revision, () => Document(head.Path, head.Release)!);
+            return caches.Documents.Get(
+                head.Path,
+                head.Revision,
+                () => Document(head.Path, head.Release)!,
+                HistoryRevision
+            );
         }
 
         if (!_plannedTrees.TryGetValue(head.Path, out var tree))
@@ -377,28 +388,22 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     public ConfigDocument? Document(ConfigPath path, long release)
     {
         Checkpoint();
-        var content = Content(path, release);
-        return
-            (content is ReleaseContent.Reference reference ? Content(path, reference.Release) : content)
-                is ReleaseContent.Written written
-            ? written.Document
-            : null;
+        var value = StoredTexts.Unpack(this, path, Origin(path, release)).Span;
+        return ReleaseContent.HoldsText(value) ? ReleaseContent.Written.Read(value) : null;
     }
 
-    private ReleaseContent Content(ConfigPath path, long release) =>
-        ReleaseContent.Decode(
-            (
-                store.Get(ConfigKeys.Content(path, release).Span)
-                ?? throw new InvalidOperationException($"The store holds no content of {path} for release {release}.")
-            ).ValueSpan
-        );
+    /// <summary>The releases that changed a configuration, oldest first, without the pruned ones.</summary>
+    public IEnumerable<long> Versions(ConfigPath path) =>
+        Items(ConfigKeys.ContentsBetween(path, 0, long.MaxValue))
+            .Where(static item => !ReleaseContent.IsPruned(item.ValueSpan))
+            .Select(ConfigKeys.NumberOf);
 
     /// <summary>
     /// The release that holds the text of a configuration. A rollback has no text, it only refers to an earlier
     /// release.
     /// </summary>
     public long Origin(ConfigPath path, long release) =>
-        Content(path, release) is ReleaseContent.Reference reference ? reference.Release : release;
+        ReleaseContent.Reference.Read(StoredTexts.Value(this, path, release).Span)?.Release ?? release;
 
     /// <summary>
     /// The configuration after a release: the last release up to that one that changed it, and its document.
@@ -532,7 +537,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     }
 
     /// <summary>The keys of a range, read in parts. There is a checkpoint between two parts.</summary>
-    private IEnumerable<KeyVersion> Items(KeyRange range)
+    internal IEnumerable<KeyVersion> Items(KeyRange range)
     {
         for (var rest = range; ; Checkpoint())
         {

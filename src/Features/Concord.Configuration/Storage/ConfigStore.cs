@@ -33,6 +33,10 @@ public sealed class ConfigStore : CallerStore
     /// <summary>The name of the user. Empty if there is none.</summary>
     public string User => Caller?.User ?? "";
 
+    public bool IsOverQuota => Store is IStoreMaintenance { IsOverQuota: true };
+
+    private Caller? ServerCaller => View().Auth.IsEnabled ? Mvcc.Auth.Caller.Server : null;
+
     /// <summary>The name of this member, for the list of instances.</summary>
     public string MemberName() => Store.Status.MemberName;
 
@@ -124,11 +128,13 @@ public sealed class ConfigStore : CallerStore
         {
             var update = plan(state);
             var (result, transaction, rights) = update;
-            var revision =
-                options.IsDryRun || transaction is null
-                    ? 0
-                    : await TryWriteAsync(transaction, rights, update.Audit, cancellation);
-            return revision is null ? null : (result, revision.Value);
+            if (options.IsDryRun || transaction is null)
+            {
+                return (result, 0);
+            }
+
+            var written = await WriteAsync(transaction, rights, cancellation, update.Audit, update.Quota);
+            return written.Result is TransactionResult { Succeeded: true } ? (result, written.Revision) : null;
         }
     }
 
@@ -159,17 +165,21 @@ public sealed class ConfigStore : CallerStore
         Operation operation,
         IReadOnlyList<RequiredRight> required,
         CancellationToken cancellation,
-        AuditEvent? audit = null
+        AuditEvent? audit = null,
+        QuotaRule quota = QuotaRule.Enforced
     )
     {
-        var result = await Store.ProposeAsync(
-            new WriteCommand(operation)
-            {
-                Caller = Requiring(Rights(View()).AsGranted(required)),
-                Audit = audit?.By(Context),
-            },
-            cancellation
-        );
+        var command = new WriteCommand(operation)
+        {
+            Caller = IsServer ? ServerCaller : Requiring(Rights(View()).AsGranted(required)),
+            Audit = audit?.By(Context),
+        };
+        var result = quota switch
+        {
+            QuotaRule.Exempt => await Store.ProposeAnywayAsync(command, cancellation),
+            QuotaRule.Overdraft => await Store.ProposeOverQuotaAsync(command, cancellation),
+            _ => await Store.ProposeAsync(command, cancellation),
+        };
         return result.Error switch
         {
             StoreError.None => result,
@@ -177,6 +187,19 @@ public sealed class ConfigStore : CallerStore
                 throw ConfigRights.Refused(result.Error),
             var error => throw new InvalidOperationException($"The store refused a write: {error}."),
         };
+    }
+
+    /// <summary>Drops the replaced and deleted values of the whole key space, in the name of the server.</summary>
+    public async Task CompactAsync(CancellationToken cancellation)
+    {
+        var result = await Store.ProposeAsync(
+            new CompactCommand(View().Revision) { Caller = ServerCaller },
+            cancellation
+        );
+        if (result.Error is not (StoreError.None or StoreError.Compacted))
+        {
+            throw new InvalidOperationException($"The store refused a compaction: {result.Error}.");
+        }
     }
 
     /// <summary>

@@ -37,24 +37,25 @@ public sealed class DocumentCache
     /// <summary>Characters of the documents that are kept.</summary>
     internal long Characters => Interlocked.Read(ref _characters);
 
-    private sealed record Entry(long Revision, ConfigNode Tree, int Characters);
+    private sealed record Entry(long Revision, long History, ConfigNode Tree, int Characters);
 
     /// <param name="revision">The revision of the document's release.</param>
-    public ConfigNode Get(ConfigPath path, long revision, Func<ConfigDocument> read)
+    /// <param name="history">See <see cref="ConfigState.HistoryRevision"/>.</param>
+    public ConfigNode Get(ConfigPath path, long revision, Func<ConfigDocument> read, long history = 0)
     {
         var known = _trees.GetValueOrDefault(path);
-        if (known?.Revision == revision)
+        if (known?.Revision == revision && known.History == history)
         {
             return known.Tree;
         }
 
         var document = read();
         var tree = document.Parse(path.Name);
-        if ((known?.Revision ?? 0) < revision)
+        if ((known?.Revision ?? 0) < revision || (known?.Revision == revision && known.History < history))
         {
             // The path is kept too, and its names and labels may take more memory than a small tree.
             var characters = Math.Max(document.Content.Length, NodeCharacters * tree.Nodes);
-            Keep(path, known, new(revision, tree, characters + (path.HeldBytes / 9)));
+            Keep(path, known, new(revision, history, tree, characters + (path.HeldBytes / 9)));
         }
 
         return tree;

@@ -2,22 +2,17 @@ using System.Collections.Concurrent;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
+using Concord.Mvcc;
 
 namespace Concord.Configuration.Storage;
 
 /// <summary>
-/// Finds the release that gave each key its present value, by reading earlier releases. That means reading many
-/// documents, and pages ask for it often. So the answer is kept, and after the next release only the new documents are
-/// read.
+/// Finds the release that gave each key its value, by replaying the versions of a configuration. Deltas name their
+/// changed keys, so few versions are parsed. The result is cached, also that of an interrupted replay, and the next
+/// call continues from it.
 /// </summary>
 public sealed class KeyHistory
 {
-    /// <summary>
-    /// Characters of earlier documents that are read for one answer. They are enough for a hundred releases of the
-    /// largest document.
-    /// </summary>
-    private const long CharactersMax = 64L * 1024 * 1024;
-
     /// <summary>
     /// The memory of the keys that are remembered. It is enough for 200,000 usual ones. Above this limit all are
     /// dropped, as in <see cref="DocumentCache"/>.
@@ -30,15 +25,18 @@ public sealed class KeyHistory
     /// <summary>The memory of an answer without keys, in addition to its path.</summary>
     private const int AnswerBytes = 400;
 
-    private readonly ConcurrentDictionary<ConfigPath, Answer> _known = new();
+    /// <summary>
+    /// Questions about earlier versions have their own entry, so that they do not evict the usual one.
+    /// </summary>
+    private readonly ConcurrentDictionary<(ConfigPath Path, bool IsLive), Answer> _known = new();
     private readonly Lock _keeping = new();
 
     /// <summary>The memory of the answers that are kept.</summary>
     private long _bytes;
 
-    /// <param name="Release">The release of the configuration that the answer is for.</param>
-    /// <param name="Revision">The revision that wrote this release. After everything was deleted, another release gets
-    /// the same number.</param>
+    /// <param name="Release">The version that the answer is for.</param>
+    /// <param name="Revision">The revision that created this version. After everything was deleted, another release
+    /// gets the same number.</param>
     private sealed record Answer(ConfigPath Path, long Release, long Revision, Dictionary<string, long> Changes)
     {
         public long Bytes { get; } =
@@ -47,36 +45,98 @@ public sealed class KeyHistory
             + Changes.Keys.Sum(static key => KeyBytes + ((long)sizeof(char) * key.Length));
     }
 
-    /// <summary>
-    /// The release for each key. If there are too many earlier releases, it is the oldest one that was read; the value
-    /// is at least as old.
-    /// </summary>
-    public IReadOnlyDictionary<string, long> LastChanges(ConfigState state, PublishedHead head)
+    /// <summary>The release for each key of a version. It may also list keys that were removed recently.</summary>
+    /// <param name="charactersMax">Limits the text that this call parses.</param>
+    /// <returns>Null if the limit was reached.</returns>
+    internal IReadOnlyDictionary<string, long>? LastChanges(
+        ConfigState state,
+        ConfigPath path,
+        long release,
+        long charactersMax
+    )
     {
-        var known = _known.GetValueOrDefault(head.Path);
-        if (known?.Revision == head.Revision)
+        var slot = (path, state.After(0).Head(path)?.Release == release);
+        var known = _known.GetValueOrDefault(slot);
+        var start = known?.Release <= release ? StoredTexts.Find(state, path, known.Release) : null;
+        if (start is null || start.CreateRevision != known!.Revision)
+        {
+            (known, start) = (null, null);
+        }
+
+        if (known?.Release == release)
         {
             return known.Changes;
         }
 
-        var changes = Find(
-            state,
-            head,
-            known is { } earlier
-            && earlier.Release < head.Release
-            && state.RevisionOf(earlier.Release) == earlier.Revision
-                ? earlier
-                : null
-        );
-        if ((known?.Revision ?? 0) < head.Revision)
+        var replay = new Replay(state, path, start, new(known?.Changes ?? [], KeyText.Identity));
+        try
         {
-            Keep(new(head.Path, head.Release, head.Revision, changes));
-        }
+            foreach (var item in state.Items(ConfigKeys.ContentsBetween(path, (known?.Release ?? 0) + 1, release + 1)))
+            {
+                if (replay.Characters > charactersMax)
+                {
+                    return null;
+                }
 
-        return changes;
+                replay.Add(item);
+            }
+
+            return replay.Changes;
+        }
+        finally
+        {
+            if (replay.Last is { } last && !ReleaseContent.IsPruned(last.ValueSpan))
+            {
+                Keep(slot, new(path, ConfigKeys.NumberOf(last), last.CreateRevision, replay.Changes));
+            }
+        }
     }
 
-    private void Keep(Answer answer)
+    /// <summary>Gives the authors of the releases in <see cref="LastChanges"/>, also of pruned ones.</summary>
+    internal static Func<long, string> Authors(ConfigState state, ConfigPath path, long release)
+    {
+        var authors = new Dictionary<long, string>();
+        Dictionary<long, string>? pruned = null;
+        return origin =>
+            authors[origin] = authors.GetValueOrDefault(origin)
+                ?? state.Release(origin)?.Record.Author
+                ?? (pruned ??= InLastGap()).GetValueOrDefault(origin, "");
+
+        Dictionary<long, string> InLastGap() =>
+            state
+                .Items(ConfigKeys.ContentsUpTo(path, release))
+                .LastOrDefault(static item => ReleaseContent.IsPruned(item.ValueSpan))
+                is { } gap
+                ? ReleaseContent
+                    .Pruned.Read(gap.ValueSpan)!
+                    .Origins.ToDictionary(static one => one.Release, static one => one.Author)
+                : [];
+    }
+
+    /// <summary>The keys that are new or have another value.</summary>
+    internal static List<string> ChangedKeys(ConfigPath path, ConfigDocument before, ConfigDocument after)
+    {
+        var old = Settings(path, before);
+        return
+        [
+            .. Settings(path, after).Where(one => old.GetValueOrDefault(one.Key) != one.Value).Select(one => one.Key),
+        ];
+    }
+
+    /// <summary>A text that this version of the server cannot read has no settings.</summary>
+    internal static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document)
+    {
+        try
+        {
+            return KeyDiff.Settings(path, document);
+        }
+        catch (ConfigException)
+        {
+            return [];
+        }
+    }
+
+    private void Keep((ConfigPath, bool) slot, Answer answer)
     {
         lock (_keeping)
         {
@@ -86,88 +146,65 @@ public sealed class KeyHistory
                 _bytes = 0;
             }
 
-            _bytes += answer.Bytes - (_known.GetValueOrDefault(answer.Path)?.Bytes ?? 0);
-            _known[answer.Path] = answer;
+            _bytes += answer.Bytes - (_known.GetValueOrDefault(slot)?.Bytes ?? 0);
+            _known[slot] = answer;
         }
-    }
-
-    private static Dictionary<string, long> Find(ConfigState state, PublishedHead head, Answer? earlier)
-    {
-        var found = new Dictionary<string, long>(KeyText.Identity);
-        var document = state.Document(head);
-        var settings = KeyDiff.Settings(head.Path, document);
-        var pending = settings.Keys.ToHashSet(KeyText.Identity);
-        var (since, read) = (head.Release, 0L);
-        foreach (var release in Before(state, head))
-        {
-            if (pending.Count == 0 || read > CharactersMax)
-            {
-                break;
-            }
-
-            var older = state.Document(head.Path, release);
-            read += older?.Content.Length ?? 0;
-            if (older != document)
-            {
-                if (Read(head.Path, older) is not { } before)
-                {
-                    break;
-                }
-
-                foreach (
-                    var key in pending
-                        .Where(key => before.GetValueOrDefault(key) != settings.GetValueOrDefault(key))
-                        .ToList()
-                )
-                {
-                    found[key] = since;
-                    pending.Remove(key);
-                }
-
-                (document, settings) = (older, before);
-            }
-
-            since = release;
-            if (release == earlier?.Release)
-            {
-                foreach (var key in pending)
-                {
-                    found[key] = earlier.Changes.GetValueOrDefault(key, since);
-                }
-
-                return found;
-            }
-        }
-
-        foreach (var key in pending)
-        {
-            found[key] = since;
-        }
-
-        return found;
     }
 
     /// <summary>
-    /// The releases that touched a configuration before its present one, newest first. They are read at once, because
-    /// the store reads all of them for each page in this order.
+    /// A step that throws changes nothing, so <see cref="Changes"/> always matches <see cref="Last"/>.
     /// </summary>
-    private static IEnumerable<long> Before(ConfigState state, PublishedHead head) =>
-        head.Release > 1
-            ? state
-                .Newest(ConfigKeys.ContentsUpTo(head.Path, head.Release - 1), int.MaxValue)
-                .Select(ConfigKeys.NumberOf)
-            : [];
-
-    /// <summary>Null for a text that this version cannot read.</summary>
-    private static Dictionary<string, Written>? Read(ConfigPath path, ConfigDocument? document)
+    private sealed class Replay(ConfigState state, ConfigPath path, KeyVersion? start, Dictionary<string, long> known)
     {
-        try
+        /// <summary>The settings of <see cref="Last"/>, if it was parsed.</summary>
+        private Dictionary<string, Written>? _settings;
+
+        public KeyVersion? Last { get; private set; } = start;
+
+        public Dictionary<string, long> Changes { get; private set; } = known;
+
+        public long Characters { get; private set; }
+
+        public void Add(KeyVersion item)
         {
-            return KeyDiff.Settings(path, document);
+            var release = ConfigKeys.NumberOf(item);
+            var previous = Last is null ? default : Last.ValueSpan;
+            Dictionary<string, Written>? settings = null;
+            if (ReleaseContent.Pruned.Read(item.ValueSpan) is { } gap)
+            {
+                Changes = gap
+                    .Origins.SelectMany(static origin => origin.Keys, static (origin, key) => (key, origin.Release))
+                    .ToDictionary(KeyText.Identity);
+            }
+            else if (ReleaseContent.Delta.Read(previous) is { } delta && delta.Base == release)
+            {
+                foreach (var key in delta.ChangedKeys)
+                {
+                    Changes[key] = release;
+                }
+            }
+            else if (!ReleaseContent.IsPruned(previous))
+            {
+                var before = _settings ?? (Last is null ? [] : Parse(ConfigKeys.NumberOf(Last)));
+                settings = Parse(release);
+                Changes = settings.ToDictionary(
+                    static one => one.Key,
+                    one =>
+                        before.GetValueOrDefault(one.Key) == one.Value
+                            ? Changes.GetValueOrDefault(one.Key, release)
+                            : release,
+                    KeyText.Identity
+                );
+            }
+
+            (Last, _settings) = (item, settings);
         }
-        catch (ConfigException)
+
+        private Dictionary<string, Written> Parse(long release)
         {
-            return null;
+            var document = state.Document(path, release);
+            Characters += document?.Content.Length ?? 0;
+            return Settings(path, document);
         }
     }
 }

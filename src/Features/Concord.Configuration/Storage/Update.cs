@@ -13,6 +13,8 @@ public sealed record Update<T>(T Result, TransactionOperation? Transaction, IRea
 {
     /// <summary>Is committed with the transaction, in the name of the request.</summary>
     public AuditEvent? Audit { get; init; }
+
+    public QuotaRule Quota { get; init; }
 }
 
 /// <param name="Subject">Names what is written, for the error after the last attempt.</param>

@@ -117,6 +117,20 @@ internal static class WaysInData
             Message = "m",
             DryRun = true,
         }),
+        ["concord.v1.History/Prune"] = ("", static _ => new PruneRequest
+        {
+            Application = "shop",
+            Keep = 1,
+            DryRun = true,
+        }),
+        ["concord.v1.History/SetPin"] = ("p", static _ => new SetPinRequest
+        {
+            Application = "shop",
+            Environment = "prod",
+            Release = 1,
+            Pinned = true,
+        }),
+        ["concord.v1.History/ListPins"] = ("grep", static _ => new ListPinsRequest()),
         ["concord.v1.Configs/Rollback"] = ("p", static _ => new RollbackRequest
         {
             ToRelease = 1,
@@ -201,6 +215,10 @@ internal static class WaysInData
         ),
         ["ListReleases"] = ("grep", "", null),
         ["GetRelease"] = ("grep", "", null),
+        ["Prune"] = ("", "", """{"application":"shop","keep":1,"dryRun":true}"""),
+        ["ListPins"] = ("grep", "", null),
+        ["Pin"] = ("p", "", null),
+        ["Unpin"] = ("p", "", null),
         ["Rollback"] = (
             "p",
             "",

@@ -240,7 +240,12 @@ internal sealed record ReleaseBody(
 
 internal sealed record ReleaseList(IReadOnlyList<ReleaseBody> Releases, bool More);
 
-internal sealed record ReleaseDetails(ReleaseBody Release, IReadOnlyList<ChangeBody> Changes);
+internal sealed record ReleaseDetails(
+    ReleaseBody Release,
+    IReadOnlyList<ChangeBody> Changes,
+    [property: Description("Some changes are missing, because the versions to compare were pruned.")]
+        bool? ChangesPruned = null
+);
 
 internal sealed record EffectiveBody(
     string Application,
@@ -378,6 +383,10 @@ internal sealed record InstanceList(IReadOnlyList<InstanceBody> Instances, strin
 [JsonSerializable(typeof(PublishedBody))]
 [JsonSerializable(typeof(ReleaseList))]
 [JsonSerializable(typeof(ReleaseDetails))]
+[JsonSerializable(typeof(PruneBody))]
+[JsonSerializable(typeof(PrunedBody))]
+[JsonSerializable(typeof(PinList))]
+[JsonSerializable(typeof(PinChange))]
 [JsonSerializable(typeof(EffectiveBody))]
 [JsonSerializable(typeof(ExplainBody))]
 [JsonSerializable(typeof(InstanceList))]

@@ -21,6 +21,7 @@ internal static class ConfigsRest
         var scope = v1.MapGroup("/apps/{app}/{env}");
         EffectiveEndpoints.Map(scope);
         ConfigurationEndpoints.Map(scope);
+        HistoryEndpoints.Map(v1);
         ReleaseEndpoints.MapDiff(scope);
         ReleaseEndpoints.Map(v1.MapGroup("/releases"));
     }

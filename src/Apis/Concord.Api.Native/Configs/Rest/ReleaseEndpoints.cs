@@ -124,9 +124,15 @@ internal static class ReleaseEndpoints
         CancellationToken cancellation
     )
     {
-        var (record, revision, changes) = await access.History(request.HttpContext).GetAsync(number, cancellation);
+        var (record, revision, changes, arePruned) = await access
+            .History(request.HttpContext)
+            .GetAsync(number, cancellation);
         return TypedResults.Ok(
-            new ReleaseDetails(ReleaseBody.Of(record, revision), changes.Select(ChangeBody.Of).ToList())
+            new ReleaseDetails(
+                ReleaseBody.Of(record, revision),
+                changes.Select(ChangeBody.Of).ToList(),
+                arePruned ? true : null
+            )
         );
     }
 

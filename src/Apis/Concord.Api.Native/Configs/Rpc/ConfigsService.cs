@@ -236,11 +236,16 @@ public sealed class ConfigsService(
 
     public override async Task<GetReleaseResponse> GetRelease(GetReleaseRequest request, ServerCallContext context)
     {
-        var (record, revision, changes) = await access
+        var (record, revision, changes, arePruned) = await access
             .History(context.GetHttpContext())
             .GetAsync(request.Number, context.CancellationToken);
         CountIds(context, changes.Select(static change => change.Path));
-        return new() { Release = Messages.Release(record, revision), Changes = { changes.Select(Messages.Change) } };
+        return new()
+        {
+            Release = Messages.Release(record, revision),
+            Changes = { changes.Select(Messages.Change) },
+            ChangesPruned = arePruned,
+        };
     }
 
     public override async Task<EffectiveConfiguration> GetEffective(

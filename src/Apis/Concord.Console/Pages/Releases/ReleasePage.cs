@@ -15,6 +15,8 @@ public sealed record ReleaseModel(
     bool IsCurrent
 )
 {
+    public bool ChangesPruned { get; init; }
+
     /// <summary>A production environment if the release touched one, otherwise its first environment.</summary>
     public string Environment =>
         Release
@@ -60,6 +62,9 @@ internal static class ReleasePage
                 [.. connected.Silent.Distinct()],
                 isCurrent
             )
+            {
+                ChangesPruned = found.ChangesPruned,
+            }
         );
     }
 

@@ -1,0 +1,49 @@
+using Concord.Admission;
+using Concord.Api.Native.Configs.Rpc;
+using Concord.Api.Native.Rpc;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Retention;
+using Concord.Configuration.Storage;
+using Concord.Settings;
+using Concord.Store;
+
+namespace Concord.Api.Native.Configs;
+
+/// <summary>Registers pruning, pins and the retention rule.</summary>
+internal static class HistorySlice
+{
+    public static void AddHistory(this IServiceCollection services)
+    {
+        services.AddSingleton<HistoryService>();
+        services
+            .AddGrpc()
+            .AddServiceOptions<HistoryService>(static options => options.Interceptors.Add<NativeInterceptor>());
+        services.AddHostedService(static provider => new RetentionService(
+            RuleOf(provider.GetRequiredService<ServerOptions>()),
+            provider.GetRequiredService<IStore>(),
+            new(provider.GetRequiredService<ConfigStore>(), provider.GetRequiredService<FleetInstances>()),
+            provider.GetRequiredService<ILogger<RetentionService>>()
+        ));
+    }
+
+    public static void MapHistory(this LazyRoutes routes)
+    {
+        var edit = EndpointPolicy.User with { Work = WorkClass.ConfigEdit };
+        routes.AddGrpc<HistoryService>(
+            "concord.v1.History",
+            method =>
+                method switch
+                {
+                    "ListPins" => EndpointPolicy.User with { Work = WorkClass.ConfigRead, IsReadOnly = true },
+                    "Prune" or "SetPin" => edit,
+                    _ => null,
+                },
+            unknown: edit
+        );
+    }
+
+    private static RetentionRule? RuleOf(ServerOptions options) =>
+        options is { ConfigKeepVersions: 0, ConfigKeepDays: 0 }
+            ? null
+            : RetentionRule.From(options.ConfigKeepVersions, options.ConfigKeepDays * TimeSpan.SecondsPerDay);
+}

@@ -1,0 +1,189 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using Concord.Admission;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>Views that share their layers equal those of the full merge, and cost less.</summary>
+public sealed class LayerStackTests
+{
+    private static readonly string[] Paths = ["shared/default", "shared/prod", "shop/default", "shop/prod"];
+    private static readonly string[] Names = ["a", "a-b", "a0", "b", "c.d", "", "é", "😀", "\uE000"];
+    private static readonly string[] Texts =
+    [
+        "1",
+        "2",
+        "b",
+        "",
+        "x\u0001",
+        "${a}",
+        "${B}-${g.a}",
+        "${G__b}",
+        "${a0:0}",
+        "$${a}",
+        "$${x ${b}",
+        "$$${a}",
+        "${c.d}",
+    ];
+
+    [Fact]
+    public async Task Random_layers_resolve_as_in_the_full_merge()
+    {
+        await using var centre = new ConfigCentre();
+        var (key, stacked) = (ConfigCentre.Key("shop", "prod"), 0);
+        for (var seed = 0; seed < 1_000; seed++)
+        {
+            var random = new Random(seed);
+            var state = Plan(centre, [.. Paths.Select(_ => Group(random, 2).ToJsonString())]);
+
+            var view = ResolvedView.Of(state, key);
+            var plain = ResolvedView.Of(state, key, withoutHidden: true);
+
+            Assert.Empty(plain.SharedLayers);
+            Assert.Equal(Describe(plain), Describe(view));
+            Assert.Equal(Describe(plain.Hiding(IsOwn)), Describe(view.Hiding(IsOwn)));
+            Assert.Equal((seed, PlainVersion(plain)), (seed, view.Version));
+            Assert.Equal(view.Settings, Enumerable.Range(0, view.Settings.Count).Select(i => view.Settings[i]));
+            stacked += Math.Sign(view.SharedLayers.Count);
+
+            IEnumerable<(int, object)> Describe(ResolvedView one) =>
+                one
+                    .Settings.Cast<object>()
+                    .Concat(one.Problems)
+                    .Concat(FlatSettings.Of(one.Tree).Cast<object>())
+                    .Select(part => (seed, part));
+        }
+
+        Assert.InRange(stacked, 300, 950);
+
+        static bool IsOwn(ConfigPath path) => path.Application == "shop";
+    }
+
+    [Fact]
+    public async Task The_changes_since_each_recent_version_are_exact()
+    {
+        await using var centre = new ConfigCentre();
+        var random = new Random(1);
+
+        // All deltas together may have the size of the view, so it has a long value that never changes.
+        string[] documents = [$$"""{"long": "{{new string('x', 10_000)}}"}""", "{}", "{}", "{}"];
+        var views = new List<ResolvedView> { Resolve() };
+        var published = PublishedView.First(views[0], 0);
+        for (var step = 1; step < 300; step++)
+        {
+            documents[random.Next(1, 4)] = Group(random, 1).ToJsonString();
+            var view = Resolve();
+            published = published.Next(view, step, null);
+            foreach (var earlier in views.TakeLast(8))
+            {
+                var changes = Assert.IsType<WatchEvent.Delta>(published.From(earlier.Version)).Changes;
+                Assert.Equal(Seen(view.Settings).Except(Seen(earlier.Settings)), Seen(changes.Set));
+                Assert.Equal(
+                    earlier.Settings.Select(one => one.Key).Except(view.Settings.Select(one => one.Key)),
+                    changes.Removed
+                );
+            }
+
+            views.Add(view);
+        }
+
+        ResolvedView Resolve() => ResolvedView.Of(Plan(centre, documents), ConfigCentre.Key("shop", "prod"));
+
+        static IEnumerable<(string, string, bool)> Seen(IEnumerable<ResolvedSetting> settings) =>
+            settings.Select(static one => (one.Key, one.Value, one.IsNull));
+    }
+
+    [Fact]
+    public async Task An_importer_neither_copies_the_imported_keys_nor_is_charged_for_their_structure()
+    {
+        await using var centre = new ConfigCentre();
+        var keys = string.Concat(Enumerable.Range(0, 5_000).Select(static i => $"k{i}={i}\n"));
+        await centre.ReleaseAsync("shared/prod", keys + "url=${k7}");
+        var (budget, connection, charged) = (new MemoryBudget(1 << 30), new MuteConnection(), new List<long>());
+        foreach (var (number, application) in ((string[])["a", "b"]).Index())
+        {
+            await centre.PutAsync($"{application}/prod/imports", ConfigFormat.Text, "shared");
+            await centre.ReleaseAsync($"{application}/prod", $"k7={application}");
+            await centre
+                .ReaderFor(budget, "here")
+                .SubscribeAsync(
+                    connection,
+                    number,
+                    new(ConfigCentre.Key(application, "prod")),
+                    ResumePoint.Nothing,
+                    TestContext.Current.CancellationToken
+                );
+            charged.Add(budget.Used);
+        }
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.NotEmpty(centre.View("b", "prod").Version);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50_000);
+        Assert.InRange(charged[1] - charged[0], 1, charged[0] / 10);
+        connection.Subscriptions.ToList().ForEach(centre.Hub.Unsubscribe);
+        Assert.Equal(0, budget.Used);
+    }
+
+    private static ConfigState Plan(ConfigCentre centre, string[] documents) =>
+        centre
+            .Store.State()
+            .With(
+                Paths
+                    .Zip(documents, static (path, json) =>
+                        new PlannedChange(ConfigCentre.Path(path), new(ConfigFormat.Json, json))
+                    )
+                    .Append(new(ConfigCentre.Path("shop/prod/imports"), new(ConfigFormat.Text, "shared")))
+            );
+
+    /// <summary>Layers mostly agree on which names are groups, and on their spelling.</summary>
+    private static JsonObject Group(Random random, int depth)
+    {
+        var group = new JsonObject();
+        foreach (var name in Names.Concat(depth > 0 ? ["g", "g-h"] : []).Where(_ => random.Next(5) < 2))
+        {
+            var isGroup = name.StartsWith('g') != (random.Next(60) == 0);
+            group[random.Next(15) == 0 ? name.ToUpperInvariant() : name] = isGroup
+                ? Group(random, depth - 1)
+                : random.Next(200) switch
+                {
+                    0 => "${${a}}",
+                    1 => "${a",
+                    < 20 => null,
+                    < 50 => new JsonArray([.. Enumerable.Range(0, random.Next(3)).Select(static i => (JsonNode)i)]),
+                    _ => (JsonNode?)Texts[random.Next(Texts.Length)],
+                };
+        }
+
+        if (random.Next(10) == 0)
+        {
+            group["b:below"] = "a value may have children";
+        }
+
+        return group;
+    }
+
+    /// <summary>The version as released servers compute it. Clients resume with it at any member.</summary>
+    private static string PlainVersion(ResolvedView view)
+    {
+        var nulls = view.Settings.Where(static one => one.IsNull).Select(static one => one.Key).ToList();
+        return Hash(view.Settings.SelectMany(static one => (string[])[one.Key, one.Value]))[..16]
+            + (nulls.Count == 0 ? "" : Hash(nulls)[..8]);
+
+        static string Hash(IEnumerable<string> texts) =>
+            Convert.ToHexStringLower(
+                SHA256.HashData(
+                    texts
+                        .Select(Encoding.UTF8.GetBytes)
+                        .SelectMany(static text => BitConverter.GetBytes(text.Length).Concat(text))
+                        .ToArray()
+                )
+            );
+    }
+}
