@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Concord.Cli.Access;
+using Concord.Cli.Audit;
 using Concord.Cli.Cluster;
 using Concord.Cli.Completion;
 using Concord.Cli.Config;
@@ -51,6 +52,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(AuthCommands.Create());
         Add(UserCommands.Create());
         Add(RoleCommands.Create());
+        Add(AuditCommands.Create());
         Add(new CompletionCommand());
 
         var help = Options.OfType<HelpOption>().Single();

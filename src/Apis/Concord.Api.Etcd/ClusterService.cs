@@ -1,4 +1,5 @@
 using Concord.Api.Errors;
+using Concord.Http;
 using Concord.Operations;
 using Concord.Protocol.Etcd;
 using Concord.Store;
@@ -34,6 +35,7 @@ internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEd
                 editor.ReconfigureAsync(
                     [new MemberAddition(request.PeerURLs, request.IsLearner)],
                     [],
+                    context.Context(),
                     context.CancellationToken
                 )
             )
@@ -58,7 +60,7 @@ internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEd
     )
     {
         await BeginChangeAsync(context).ConfigureAwait(false);
-        await TryAsync(() => editor.ReconfigureAsync([], [request.ID], context.CancellationToken))
+        await TryAsync(() => editor.ReconfigureAsync([], [request.ID], context.Context(), context.CancellationToken))
             .ConfigureAwait(false);
         var answer = new MemberRemoveResponse { Header = store.Header(0) };
         answer.Members.AddRange(List().Where(member => member.ID != request.ID));
@@ -71,7 +73,9 @@ internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEd
     )
     {
         await BeginChangeAsync(context).ConfigureAwait(false);
-        await TryAsync(() => editor.UpdateAsync(request.ID, request.PeerURLs, context.CancellationToken))
+        await TryAsync(() =>
+                editor.UpdateAsync(request.ID, request.PeerURLs, context.Context(), context.CancellationToken)
+            )
             .ConfigureAwait(false);
         var answer = new MemberUpdateResponse { Header = store.Header(0) };
         answer.Members.AddRange(List());
@@ -84,7 +88,8 @@ internal sealed class ClusterService(EtcdStore store, ICluster cluster, MemberEd
     )
     {
         await BeginChangeAsync(context).ConfigureAwait(false);
-        await TryAsync(() => editor.PromoteAsync(request.ID, context.CancellationToken)).ConfigureAwait(false);
+        await TryAsync(() => editor.PromoteAsync(request.ID, context.Context(), context.CancellationToken))
+            .ConfigureAwait(false);
         var answer = new MemberPromoteResponse { Header = store.Header(0) };
         answer.Members.AddRange(List());
         return answer;

@@ -72,7 +72,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             .LeaseAsync(store, caller, holder.Lease, context.CancellationToken)
             .ConfigureAwait(false);
         var put = new PutOperation(holder.Key.Memory, request.Value.Memory) { Lease = lease };
-        var revision = await PutAsLeaderAsync(caller, put, holder.Rev, context.CancellationToken).ConfigureAwait(false);
+        var revision = await PutAsLeaderAsync(caller, put, holder.Rev, context).ConfigureAwait(false);
         return new ProclaimResponse { Header = store.Header(revision) };
     }
 
@@ -86,7 +86,9 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             [new DeleteOperation(KeyRange.Single(holder.Key.Memory))],
             []
         );
-        var (_, revision) = await store.WriteAsync(caller, resign, context.CancellationToken).ConfigureAwait(false);
+        var (_, revision) = await store
+            .WriteAsync(caller, resign, context.CancellationToken, context.GetHttpContext())
+            .ConfigureAwait(false);
         return new ResignResponse { Header = store.Header(revision) };
     }
 
@@ -272,7 +274,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
         Caller? caller,
         PutOperation put,
         long createRevision,
-        CancellationToken cancellation
+        ServerCallContext context
     )
     {
         var write = new TransactionOperation(
@@ -280,7 +282,9 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             [put],
             []
         );
-        var (result, revision) = await store.WriteAsync(caller, write, cancellation).ConfigureAwait(false);
+        var (result, revision) = await store
+            .WriteAsync(caller, write, context.CancellationToken, context.GetHttpContext())
+            .ConfigureAwait(false);
         return result.Succeeded ? revision : throw EtcdErrors.ElectionNotLeader();
     }
 

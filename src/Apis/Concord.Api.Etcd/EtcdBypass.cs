@@ -17,7 +17,7 @@ namespace Concord.Api.Etcd;
 /// </summary>
 /// <remarks>
 /// It takes no call that has to wait for a place. Its calls have no address, so all users would wait in one queue, and
-/// one user could fill that queue.
+/// one user could fill that queue. An audited write needs its address too.
 /// </remarks>
 /// <param name="atOnceMax">
 /// The maximum number of calls in progress. They do not count towards the memory of their address.
@@ -115,7 +115,10 @@ internal sealed class EtcdBypass(
     /// <summary>True if a read of the range is short, whatever its limit and its order are.</summary>
     public static bool IsShort(KeySpaceView view, KeyRange range) => view.HasAtMost(range, KeysMax, BytesMax);
 
-    private static bool IsShort(DeleteRangeRequest request) => request is { PrevKv: false, RangeEnd.IsEmpty: true };
+    private static bool IsShort(DeleteRangeRequest request) =>
+        request is { PrevKv: false, RangeEnd.IsEmpty: true } && !RawWrites.IsAudited(request.Key.Span);
+
+    private static bool IsShort(PutRequest request) => !request.PrevKv && !RawWrites.IsAudited(request.Key.Span);
 
     private bool IsShort(RangeRequest request, Caller? caller)
     {
@@ -146,7 +149,7 @@ internal sealed class EtcdBypass(
         {
             var isShort = branch[i] switch
             {
-                { RequestPut.PrevKv: false } => true,
+                { RequestPut: { } put } => IsShort(put),
                 { RequestDeleteRange: { } delete } => IsShort(delete),
                 { RequestRange: { } range } => ++reads <= ReadsPerBranchMax && IsShort(range, caller),
                 _ => false,
@@ -299,7 +302,7 @@ internal sealed class EtcdBypass(
 
     /// <summary>A put waits directly for the store, because each further asynchronous method needs an object.</summary>
     private sealed class PutMethod(EtcdBypass owner, GrpcCallCount count, KvService calls, IStore store)
-        : Method<PutRequest>(owner, count, PutRequest.Parser, static (request, _) => !request.PrevKv)
+        : Method<PutRequest>(owner, count, PutRequest.Parser, static (request, _) => IsShort(request))
     {
         protected override async Task AnswerAsync(PutRequest request, Caller? caller, BypassOutput output, int stream)
         {

@@ -225,10 +225,11 @@ public sealed class EtcdStore(
     public async ValueTask<(TransactionResult Result, long Revision)> WriteAsync(
         Caller? caller,
         TransactionOperation transaction,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        HttpContext? http = null
     )
     {
-        var result = await ProposeAsync(new WriteCommand(transaction) { Caller = caller }, cancellation)
+        var result = await ProposeAsync(RawWrites.Command(transaction, caller, http), cancellation)
             .ConfigureAwait(false);
         return ((TransactionResult)result.Result!, result.Revision);
     }

@@ -50,14 +50,14 @@ public sealed class KvService(EtcdStore store, KvResponseMemory? responses = nul
     public async ValueTask<PutResponse> PutAsync(PutRequest request, HttpContext? http, CancellationToken cancellation)
     {
         var result = await store
-            .ProposeAsync(CommandOf(request, store.Enter(http)), cancellation)
+            .ProposeAsync(CommandOf(request, store.Enter(http), http), cancellation)
             .ConfigureAwait(false);
         return EtcdAnswers.ToAnswer((PutResult)result.Result!, store.Header(result.Revision));
     }
 
     /// <inheritdoc cref="EtcdStore.BeginProposal"/>
     public ValueTask<CommandResult> BeginPut(PutRequest request, Caller? caller) =>
-        store.BeginProposal(CommandOf(request, caller), isBrief: true, CancellationToken.None);
+        store.BeginProposal(CommandOf(request, caller, null), isBrief: true, CancellationToken.None);
 
     public async ValueTask<DeleteRangeResponse> DeleteRangeAsync(
         DeleteRangeRequest request,
@@ -68,7 +68,7 @@ public sealed class KvService(EtcdStore store, KvResponseMemory? responses = nul
     {
         caller ??= store.Enter(http);
         var operation = EtcdRequests.Read(request, store.Limits.Operations);
-        var write = new WriteCommand(operation) { Caller = caller };
+        var write = RawWrites.Command(operation, caller, http);
         var proposal =
             operation is { ReturnPrevious: true, Range.IsSingle: false }
                 ? ProposeMeasuredAsync(write, new([], [operation], []), http, cancellation)
@@ -105,7 +105,7 @@ public sealed class KvService(EtcdStore store, KvResponseMemory? responses = nul
                 StoredSecrets.RequireNoComparison(store.View, caller, transaction);
             }
 
-            var write = new WriteCommand(transaction) { Caller = caller };
+            var write = RawWrites.Command(transaction, caller, http);
             var proposal = isSmall
                 ? store.ProposeAsync(write, isBrief: http is null, cancellation)
                 : ProposeMeasuredAsync(write, transaction, http, cancellation);
@@ -263,8 +263,8 @@ public sealed class KvService(EtcdStore store, KvResponseMemory? responses = nul
         return new CompactionResponse { Header = store.Header(result.Revision) };
     }
 
-    private WriteCommand CommandOf(PutRequest request, Caller? caller) =>
-        new(EtcdRequests.Read(request, store.Limits.Operations)) { Caller = caller };
+    private WriteCommand CommandOf(PutRequest request, Caller? caller, HttpContext? http) =>
+        RawWrites.Command(EtcdRequests.Read(request, store.Limits.Operations), caller, http);
 
     private static bool NamesRevision(Operation operation) =>
         operation is TransactionOperation transaction

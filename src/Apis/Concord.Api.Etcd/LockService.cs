@@ -69,7 +69,11 @@ internal sealed class LockService(EtcdStore store, IHostApplicationLifetime life
             throw EtcdErrors.EmptyKey();
         }
 
-        var delete = new WriteCommand(new DeleteOperation(KeyRange.Single(request.Key.Memory))) { Caller = caller };
+        var delete = RawWrites.Command(
+            new DeleteOperation(KeyRange.Single(request.Key.Memory)),
+            caller,
+            context.GetHttpContext()
+        );
         var result = await store.ProposeAsync(delete, context.CancellationToken).ConfigureAwait(false);
         return new UnlockResponse { Header = store.Header(result.Revision) };
     }

@@ -1,6 +1,7 @@
 using Concord.Api.Errors;
 using Concord.Api.Etcd.Alarms;
 using Concord.EtcdBackend;
+using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -20,6 +21,7 @@ public sealed class MaintenanceService(
     Downgrades downgrades,
     ManualAlarms alarms,
     BackupLimit backups,
+    RescueAudit audit,
     ServerOptions options
 ) : Maintenance.MaintenanceBase
 {
@@ -105,18 +107,13 @@ public sealed class MaintenanceService(
             case AlarmRequest.Types.AlarmAction.Activate when Enum.IsDefined(request.Alarm):
                 if (request.Alarm != AlarmType.None)
                 {
-                    answer.Alarms.Add(
-                        await alarms.RaiseAsync(caller, alarm, context.CancellationToken).ConfigureAwait(false)
-                    );
+                    answer.Alarms.Add(await alarms.RaiseAsync(caller, alarm, context).ConfigureAwait(false));
                 }
 
                 break;
             case AlarmRequest.Types.AlarmAction.Deactivate:
                 // The answer lists the alarms that were disarmed.
-                if (
-                    await alarms.DisarmAsync(caller, alarm, context.CancellationToken).ConfigureAwait(false) is
-                    { } disarmed
-                )
+                if (await alarms.DisarmAsync(caller, alarm, context).ConfigureAwait(false) is { } disarmed)
                 {
                     answer.Alarms.Add(disarmed);
                 }
@@ -174,7 +171,7 @@ public sealed class MaintenanceService(
         IServerStreamWriter<SnapshotResponse> responseStream,
         ServerCallContext context
     ) =>
-        backups.RunAsync(isFurther =>
+        backups.RunAsync(async isFurther =>
         {
             // A single backup must always be possible, so only further ones count.
             if (isFurther)
@@ -182,7 +179,8 @@ public sealed class MaintenanceService(
                 GrpcCharges.Retain(context.GetHttpContext(), BackendStream.KeptBytes(store.View));
             }
 
-            return BackendStream.SendAsync(
+            await audit.RecordAsync(new("backup.save", "") { Detail = "etcd's format" }, context.Context());
+            await BackendStream.SendAsync(
                 maintenance,
                 cluster,
                 store.Raw.Time,
@@ -209,6 +207,7 @@ public sealed class MaintenanceService(
         {
             try
             {
+                await audit.RecordAsync(new("member.lead", $"{request.TargetID:x}"), context.Context());
                 await cluster.HandOverAsync(request.TargetID, context.CancellationToken).ConfigureAwait(false);
             }
             catch (StoreException exception)

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Concord.Api.Native.Audit;
 using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Registry.Rest;
 using Concord.Api.Native.Rest;
@@ -48,6 +49,7 @@ public static class NativeApi
             .AddEndpointFilter(routes.ServiceProvider.GetRequiredService<JsonResponseFilter>().FilterAsync)
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status404NotFound);
+        AuditRest.Map(v1);
         RegistryRest.Map(v1);
         ConfigsRest.Map(v1);
     }

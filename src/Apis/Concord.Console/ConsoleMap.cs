@@ -2,6 +2,7 @@ using Concord.WebConsole.Hosting;
 using Concord.WebConsole.Identity;
 using Concord.WebConsole.Pages.Access;
 using Concord.WebConsole.Pages.Applications;
+using Concord.WebConsole.Pages.Auditing;
 using Concord.WebConsole.Pages.Configurations;
 using Concord.WebConsole.Pages.Documents;
 using Concord.WebConsole.Pages.Home;
@@ -54,6 +55,7 @@ public static class ConsoleMap
         PairPage.Map(pages);
         MembersPage.Map(pages);
         AccessPage.Map(pages);
+        AuditPage.Map(pages);
         SearchPage.Map(pages);
         pages.Get("{**rest}", static visit =>
             visit.ShowAsync<Shared.ProblemPage>(

@@ -25,6 +25,8 @@ namespace Concord.Cli.Output;
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ErrorDocument))]
 [JsonSerializable(typeof(ApplicationList))]
+[JsonSerializable(typeof(Audit.AuditList))]
+[JsonSerializable(typeof(Mvcc.Audit.AuditVerdict))]
 [JsonSerializable(typeof(ConfigurationList))]
 [JsonSerializable(typeof(DraftList))]
 [JsonSerializable(typeof(DiscardedDrafts))]

@@ -76,9 +76,10 @@ internal sealed class RestoreCommand : CliCommand
         using (var progress = new Progress(call.Host, "restoring"))
         {
             using var etcd = EtcdCopy.TryOpen(path);
-            view = etcd is null
+            var space = etcd is null
                 ? ReadConcord(call, path, identity, progress, stop)
                 : ReadEtcd(call, etcd, progress, stop);
+            view = WithAuditEntry(space, identity);
             directory.Fill(identity, membership, view, progress, stop);
         }
 
@@ -86,7 +87,7 @@ internal sealed class RestoreCommand : CliCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private KeySpaceView ReadConcord(
+    private KeySpace ReadConcord(
         Invocation call,
         SnapshotPath path,
         MemberIdentity identity,
@@ -129,7 +130,7 @@ internal sealed class RestoreCommand : CliCommand
     /// The history continues where it was, as with etcd's own tool. A migration stops all writes first, so the
     /// revisions that clients know stay valid. A return to an older backup needs --bump-revision.
     /// </summary>
-    private KeySpaceView ReadEtcd(Invocation call, EtcdCopy copy, Progress progress, CancellationToken stop)
+    private KeySpace ReadEtcd(Invocation call, EtcdCopy copy, Progress progress, CancellationToken stop)
     {
         if (!call.Get(_skipHash))
         {
@@ -171,13 +172,34 @@ internal sealed class RestoreCommand : CliCommand
     /// A region decides about shared values together with others, which rely on everything that it has promised. The
     /// backup does not have the newest promises, and the original may still run. So the new cluster is not a region.
     /// </summary>
-    private static KeySpaceView WithoutRegions(KeySpace space)
+    private static KeySpace WithoutRegions(KeySpace space)
     {
         foreach (var key in RegionKeys.Membership)
         {
             var bytes = Encoding.UTF8.GetBytes(key);
             var range = key.EndsWith('/') ? KeyRange.Prefix(bytes) : KeyRange.Single(bytes);
             space.Apply(new WriteCommand(new DeleteOperation(range)) { Caller = Caller.Server });
+        }
+
+        return space;
+    }
+
+    /// <summary>
+    /// Marks where the audit log parts from that of the old cluster. Each member restores alone and must get the same
+    /// state, so the entry cannot have the present time.
+    /// </summary>
+    private static KeySpaceView WithAuditEntry(KeySpace space, MemberIdentity identity)
+    {
+        if (space.View.Audit.Newest is { } newest)
+        {
+            var audit = new AuditEvent("backup.restore", $"cluster {MemberArguments.Hex(identity.ClusterId)}")
+            {
+                Detail = "at some time after the entry before",
+                TimeUnixMs = newest.Event.TimeUnixMs,
+            };
+            space.Apply(
+                new WriteCommand(new TransactionOperation([], [], [])) { Caller = Caller.Server, Audit = audit }
+            );
         }
 
         return space.Publish();

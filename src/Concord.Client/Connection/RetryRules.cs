@@ -33,6 +33,8 @@ internal static class RetryRules
         "/etcdserverpb.Auth/UserList",
         "/etcdserverpb.Auth/RoleGet",
         "/etcdserverpb.Auth/RoleList",
+        "/concord.v1.Audit/ListAudit",
+        "/concord.v1.Audit/VerifyAudit",
         "/concord.v1.Configs/ListApplications",
         "/concord.v1.Configs/Search",
         "/concord.v1.Configs/ListConfigurations",

@@ -1,5 +1,6 @@
 using Concord.Api;
 using Concord.Api.Errors;
+using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.InProcess;
 using Concord.Operations;
@@ -16,7 +17,8 @@ internal sealed class AdministrationService(
     IStoreMaintenance maintenance,
     ICluster cluster,
     MemberEditor editor,
-    BackupLimit backups
+    BackupLimit backups,
+    RescueAudit audit
 ) : Protocol.V1.Cluster.ClusterBase
 {
     public override async Task<ListMembersResponse> ListMembers(ListMembersRequest request, ServerCallContext context)
@@ -39,7 +41,7 @@ internal sealed class AdministrationService(
                 {
                     await store.RequireRootAsync(context).ConfigureAwait(false);
                     return await editor
-                        .ReconfigureAsync(add, request.Remove, context.CancellationToken)
+                        .ReconfigureAsync(add, request.Remove, context.Context(), context.CancellationToken)
                         .ConfigureAwait(false);
                 },
                 "List the members before you repeat the change."
@@ -69,7 +71,7 @@ internal sealed class AdministrationService(
         }
 
         await backups
-            .RunAsync(isFurther =>
+            .RunAsync(async isFurther =>
             {
                 // Each backup encodes all users and roles at once. A single backup must always be possible.
                 if (isFurther)
@@ -77,7 +79,8 @@ internal sealed class AdministrationService(
                     GrpcCharges.Retain(context.GetHttpContext(), store.View.Auth.SizeBytes);
                 }
 
-                return SnapshotStream.SendAsync(store, maintenance, responseStream, context.CancellationToken);
+                await audit.RecordAsync(new("backup.save", ""), context.Context());
+                await SnapshotStream.SendAsync(store, maintenance, responseStream, context.CancellationToken);
             })
             .ConfigureAwait(false);
     }

@@ -12,6 +12,7 @@ internal static class AdministrationSlice
     {
         services.AddSingleton<MemberEditor>();
         services.AddSingleton<BackupLimit>();
+        services.AddSingleton<RescueAudit>();
         services.AddSingleton<AdministrationService>();
         services.AddSingleton<EngineKeeper>();
         services.AddHostedService(static provider => provider.GetRequiredService<EngineKeeper>());

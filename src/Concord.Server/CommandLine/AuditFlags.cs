@@ -22,6 +22,14 @@ internal static class AuditFlags
                 FlagValue.Number(text, 0, 36_500, ref o, static (o, v) => o with { AuditRetentionDays = (int)v })
         ),
         new(
+            "audit-to-log",
+            "",
+            "Also write each audit entry to the server's log, as JSON, for a collector",
+            o => o.LogsAudit ? "true" : "false",
+            static (ref o, text) =>
+                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) => o with { LogsAudit = v == "true" })
+        ),
+        new(
             "defer-new-features",
             "",
             "Keep a downgrade possible: the cluster has no audit log, and refuses the features that the previous "

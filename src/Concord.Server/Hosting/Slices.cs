@@ -3,6 +3,7 @@ using Concord.Api;
 using Concord.Api.Etcd;
 using Concord.Api.Etcd.Json;
 using Concord.Api.Native;
+using Concord.Api.Native.Audit;
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Regions;
 using Concord.Api.Native.Registry;
@@ -56,6 +57,7 @@ internal static class Slices
         services.AddSingleton<RequestCounter>(GrpcCharges.ChargeMessage);
         services.AddAuth(options);
         services.AddAdministration();
+        services.AddAudit(options);
         services.AddEtcdApi();
         services.AddGateway();
         services.AddNativeApi();
@@ -97,6 +99,7 @@ internal static class Slices
         routes.MapRegions();
         routes.MapEtcdApi();
         routes.MapGateway();
+        routes.MapAudit();
         routes.MapGossip();
         routes.MapRegistry();
         routes.MapRest();

@@ -2,10 +2,12 @@ using Concord.Admission;
 using Concord.Api;
 using Concord.Api.Errors;
 using Concord.Gossip;
+using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.InProcess;
 using Concord.Members;
 using Concord.Members.Keys;
+using Concord.Mvcc;
 using Concord.Protocol.V1;
 using Concord.Store;
 using Google.Protobuf;
@@ -186,6 +188,8 @@ internal sealed class GossipService(
             if (operation != Concord.Members.Keys.KeyringOperation.List)
             {
                 await store.RequireRootAsync(context);
+                var audit = new AuditEvent("keyring.change", "") { Detail = $"requested: {operation}" };
+                await store.RecordAsync(audit.By(context.Context()), context.CancellationToken);
             }
 
             var key = operation == Concord.Members.Keys.KeyringOperation.Add ? GossipKey.Of(request.Key.Span) : null;

@@ -28,6 +28,7 @@ internal sealed class ConsoleServer(
     CallerAuthenticator callers,
     ConsoleSessions sessions,
     AuthRoom room,
+    SignInAudit audit,
     ConsoleChanges news,
     LeaderMonitor leader,
     FleetInstances fleet,
@@ -134,11 +135,22 @@ internal sealed class ConsoleServer(
         }
     }
 
-    public async ValueTask<string> SignInAsync(ProvenPerson person, CancellationToken cancellation)
+    public async ValueTask<string> SignInAsync(HttpContext http, ProvenPerson person)
     {
+        var (user, address) = (ConsoleSessions.ProviderPrefix + person.Name, ForwardedClient.AddressOf(http));
         try
         {
-            return await new ProviderUsers(store, sessions, room, options.Oidc).SignInAsync(person, cancellation);
+            var session = await new ProviderUsers(store, sessions, room, options.Oidc).SignInAsync(
+                person,
+                http.RequestAborted
+            );
+            audit.Succeeded(user, address, "oidc");
+            return session;
+        }
+        catch (RpcException)
+        {
+            audit.Failed(user, address, "oidc");
+            throw;
         }
         catch (StoreException e)
         {

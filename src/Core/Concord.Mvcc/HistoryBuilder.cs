@@ -1,3 +1,4 @@
+using Concord.Mvcc.Audit;
 using Concord.Mvcc.Tree;
 
 namespace Concord.Mvcc;
@@ -23,6 +24,8 @@ public sealed class HistoryBuilder
         Require(compactedRevision >= 0, $"the compaction revision is {compactedRevision}");
         _compactedRevision = compactedRevision;
     }
+
+    public AuditLog Audit { get; init; } = AuditLog.Empty;
 
     /// <summary>The revision reached so far.</summary>
     public long Revision => Math.Max(Math.Max(1, _compactedRevision), _last.Revision);
@@ -121,6 +124,7 @@ public sealed class HistoryBuilder
             CompactedRevision = markCompacted ? revision : _compactedRevision,
             SizeBytes = _sizeBytes,
             ReplacedBytes = _replacedBytes,
+            Audit = Audit,
         };
         return new(editor);
     }

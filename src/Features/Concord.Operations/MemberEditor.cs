@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using Concord.Mvcc;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Replica;
@@ -36,6 +37,7 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
     public async Task<IReadOnlyList<ulong>> ReconfigureAsync(
         IReadOnlyList<MemberAddition> add,
         IReadOnlyList<ulong> remove,
+        RequestContext request,
         CancellationToken cancellation
     )
     {
@@ -76,12 +78,13 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
             info.Add(id, new("", urls, [], BecomesVoter: !one.IsLearner, new(one.Replaces)));
         }
 
-        await ChangeAsync(changes, info, [], cancellation).ConfigureAwait(false);
+        var audit = Describe([.. info.Values], [.. remove.Select(id => Find(members, id))]);
+        await ChangeAsync(audit.By(request), changes, info, [], cancellation).ConfigureAwait(false);
         return [.. info.Keys.Select(id => id.Value)];
     }
 
     /// <summary>Gives a learner its vote. The member that it replaces is removed in the same step.</summary>
-    public async Task PromoteAsync(ulong id, CancellationToken cancellation)
+    public async Task PromoteAsync(ulong id, RequestContext request, CancellationToken cancellation)
     {
         var member = Find(await ListAsync(cancellation).ConfigureAwait(false), id);
         if (!member.IsLearner)
@@ -99,6 +102,7 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
         // them yet.
         var known = InfoOf(member);
         await ChangeAsync(
+                new AuditEvent("member.promote", NameOf(member)).By(request),
                 changes,
                 new() { [new(id)] = known with { BecomesVoter = false, Replaces = MemberId.None } },
                 new() { [new(id)] = known },
@@ -108,7 +112,12 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
     }
 
     /// <summary>Changes the peer addresses of a member.</summary>
-    public async Task UpdateAsync(ulong id, IReadOnlyList<string> peerUrls, CancellationToken cancellation)
+    public async Task UpdateAsync(
+        ulong id,
+        IReadOnlyList<string> peerUrls,
+        RequestContext request,
+        CancellationToken cancellation
+    )
     {
         var members = await ListAsync(cancellation).ConfigureAwait(false);
         var member = Find(members, id);
@@ -118,6 +127,7 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
         );
         var known = InfoOf(member);
         await ChangeAsync(
+                new AuditEvent("member.update", NameOf(member)) { Detail = string.Join(", ", urls) }.By(request),
                 [],
                 new() { [new(id)] = known with { PeerUrls = urls } },
                 new() { [new(id)] = known },
@@ -131,6 +141,47 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
 
     private static MemberInfo InfoOf(ClusterMember member) =>
         new(member.Name, member.PeerUrls, member.ClientUrls, member.BecomesVoter, new(member.Replaces));
+
+    private static string NameOf(ClusterMember member) => $"{member.Name} {Hex(member.Id)}".TrimStart();
+
+    private static AuditEvent Describe(MemberInfo[] added, ClusterMember[] removed)
+    {
+        var replaced = added
+            .Where(static one => one.Replaces != MemberId.None)
+            .Select(static one => Hex(one.Replaces.Value));
+        var leaving = string.Join(", ", removed.Select(NameOf).Concat(replaced));
+        return added.Length == 0
+            ? new("member.remove", leaving)
+            : new("member.add", string.Join(", ", added.SelectMany(static one => one.PeerUrls)))
+            {
+                Detail = leaving.Length > 0 ? $"instead of {leaving}" : "",
+            };
+    }
+
+    /// <summary>
+    /// A change of members is no command, so it cannot carry its audit entry. The entry commits first: then no change
+    /// lacks one, not even the removal of this member.
+    /// </summary>
+    private async Task ChangeAsync(
+        AuditEvent audit,
+        List<MemberChange> changes,
+        Dictionary<MemberId, MemberInfo> info,
+        Dictionary<MemberId, MemberInfo> known,
+        CancellationToken cancellation
+    )
+    {
+        await replica.RecordAsync(audit, cancellation).ConfigureAwait(false);
+        try
+        {
+            await ChangeAsync(changes, info, known, cancellation).ConfigureAwait(false);
+        }
+        catch (StoreException error) when (IsAboutHeard(error.Failure) || error.Failure == StoreFailure.InvalidChange)
+        {
+            var refusal = audit with { Action = "member.refuse", Detail = error.Message };
+            await replica.RecordAsync(refusal, cancellation).ConfigureAwait(false);
+            throw;
+        }
+    }
 
     /// <param name="known">What the list of members showed for the members in <paramref name="info"/>.</param>
     private async Task ChangeAsync(

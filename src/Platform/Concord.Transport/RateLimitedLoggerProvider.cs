@@ -11,7 +11,7 @@ namespace Concord.Transport;
 /// </summary>
 /// <remarks>
 /// Messages are of one kind if they have the same category and the same id. Debug messages and critical messages are
-/// always written.
+/// always written. So are audit entries, which are JSON in plain ASCII.
 /// </remarks>
 [ProviderAlias("Console")]
 internal sealed class RateLimitedLoggerProvider : ILoggerProvider, ISupportExternalScope
@@ -40,7 +40,9 @@ internal sealed class RateLimitedLoggerProvider : ILoggerProvider, ISupportExter
     }
 
     public ILogger CreateLogger(string categoryName) =>
-        new Logger(this, categoryName, _inner.CreateLogger(categoryName));
+        categoryName == "Concord.Audit"
+            ? _inner.CreateLogger(categoryName)
+            : new Logger(this, categoryName, _inner.CreateLogger(categoryName));
 
     public void SetScopeProvider(IExternalScopeProvider scopeProvider) =>
         (_inner as ISupportExternalScope)?.SetScopeProvider(scopeProvider);

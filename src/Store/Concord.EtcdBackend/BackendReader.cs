@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Concord.EtcdBackend.Bolt;
 using Concord.Mvcc;
+using Concord.Mvcc.Audit;
 using Concord.Protocol.Etcd;
 using Google.Protobuf;
 
@@ -85,7 +86,7 @@ public sealed class BackendReader
     /// <param name="progress">Called with the approximate number of bytes read.</param>
     public HistoryBuilder ReadHistory(Action<long> progress, CancellationToken cancellation)
     {
-        var history = new HistoryBuilder(CompactedRevision);
+        var history = new HistoryBuilder(CompactedRevision) { Audit = ReadAudit() };
         for (var pairs = _file.Open(BucketName.Lease); pairs?.MoveNext() == true; )
         {
             var lease = Parse(Protocol.EtcdBackend.Lease.Parser, pairs.Value, "lease");
@@ -108,6 +109,17 @@ public sealed class BackendReader
                     + "Stop the etcd that it belongs to, or use 'etcdctl snapshot save'."
             )
             : history;
+    }
+
+    private AuditLog ReadAudit()
+    {
+        var entries = new List<byte[]>();
+        for (var pairs = _file.Open(BucketName.Audit); pairs?.MoveNext() == true; )
+        {
+            entries.Add(pairs.Value.ToArray());
+        }
+
+        return AuditLog.Load(entries);
     }
 
     private static void Add(HistoryBuilder history, BoltCursor change)

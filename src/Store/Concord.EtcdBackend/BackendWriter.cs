@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Concord.EtcdBackend.Bolt;
 using Concord.Mvcc;
+using Concord.Mvcc.Audit;
 using Google.Protobuf;
 
 namespace Concord.EtcdBackend;
@@ -53,6 +54,7 @@ public sealed class BackendWriter
                     BucketName.AuthRoles,
                     state.Auth.Roles.Select(role => KeyValuePair.Create(role.Name.ToByteArray(), role.ToByteArray()))
                 ),
+                .. Audit(state.View.Audit),
             ],
             cancellation
         );
@@ -69,6 +71,17 @@ public sealed class BackendWriter
         KeyValuePair<byte[], byte[]>[] all = [.. pairs];
         return new(name, () => new SortedPairs(all));
     }
+
+    private static BoltBucket[] Audit(AuditLog log) =>
+        log.Count == 0
+            ? []
+            :
+            [
+                Bucket(
+                    BucketName.Audit,
+                    log.Encoded.Select((entry, i) => KeyValuePair.Create(Number((ulong)i), entry))
+                ),
+            ];
 
     private static IEnumerable<KeyValuePair<byte[], byte[]>> Meta(BackendState state)
     {

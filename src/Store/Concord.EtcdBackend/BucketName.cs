@@ -28,6 +28,9 @@ internal static class BucketName
     /// <summary>Role name to authpb.Role.</summary>
     public const string AuthRoles = "authRoles";
 
+    /// <summary>Position (8 bytes, big-endian) to an entry of Concord's audit log. etcd ignores it.</summary>
+    public const string Audit = "concord_audit";
+
     public static class MetaKey
     {
         public const string ConsistentIndex = "consistent_index";

@@ -1,3 +1,4 @@
+using System.Net;
 using Concord.Mvcc;
 
 namespace Concord.Replica;
@@ -19,11 +20,18 @@ internal static class AuditStamp
             Reason = Cut(audit.Reason),
             User = Cut(audit.User),
             Author = Cut(audit.Author),
+            Address = Readable(audit.Address),
             Member = options.Identity.Name,
             TimeUnixMs = now,
             Options = audit.Options with { KeepBytes = options.AuditRetentionBytes, KeepSinceUnixMs = since },
         };
     }
+
+    /// <summary>Requests name an IPv6 client by the hex digits of its network.</summary>
+    private static string Readable(string address) =>
+        address.Length == 16 && address.All(char.IsAsciiHexDigit)
+            ? $"{new IPAddress(Convert.FromHexString(address.PadRight(32, '0')))}/64"
+            : address;
 
     private static string Cut(string text) => text.Length <= CharactersMax ? text : $"{text[..CharactersMax]}…";
 }

@@ -27,6 +27,8 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
     /// </summary>
     private static readonly string[] Users =
     [
+        "concord.v1.Audit/ListAudit",
+        "concord.v1.Audit/VerifyAudit",
         "concord.v1.Cluster/ListMembers",
         "concord.v1.Gossip/ListGossipMembers",
         "etcdserverpb.Auth/RoleGet",

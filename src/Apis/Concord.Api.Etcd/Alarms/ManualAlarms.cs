@@ -3,6 +3,7 @@ using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.Etcd;
 using Concord.Store;
+using Grpc.Core;
 
 namespace Concord.Api.Etcd.Alarms;
 
@@ -13,17 +14,17 @@ namespace Concord.Api.Etcd.Alarms;
 public sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) : BackgroundService
 {
     /// <summary>Returns the alarm. If it is already active, nothing changes.</summary>
-    public async Task<AlarmMember> RaiseAsync(Caller? caller, AlarmMember alarm, CancellationToken cancellation)
+    public async Task<AlarmMember> RaiseAsync(Caller? caller, AlarmMember alarm, ServerCallContext call)
     {
-        await WriteAsync(new PutOperation(AlarmList.KeyOf(alarm), default), caller, cancellation).ConfigureAwait(false);
+        await WriteAsync(new PutOperation(AlarmList.KeyOf(alarm), default), caller, call).ConfigureAwait(false);
         return alarm;
     }
 
     /// <summary>Returns the alarm if somebody had raised it, otherwise null.</summary>
-    public async Task<AlarmMember?> DisarmAsync(Caller? caller, AlarmMember alarm, CancellationToken cancellation)
+    public async Task<AlarmMember?> DisarmAsync(Caller? caller, AlarmMember alarm, ServerCallContext call)
     {
         var result = (DeleteResult)
-            await WriteAsync(new DeleteOperation(KeyRange.Single(AlarmList.KeyOf(alarm))), caller, cancellation)
+            await WriteAsync(new DeleteOperation(KeyRange.Single(AlarmList.KeyOf(alarm))), caller, call)
                 .ConfigureAwait(false);
         return result.Deleted > 0 ? alarm : null;
     }
@@ -58,13 +59,13 @@ public sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) : 
         }
     }
 
-    private async Task<OperationResult> WriteAsync(Operation operation, Caller? caller, CancellationToken cancellation)
+    private async Task<OperationResult> WriteAsync(Operation operation, Caller? caller, ServerCallContext call)
     {
         CommandResult result;
         try
         {
             result = await store
-                .ProposeAnywayAsync(new WriteCommand(operation) { Caller = caller }, cancellation)
+                .ProposeAnywayAsync(RawWrites.Command(operation, caller, call.GetHttpContext()), call.CancellationToken)
                 .ConfigureAwait(false);
         }
         catch (StoreException error)

@@ -1,6 +1,8 @@
 using Concord.Api.Errors;
 using Concord.Api.Native.Rpc;
 using Concord.Documents.Model;
+using Concord.Http;
+using Concord.Mvcc;
 using Concord.Operations;
 using Concord.Paxos;
 using Concord.Protocol.V1;
@@ -37,12 +39,15 @@ public sealed class RegionsService(
             var present = regions.List.Regions;
             if (request.Leave || present is [var last] && last.Name == request.Remove)
             {
+                await RecordAsync("region.leave", regions.Here?.Name ?? "", context).ConfigureAwait(false);
                 await regions.LeaveAsync(context.CancellationToken).ConfigureAwait(false);
                 return List();
             }
 
             var wanted = request.Add is { } add ? Of(add) : null;
             var here = await HereAsync(request, context.CancellationToken).ConfigureAwait(false);
+            await RecordAsync(wanted is null ? "region.remove" : "region.add", wanted?.Name ?? request.Remove, context)
+                .ConfigureAwait(false);
             var hasChanged = await regions
                 .ChangeAsync(
                     known => wanted is null ? Without(known, request.Remove) : With(known, wanted),
@@ -131,11 +136,20 @@ public sealed class RegionsService(
         TryAsync(async () =>
         {
             await store.RequireRootAsync(context).ConfigureAwait(false);
+            await RecordAsync("region.publish", $"{request.Application}/{request.Environment}", context)
+                .ConfigureAwait(false);
             var value = await releases
                 .SpreadAsync(request.Application, request.Environment, context.CancellationToken)
                 .ConfigureAwait(false);
             return new Protocol.V1.GlobalValue { Version = value.Version };
         });
+
+    /// <summary>Other clusters take part in these changes, so the request is recorded before it runs.</summary>
+    private Task RecordAsync(string action, string target, ServerCallContext call) =>
+        store.RecordAsync(
+            new AuditEvent(action, target) { Detail = "requested" }.By(call.Context()),
+            call.CancellationToken
+        );
 
     /// <summary>
     /// This region, as the first change needs it. Without a name, the cluster must already be in a group of regions.

@@ -77,7 +77,7 @@ public interface IConsoleServer
 
     /// <summary>A new session for somebody who has signed in at the provider, with the roles of their groups.</summary>
     /// <exception cref="RpcException">They may not sign in, or that could not be checked.</exception>
-    ValueTask<string> SignInAsync(ProvenPerson person, CancellationToken cancellation);
+    ValueTask<string> SignInAsync(HttpContext http, ProvenPerson person);
 
     /// <summary>Takes a place for the stream of an open page, until it is disposed. Null if there is none.</summary>
     IDisposable? TakeLivePlace(HttpContext http, string? user);

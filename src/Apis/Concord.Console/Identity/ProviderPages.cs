@@ -50,7 +50,7 @@ internal static class ProviderPages
         try
         {
             var (person, back) = await provider.ReceiveAsync(visit.Http, visit.Server);
-            Sessions.Begin(visit, await visit.Server.SignInAsync(person, visit.Aborted));
+            Sessions.Begin(visit, await visit.Server.SignInAsync(visit.Http, person));
             await visit.GoTo(Places.Within(back));
         }
         catch (ProviderException e)

@@ -21,5 +21,8 @@ public static class Areas
 
     public static Area Access { get; } = new("Access", "access");
 
-    public static IReadOnlyList<Area> All { get; } = [Home, Applications, Releases, Services, Keys, Cluster, Access];
+    public static Area Audit { get; } = new("Audit", "audit");
+
+    public static IReadOnlyList<Area> All { get; } =
+    [Home, Applications, Releases, Services, Keys, Cluster, Access, Audit];
 }

@@ -12,6 +12,7 @@ internal static class ServerLogging
         LoggerFactory.Create(logging =>
         {
             logging.SetMinimumLevel(options.LogLevel);
+            logging.AddFilter("Concord.Audit", LogLevel.Information);
             if (OtlpExport.IsWanted(options))
             {
                 OtlpExport.Add(logging, options);

@@ -25,8 +25,8 @@ public sealed class AuditLog
 
     public AuditEntry? Newest => Count == 0 ? null : this[Count - 1];
 
-    /// <summary>The entries for a backup, oldest first.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> Encoded => _entries.Select(static one => (ReadOnlyMemory<byte>)one);
+    /// <summary>The entries for a backup, oldest first. The caller must not change them.</summary>
+    public IEnumerable<byte[]> Encoded => _entries;
 
     private AuditEntry this[int index] => AuditEncoding.Decode(_entries[index]);
 

@@ -235,7 +235,8 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             return null;
         }
 
-        new PeerWelcome(PeerRefusal.None, "", _options.Versions.CommonWith(hello.Versions) ?? 0).Encode(answer);
+        var version = _options.Versions.CommonWith(hello.Versions) ?? 0;
+        new PeerWelcome(PeerRefusal.None, "", version).Encode(answer);
         switch (hello.Lane)
         {
             case PeerConnectionKind.Question:
@@ -257,6 +258,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
                 // This runs before the welcome is sent. After the welcome, this side must be able to answer the member,
                 // and may need its new address.
                 TakeAddresses(hello);
+                _senders.GetValueOrDefault(hello.From)?.LastVersion = version;
                 _events.Accepted(hello.From.ToString(), hello.Name, address);
                 return PeerConnectionKind.Messages;
         }

@@ -48,8 +48,14 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
     /// <summary>The protocol version of the connection. 0 while there is none.</summary>
     public int Version => _version;
 
-    /// <summary>The version of the last connection, also after its end. 0 if there was none.</summary>
-    public int LastVersion => _lastVersion;
+    /// <summary>
+    /// The version of the last connection in either direction, also after its end. 0 if there was none.
+    /// </summary>
+    public int LastVersion
+    {
+        get => _lastVersion;
+        set => _lastVersion = value;
+    }
 
     protected PeerRoute Route => route;
 

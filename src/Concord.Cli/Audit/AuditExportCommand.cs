@@ -1,0 +1,29 @@
+using Concord.Cli.Output;
+
+namespace Concord.Cli.Audit;
+
+internal sealed class AuditExportCommand : CliCommand
+{
+    private readonly AuditFilterOptions _filter = new();
+
+    public AuditExportCommand()
+        : base("export", "Print entries as JSON, one on each line, oldest first. Filters leave gaps in the chain.")
+    {
+        _filter.AddTo(this);
+        Add(new OutputOption(OutputFormat.Json) { Description = "With json, errors are JSON too" });
+    }
+
+    public override IReadOnlyList<string> Examples { get; } =
+    ["concord audit export > audit.jsonl", "concord audit export --after 1200 >> audit.jsonl"];
+
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        await foreach (var entry in call.Client.Audit.ReadAsync(_filter.Read(call) with { OldestFirst = true }, stop))
+        {
+            call.WriteJson(entry, OutputJson.Lines.AuditEntry);
+        }
+
+        await AuditCommands.WarnIfOffAsync(call, stop);
+        return ExitCode.Ok;
+    }
+}
