@@ -18,10 +18,17 @@ public sealed class RegistryStore : CallerStore
 
     /// <summary>For the server itself.</summary>
     public RegistryStore(AdmissionControl admission, IStore store, OtherGossip? others = null)
-        : this(store, null, isServer: true, others, admission) { }
+        : this(store, null, isServer: true, others, admission, new()) { }
 
-    private RegistryStore(IStore store, Caller? caller, bool isServer, OtherGossip? others, AdmissionControl admission)
-        : base(store, caller, isServer) => (_others, Admission) = (others, admission);
+    private RegistryStore(
+        IStore store,
+        Caller? caller,
+        bool isServer,
+        OtherGossip? others,
+        AdmissionControl admission,
+        RegistrationBatcher registrations
+    )
+        : base(store, caller, isServer) => (_others, Admission, Registrations) = (others, admission, registrations);
 
     public AdmissionControl Admission { get; }
 
@@ -32,6 +39,10 @@ public sealed class RegistryStore : CallerStore
 
     /// <summary>The user whose permissions are checked; empty: none.</summary>
     public string User => Caller?.User ?? "";
+
+    internal RegistrationBatcher Registrations { get; }
+
+    internal Caller? Proposer => IsServer ? Caller.Server : Caller;
 
     /// <summary>The name of this member among those that share health checks; unique.</summary>
     public string Member() => Store.Status.MemberId.ToString("x", CultureInfo.InvariantCulture);
@@ -57,9 +68,13 @@ public sealed class RegistryStore : CallerStore
     public ValueTask<long> KeepAlive(LeaseId lease, CancellationToken cancellation) =>
         Store.KeepAliveAsync(lease, cancellation);
 
+    /// <summary>Whole seconds, or 0 if there is no such lease.</summary>
+    internal async Task<long> SecondsLeftAsync(LeaseId lease, CancellationToken cancellation) =>
+        (await Store.TimeToLiveAsync(lease, cancellation)).SecondsLeft ?? 0;
+
     /// <summary>The store as one caller may use it.</summary>
     public RegistryStore For(RequestContext request) =>
-        new(Store, request.Caller, isServer: false, _others, Admission)
+        new(Store, request.Caller, isServer: false, _others, Admission, Registrations)
         {
             Context = request,
             IsForPage = request.IsForPage,
@@ -101,6 +116,29 @@ public sealed class RegistryStore : CallerStore
         RegistryPlan plan,
         CancellationToken cancellation,
         AuditEvent? audit = null
+    ) =>
+        await WriteAsync(plan, audit, cancellation) is { Result: TransactionResult { Succeeded: true } } result
+            ? result.Revision
+            : null;
+
+    /// <summary>Writes plans with distinct keys in one command. Each has its own conditions and result.</summary>
+    internal async Task<long?[]> TryWriteEachAsync(RegistryPlan[] plans)
+    {
+        var all = RegistryPlan.Of(
+            [],
+            [.. plans.Select(static one => one.Transaction)],
+            [.. plans.SelectMany(static one => one.Required)]
+        );
+        var isAboutKnown = plans.All(static one => one.IsAboutKnown);
+        var result = await WriteAsync(all with { IsAboutKnown = isAboutKnown }, audit: null, CancellationToken.None);
+        var each = ((TransactionResult)result.Result!).Results;
+        return [.. each.Select(one => one is TransactionResult { Succeeded: true } ? result.Revision : (long?)null)];
+    }
+
+    private async ValueTask<CommandResult> WriteAsync(
+        RegistryPlan plan,
+        AuditEvent? audit,
+        CancellationToken cancellation
     )
     {
         var write = new WriteCommand(plan.Transaction)
@@ -111,8 +149,7 @@ public sealed class RegistryStore : CallerStore
         var result = await ProposeAsync(write, plan.IsAboutKnown, cancellation);
         return result.Error switch
         {
-            StoreError.None => result.Result is TransactionResult { Succeeded: true } ? result.Revision : null,
-
+            StoreError.None => result,
             StoreError.LeaseNotFound => throw new RegistryException(
                 RegistryErrorCode.Expired,
                 "The time to live of the registration ended before it could be written.",
@@ -133,29 +170,32 @@ public sealed class RegistryStore : CallerStore
     {
         while (true)
         {
-            // The id is positive, so that it looks the same to clients in every language.
-            var lease = LeaseOwner.Make(
-                BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))),
-                Caller.Server.User
-            );
-            if (lease.IsNone)
+            var grant = NewGrant(ttlSeconds);
+            if (await TryGrantAsync(grant, isForKnown, cancellation))
             {
-                continue;
-            }
-
-            var result = await ProposeAsync(
-                new LeaseGrantCommand(lease, ttlSeconds) { Caller = Caller.Server },
-                isForKnown,
-                cancellation
-            );
-            if (result.Error != StoreError.LeaseExists)
-            {
-                return result.IsOk
-                    ? lease
-                    : throw new InvalidOperationException($"The store refused a lease: {result.Error}.");
+                return grant.Lease;
             }
         }
     }
+
+    internal static LeaseGrantCommand NewGrant(int ttlSeconds)
+    {
+        var random = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+        return new(LeaseOwner.Make(random, Caller.Server.User), ttlSeconds) { Caller = Caller.Server };
+    }
+
+    /// <summary>False if the id is in use.</summary>
+    internal async ValueTask<bool> TryGrantAsync(
+        LeaseGrantCommand grant,
+        bool isForKnown,
+        CancellationToken cancellation
+    ) =>
+        (await ProposeAsync(grant, isForKnown, cancellation)).Error switch
+        {
+            StoreError.None => true,
+            StoreError.LeaseExists => false,
+            var error => throw new InvalidOperationException($"The store refused a lease: {error}."),
+        };
 
     /// <summary>Ends a lease that nothing needs any more.</summary>
     public async ValueTask RevokeAsync(LeaseId lease, CancellationToken cancellation) =>

@@ -43,38 +43,9 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                 RegistryLimits.TtlSecondsDefault,
                 "ttl_seconds"
             );
-        if (!registration.NeedsRenewal)
-        {
-            return await RegisterAsync(registration, generation, LeaseId.None, 0, cancellation);
-        }
-
-        var isKnown = await CheckAsync(registration, generation, cancellation);
-        return await OnLeaseAsync(
-            ttl,
-            isKnown,
-            lease => RegisterAsync(registration, generation, lease, ttl, cancellation),
-            cancellation
-        );
+        ttl = registration.NeedsRenewal ? ttl : 0;
+        return await RegisterAsync(registration, generation, LeaseId.None, ttl, cancellation);
     }
-
-    /// <summary>
-    /// Checks whether the instance can be registered, so that no lease is granted for a refused registration. True if
-    /// it exists already.
-    /// </summary>
-    public async Task<bool> CheckAsync(Registration registration, long generation, CancellationToken cancellation) =>
-        RegistryPlanner
-            .Register(
-                await store.ReadAsync(cancellation),
-                registration with
-                {
-                    Node = Node,
-                },
-                generation,
-                LeaseId.None,
-                Now,
-                Room
-            )
-            .IsAboutKnown;
 
     /// <summary>The reason why the caller may no longer renew an instance. Null if it may.</summary>
     public RegistryError? Refusal(string service, string id)
@@ -94,32 +65,52 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     public void RequireCaller() => store.State();
 
     /// <summary>Registers an instance on a lease that the caller renews.</summary>
+    /// <param name="lease">With none, an instance that needs a lease gets a new one.</param>
     public async Task<Registered> RegisterAsync(
         Registration registration,
         long generation,
         LeaseId lease,
         int ttlSeconds,
         CancellationToken cancellation
+    ) => (await RegisterAsync(registration, generation, lease, ttlSeconds, tryResume: null, cancellation)).Answer;
+
+    /// <summary>The revision of the answer is that of the heartbeat key.</summary>
+    /// <param name="tryResume">Is offered an unchanged instance. If it accepts, nothing is written.</param>
+    internal async Task<(Registered Answer, LeaseId Lease, bool IsResumed)> RegisterAsync(
+        Registration registration,
+        long generation,
+        LeaseId lease,
+        int ttlSeconds,
+        Func<RegistryInstance, Task<bool>>? tryResume,
+        CancellationToken cancellation
     )
     {
-        RegistryPlan? written = null;
-        var revision = await WriteAsync(
-            state =>
-                written = RegistryPlanner.Register(
-                    state,
-                    registration with
-                    {
-                        Node = Node,
-                    },
-                    generation,
-                    lease,
-                    Now,
-                    Room
-                ),
-            $"{registration.Service}/{registration.Id}",
-            cancellation
-        );
-        return new(written!.Generation, revision.GetValueOrDefault(), ttlSeconds);
+        registration = registration with { Node = Node };
+        var name = (registration.Service, registration.Id);
+        for (var attempt = 0; attempt < RegistryLimits.WriteAttempts; attempt++)
+        {
+            var grant = lease.IsNone && registration.NeedsRenewal ? RegistryStore.NewGrant(ttlSeconds) : null;
+            var used = grant?.Lease ?? lease;
+            var plan = RegistryPlanner.Register(
+                await store.ReadAsync(cancellation),
+                registration,
+                generation,
+                used,
+                Now,
+                Room
+            );
+            if (plan.Unchanged is { BeatRevision: > 0 } known && tryResume is not null && await tryResume(known))
+            {
+                return (new(plan.Generation, known.BeatRevision, ttlSeconds), new(known.Lease), true);
+            }
+
+            if (await store.Registrations.WriteAsync(new(store, name, plan, grant, cancellation)) is { } revision)
+            {
+                return (new(plan.Generation, revision, ttlSeconds), used, false);
+            }
+        }
+
+        throw Contention($"{name.Service}/{name.Id}");
     }
 
     /// <summary>Renews an instance. Returns the seconds until the next renewal is due.</summary>
@@ -158,7 +149,7 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
 
         return left > 0
             ? await ReviveAsync(new(known.Lease))
-            : await OnLeaseAsync(check.TtlSeconds, isForKnown: true, ReviveAsync, cancellation);
+            : await OnLeaseAsync(check.TtlSeconds, ReviveAsync, cancellation);
 
         async Task<int> ReviveAsync(LeaseId lease)
         {
@@ -172,7 +163,7 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     }
 
     /// <param name="isOwn">The instance reports it itself, on its own stream.</param>
-    /// <param name="stream">The lease of that stream.</param>
+    /// <param name="stream">The claim of that stream.</param>
     public Task<long?> SetStateAsync(
         string service,
         string id,
@@ -181,14 +172,14 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         string reason,
         CancellationToken cancellation,
         bool isOwn = false,
-        LeaseId stream = default
+        StreamClaim? stream = null
     )
     {
         var said = InstanceStates.Said(next, "state");
         RegistryNames.Text(reason, RegistryLimits.ReasonCharacters, "reason");
         return WriteAsync(
             state =>
-                StreamOwnership.Guard(
+                StreamOwnership.Fence(
                     RegistryPlanner.SetState(state, service, id, generation, said, Fit(reason), Now, isOwn),
                     state.Instance(service, id),
                     stream
@@ -251,28 +242,35 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         );
     }
 
+    /// <inheritdoc cref="StreamOwnership.Challenge"/>
+    internal Task<long?> ChallengeAsync(string service, string id, StreamClaim claim, CancellationToken cancellation) =>
+        WriteAsync(
+            state => StreamOwnership.Challenge(state.Instance(service, id), claim),
+            $"{service}/{id}",
+            cancellation
+        );
+
     public Task<long?> LoseAsync(
         string service,
         string id,
-        long generation,
-        LeaseId lease,
+        StreamClaim claim,
         string reason,
         CancellationToken cancellation
     ) =>
         WriteAsync(
-            state => RegistryPlanner.Lost(state, service, id, generation, lease, reason, Now),
+            state => RegistryPlanner.Lost(state, service, id, claim, reason, Now),
             $"{service}/{id}",
             cancellation
         );
 
     /// <summary>Returns the revision of the removal. Null if there was no such instance.</summary>
-    /// <param name="stream">The lease of a stream that must still have the instance.</param>
+    /// <param name="stream">The claim of a stream that must still have the instance.</param>
     public Task<long?> DeregisterAsync(
         string service,
         string id,
         long generation,
         CancellationToken cancellation,
-        LeaseId stream = default
+        StreamClaim? stream = null
     ) =>
         WriteAsync(
             state =>
@@ -372,23 +370,21 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
             }
         }
 
-        throw new RegistryException(
+        throw Contention(what);
+    }
+
+    private static RegistryException Contention(string what) =>
+        new(
             RegistryErrorCode.Contention,
             $"Other callers changed {what} during every attempt to write it.",
             "",
             "Try again, and check who else registers under this id."
         );
-    }
 
     /// <summary>Grants a lease for the following write, and revokes it if that fails.</summary>
-    private async Task<T> OnLeaseAsync<T>(
-        int ttlSeconds,
-        bool isForKnown,
-        Func<LeaseId, Task<T>> write,
-        CancellationToken cancellation
-    )
+    private async Task<T> OnLeaseAsync<T>(int ttlSeconds, Func<LeaseId, Task<T>> write, CancellationToken cancellation)
     {
-        var lease = await store.GrantAsync(ttlSeconds, cancellation, isForKnown);
+        var lease = await store.GrantAsync(ttlSeconds, cancellation, isForKnown: true);
         try
         {
             return await write(lease);

@@ -398,7 +398,12 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     /// <summary>Renews a lease. Returns the granted time to live in seconds, or 0 if there is no such lease.</summary>
     public async ValueTask<long> KeepAliveAsync(LeaseId lease, CancellationToken cancellation) =>
-        await Submit<long?>(RequestKind.KeepAlive, default, lease, cancellation).ConfigureAwait(false) ?? 0;
+        lease.IsNone
+            ? 0
+            : await Submit<long?>(RequestKind.KeepAlive, default, lease, cancellation).ConfigureAwait(false) ?? 0;
+
+    public async ValueTask DeferLeaseExpiryAsync(CancellationToken cancellation) =>
+        await Submit<long?>(RequestKind.KeepAlive, default, LeaseId.None, cancellation).ConfigureAwait(false);
 
     /// <summary>
     /// Returns the whole seconds that a lease has left, or null if there is no such lease, and a view that agrees with

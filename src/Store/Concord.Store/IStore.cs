@@ -74,6 +74,9 @@ public interface IStore
     /// <summary>Renews a lease. Returns the granted time to live in seconds, or 0 if there is no such lease.</summary>
     ValueTask<long> KeepAliveAsync(LeaseId lease, CancellationToken cancellation);
 
+    /// <summary>Keeps leases from expiring for two seconds. Repeated calls delay each only up to a limit.</summary>
+    ValueTask DeferLeaseExpiryAsync(CancellationToken cancellation);
+
     /// <summary>
     /// Returns the whole seconds that a lease has left, or null if there is no such lease, and a view that agrees with
     /// it.

@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Node;
 using Concord.Node.State;
 using CsCheck;
@@ -44,6 +45,40 @@ public sealed class LeaseTests
         Assert.NotNull(node.Core.View.LeaseTtl(Lease));
         node.Tick(1);
         Assert.Null(node.Core.View.LeaseTtl(Lease));
+    }
+
+    [Theory]
+    [InlineData(null, 10)]
+    [InlineData("", 305)]
+    public void An_endless_overload_delays_expiry_only_up_to_a_limit(string? owner, int seconds)
+    {
+        var (node, lease) = (NodeDriver.Leading(), LeaseOwner.Make(long.MaxValue, owner));
+        node.Do(new LeaseGrantCommand(lease, 5));
+        for (var second = 0; second < seconds; second++)
+        {
+            node.KeepAlive(LeaseId.None);
+            node.Tick(10);
+        }
+
+        Assert.NotNull(node.Core.View.LeaseTtl(lease));
+        node.Tick(1);
+        Assert.Null(node.Core.View.LeaseTtl(lease));
+    }
+
+    [Fact]
+    public void After_an_overload_only_the_leases_that_were_renewed_remain()
+    {
+        var node = NodeDriver.Leading();
+        node.Do(new LeaseGrantCommand(Lease, 5));
+        node.Do(new LeaseGrantCommand(new(78), 5));
+        node.Tick(50);
+        node.KeepAlive(LeaseId.None);
+        node.Tick(20);
+        node.KeepAlive(Lease);
+
+        node.Tick(1);
+
+        Assert.Equal([Lease], node.Core.View.Leases());
     }
 
     /// <summary>Its successor may end the lease at any moment, so this leader must not confirm a renewal.</summary>

@@ -3,10 +3,11 @@ using System.Threading.Channels;
 using Concord.Api.Native.Registry.Rpc;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
+using Concord.Registry.Expiry;
+using Concord.Registry.Streams;
 using Concord.Store;
 using Concord.Tests.Client;
 using Concord.Tests.Store;
-using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Registry;
@@ -14,18 +15,21 @@ namespace Concord.Tests.Registry;
 /// <summary>
 /// Tests one registration stream with a fake clock, and what happens to it when the leader is not reachable.
 /// </summary>
-public sealed class RegistrationSessionTests : IAsyncDisposable
+public sealed partial class RegistrationSessionTests : IAsyncDisposable
 {
     private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(9);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
 
     private readonly DistantStore _store;
     private readonly RegistryCentre _centre;
+    private readonly RegistrationSessions _member;
 
     public RegistrationSessionTests()
     {
         DistantStore? store = null;
         _centre = new(store: time => store = new(time));
         _store = store!;
+        _member = NewMember();
     }
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
@@ -107,7 +111,7 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_heartbeat_long_after_a_renewal_renews_the_lease_at_once()
+    public async Task A_heartbeat_long_after_a_renewal_renews_the_lease_with_the_next_tick()
     {
         await using var call = new Call(this);
         await call.PutAsync();
@@ -115,7 +119,8 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         var renewals = _store.Renewals;
 
         _centre.Time.Advance(TimeToLive / 4);
-        call.Send(new() { Heartbeat = new() });
+        await call.HeartbeatAsync();
+        _centre.Time.Advance(Tick);
         await Wait.UntilAsync(() => _store.Renewals > renewals, "it is renewed");
     }
 
@@ -252,10 +257,14 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
             },
         };
 
-    private sealed class Call
-        : IAsyncStreamReader<RegisterRequest>,
-            IServerStreamWriter<RegisterResponse>,
-            IAsyncDisposable
+    /// <summary>Another member of the same cluster, or the same one after a restart.</summary>
+    private RegistrationSessions NewMember()
+    {
+        var grace = new LeaseGrace(_store, _centre.Time, NullLogger<LeaseGrace>.Instance);
+        return new(new(_centre.Store, _centre.Signals, grace, _centre.Time, NullLogger<InstanceHolder>.Instance));
+    }
+
+    private sealed class Call : IRegisterCall, IAsyncDisposable
     {
         private readonly Channel<RegisterRequest> _requests = Channel.CreateUnbounded<RegisterRequest>();
         private readonly Channel<RegisterResponse> _responses = Channel.CreateUnbounded<RegisterResponse>();
@@ -264,17 +273,10 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         private readonly RegistrationSession _session;
         private int _heard;
 
-        public Call(RegistrationSessionTests test)
+        public Call(RegistrationSessionTests test, RegistrationSessions? member = null)
         {
             _test = test;
-            _session = new(
-                test._centre.Writer,
-                test._centre.Writer,
-                test._centre.Store,
-                test._centre.Time,
-                new(NullLogger.Instance),
-                this
-            );
+            _session = new(test._centre.Writer, member ?? test._member, this, _stop);
             Ended = RunAsync();
         }
 
@@ -282,13 +284,12 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
 
         public ConcurrentQueue<ErrorDetail> Refusals { get; } = [];
 
-        public RegisterRequest Current { get; private set; } = new();
-
-        public WriteOptions? WriteOptions { get; set; }
-
         public void Send(RegisterRequest request) => _requests.Writer.TryWrite(request);
 
-        public Task LeaveAsync() => _session.LeaveAsync(_stop.Token);
+        public Task LeaveAsync() => _session.LeaveAsync();
+
+        /// <summary>The stream breaks. Completes when the member has drawn its conclusion.</summary>
+        public Task LoseAsync(bool isClosed) => _session.LoseAsync("broke", new(isClosed), CancellationToken.None);
 
         public async Task<long> PutAsync(long generation = 0, long nonce = 0, long attempt = 0)
         {
@@ -310,33 +311,23 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         {
             for (var n = 0; n < times; n++)
             {
-                var (renewals, heard) = (_test._store.Renewals, Volatile.Read(ref _heard));
-                Send(new() { Heartbeat = new() });
-                await Wait.UntilAsync(() => !answers || Volatile.Read(ref _heard) > heard, "it is heard");
+                var renewals = _test._store.Renewals;
+                await HeartbeatAsync(answers);
                 _test._centre.Time.Advance(TimeToLive / 3);
-                await Wait.UntilAsync(
-                    () =>
-                    {
-                        if (renewals == 0 && _test._store.Renewals == 0)
-                        {
-                            // The timer of the session may have started after the step.
-                            _test._centre.Time.Advance(TimeSpan.FromMilliseconds(10));
-                        }
-
-                        return _test._store.Renewals > renewals;
-                    },
-                    "it is renewed"
-                );
+                await Wait.UntilAsync(() => _test._store.Renewals > renewals, "it is renewed");
             }
         }
 
-        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        public Task HeartbeatAsync(bool answers = true)
         {
-            Current = await _requests.Reader.ReadAsync(cancellationToken);
-            return true;
+            var heard = Volatile.Read(ref _heard);
+            Send(new() { Heartbeat = new() });
+            return Wait.UntilAsync(() => !answers || Volatile.Read(ref _heard) > heard, "it is heard");
         }
 
-        public Task WriteAsync(RegisterResponse message)
+        public async ValueTask<RegisterRequest?> ReadAsync() => await _requests.Reader.ReadAsync(_stop.Token);
+
+        public ValueTask WriteAsync(RegisterResponse message)
         {
             if (message.EventCase == RegisterResponse.EventOneofCase.Registered)
             {
@@ -351,10 +342,8 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
                 Refusals.Enqueue(message.Refused);
             }
 
-            return Task.CompletedTask;
+            return default;
         }
-
-        public Task WriteAsync(RegisterResponse message, CancellationToken cancellationToken) => WriteAsync(message);
 
         public async ValueTask DisposeAsync()
         {
@@ -367,7 +356,7 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         private async Task RunAsync()
         {
             await Task.Yield();
-            await _session.RunAsync(this, _stop.Token);
+            await _session.RunAsync();
         }
     }
 
@@ -379,6 +368,10 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
         private int _renewals;
 
         public bool IsCutOff { get; set; }
+
+        public long SecondsLeft { get; set; } = 8;
+
+        public int Deferrals { get; private set; }
 
         public int Renewals => Volatile.Read(ref _renewals);
 
@@ -410,6 +403,17 @@ public sealed class RegistrationSessionTests : IAsyncDisposable
             }
 
             return result;
+        }
+
+        public override ValueTask<(long? SecondsLeft, KeySpaceView View)> TimeToLiveAsync(
+            LeaseId lease,
+            CancellationToken cancellation
+        ) => new((SecondsLeft, Keys));
+
+        public override ValueTask DeferLeaseExpiryAsync(CancellationToken cancellation)
+        {
+            Deferrals++;
+            return default;
         }
 
         public override async ValueTask<long> KeepAliveAsync(LeaseId lease, CancellationToken cancellation)

@@ -67,8 +67,9 @@ public sealed class RegistrationTests : IAsyncDisposable
 
         // The second plan is made, and before it is written a third one is.
         var registration = RegistryCentre.Instance("orders", "a", persistent: true);
+        var otherMember = new RegistryWriter(new(_centre.Store.Admission, _centre.Bare), _centre.Time);
         _centre.BeforeApply = () =>
-            other = _centre.Writer.RegisterAsync(registration, 0, 0, default).GetAwaiter().GetResult();
+            other = otherMember.RegisterAsync(registration, 0, 0, default).GetAwaiter().GetResult();
         var late = await _centre.Writer.RegisterAsync(registration, 0, 0, default);
 
         Assert.True(first.Generation < other!.Generation && other.Generation < late.Generation);
@@ -202,7 +203,13 @@ public sealed class RegistrationTests : IAsyncDisposable
         var instance = RegistryCentre.Instance("orders", "a");
         var registered = await _centre.Writer.RegisterAsync(instance, 0, one, 10, default);
 
-        await _centre.Writer.LoseAsync("orders", "a", registered.Generation, one, "lost", default);
+        await _centre.Writer.LoseAsync(
+            "orders",
+            "a",
+            new(registered.Generation, one, registered.Revision),
+            "lost",
+            default
+        );
         Assert.Equal(
             (InstanceState.Critical, "lost"),
             (_centre.Find("orders", "a")!.State, _centre.Find("orders", "a")!.Reason)
@@ -212,7 +219,15 @@ public sealed class RegistrationTests : IAsyncDisposable
         Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
 
         // The first stream's server notices only now that the connection is gone.
-        Assert.Null(await _centre.Writer.LoseAsync("orders", "a", registered.Generation, one, "lost", default));
+        Assert.Null(
+            await _centre.Writer.LoseAsync(
+                "orders",
+                "a",
+                new(registered.Generation, one, registered.Revision),
+                "lost",
+                default
+            )
+        );
         Assert.Equal(InstanceState.Passing, _centre.Find("orders", "a")!.State);
     }
 

@@ -105,8 +105,10 @@ internal class BareStore : IStore, IDisposable
         return new(_keys.View.LeaseTtl(lease) ?? 0);
     }
 
+    public virtual ValueTask DeferLeaseExpiryAsync(CancellationToken cancellation) => default;
+
     /// <summary>Leases do not count down here.</summary>
-    public ValueTask<(long? SecondsLeft, KeySpaceView View)> TimeToLiveAsync(
+    public virtual ValueTask<(long? SecondsLeft, KeySpaceView View)> TimeToLiveAsync(
         LeaseId lease,
         CancellationToken cancellation
     ) => new((_keys.View.LeaseTtl(lease), _keys.View));

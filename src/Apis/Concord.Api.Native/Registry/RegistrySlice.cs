@@ -8,6 +8,7 @@ using Concord.Registry.Checks;
 using Concord.Registry.Expiry;
 using Concord.Registry.Planning;
 using Concord.Registry.Push;
+using Concord.Registry.Streams;
 using Concord.Settings;
 using Concord.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -47,6 +48,10 @@ public static class RegistrySlice
         services.AddSingleton<RegistrySignals>();
         services.AddHostedService<RegistryFollower>();
         services.AddHostedService<ExpirySweeper>();
+        services.AddSingleton<LeaseGrace>();
+        services.AddHostedService(static provider => provider.GetRequiredService<LeaseGrace>());
+        services.AddSingleton<StreamServices>();
+        services.AddSingleton<RegistrationSessions>();
         services.AddSingleton(new CheckTargets(options.CheckPrivateTargets, options.CheckRedirectHosts));
         services.AddSingleton<HealthProbes>();
         services.AddSingleton<AgentCheckIndex>();

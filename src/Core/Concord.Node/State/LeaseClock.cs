@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 
 namespace Concord.Node.State;
 
@@ -19,10 +20,17 @@ internal sealed class LeaseClock(int tickMilliseconds)
     /// </summary>
     private const int GoneMax = 1024;
 
+    /// <summary>An overloaded member repeats its request several times within this time.</summary>
+    private const int DeferralSeconds = 2;
+
+    /// <summary>Dead owners must lose their leases even if an overload never ends.</summary>
+    private const int DeferredSecondsMax = 300;
+
     /// <summary>Clients may choose ids with equal hashes. A new leader would need minutes to add them.</summary>
     private readonly SortedDictionary<LeaseId, Countdown> _leases = [];
     private readonly PriorityQueue<Countdown, (long Tick, long Lease)> _due = new();
     private long _now;
+    private long _deferredUntil;
     private int _goneInHeap;
 
     public int Count => _leases.Count;
@@ -64,6 +72,9 @@ internal sealed class LeaseClock(int tickMilliseconds)
     public long SecondsLeft(Countdown countdown) =>
         Math.Max(0, countdown.Deadline - 1 - _now) * tickMilliseconds / 1000;
 
+    /// <summary>For a short time, leases that run out stay renewable, because their owners may be waiting.</summary>
+    public void Defer() => _deferredUntil = Deadline(DeferralSeconds);
+
     public void Tick() => _now++;
 
     /// <summary>Takes the leases whose time has run out, earliest first. Each is returned once.</summary>
@@ -78,9 +89,10 @@ internal sealed class LeaseClock(int tickMilliseconds)
                 continue;
             }
 
-            if (countdown.Deadline > _now)
+            var end = Math.Clamp(_deferredUntil, countdown.Deadline, LatestEnd(countdown));
+            if (end > _now)
             {
-                _due.Enqueue(countdown, (countdown.Deadline, countdown.Lease.Value));
+                _due.Enqueue(countdown, (end, countdown.Lease.Value));
                 continue;
             }
 
@@ -106,6 +118,15 @@ internal sealed class LeaseClock(int tickMilliseconds)
         _due.Clear();
         _due.EnqueueRange(live);
         _goneInHeap = 0;
+    }
+
+    /// <summary>A client's lease may hold a lock that others wait for, so it lasts at most twice its time.</summary>
+    private long LatestEnd(Countdown countdown)
+    {
+        var seconds = LeaseOwner.IsOf(countdown.Lease, Caller.Server.User)
+            ? DeferredSecondsMax
+            : Math.Clamp(countdown.TtlSeconds, 0, DeferredSecondsMax);
+        return countdown.Deadline + (seconds * 1000 / tickMilliseconds);
     }
 
     /// <summary>One tick more, because the present tick does not count.</summary>

@@ -37,6 +37,9 @@ public sealed record Registration(string Service, string Id)
     /// <summary>A number that grows with each stream of the client. 0 if the client sends none.</summary>
     public long Attempt { get; init; }
 
+    /// <summary>A stream keeps the instance alive, so a later stream may resume it.</summary>
+    public bool IsOnStream { get; init; }
+
     /// <summary>True if the instance becomes critical without regular renewals.</summary>
     public bool NeedsRenewal => !Persistent || Check is { Kind: HealthCheckKind.Ttl };
 

@@ -80,7 +80,8 @@ public static class RegistryPlanner
 
         var encoded = RegistryRecords.Encode(record);
         var present = state.Get(key);
-        if (present?.ValueSpan.SequenceEqual(encoded) != true)
+        var isUnchanged = present?.ValueSpan.SequenceEqual(encoded) == true;
+        if (!isUnchanged)
         {
             room?.Require(state.Store, encoded, present);
             writes.Add(new PutOperation(key, encoded));
@@ -105,6 +106,7 @@ public static class RegistryPlanner
         {
             Generation = number,
             IsAboutKnown = known is not null,
+            Unchanged = isUnchanged ? known : null,
         };
     }
 
@@ -270,21 +272,19 @@ public static class RegistryPlanner
     /// <summary>
     /// The stream of the instance broke. The instance is critical until it returns or its time to live is over.
     /// </summary>
-    /// <param name="lease">The lease of the stream. A later stream that continues the instance has another one.</param>
     public static RegistryPlan? Lost(
         RegistryState state,
         string service,
         string id,
-        long generation,
-        LeaseId lease,
+        StreamClaim claim,
         string reason,
         long now
     ) =>
         state.Instance(service, id) is { } known
-        && known.Record.Generation == generation
-        && !StreamOwnership.HasMoved(known, lease)
+        && known.Record.Generation == claim.Generation
+        && !StreamOwnership.HasMoved(known, claim)
         && known.Record.State != InstanceState.Draining
-            ? StreamOwnership.Guard(Change(known, InstanceState.Critical, reason, now), known, lease)
+            ? StreamOwnership.Fence(Change(known, InstanceState.Critical, reason, now), known, claim)
             : null;
 
     /// <summary>Null if there is no such instance.</summary>
@@ -680,6 +680,9 @@ public sealed record RegistryPlan(TransactionOperation Transaction, IReadOnlyLis
 {
     /// <summary>The generation of the registered instance.</summary>
     public long Generation { get; init; }
+
+    /// <summary>The instance, if a registration continues it without a change of its record.</summary>
+    public RegistryInstance? Unchanged { get; init; }
 
     /// <summary>
     /// True if the change concerns a registered instance. Such changes succeed even when the store has reached its

@@ -487,6 +487,7 @@ public sealed class RegistryFollower(
             {
                 var (service, id) = RegistryKeys.NameOf(change, RegistryKeys.BeatsPrefix);
                 services?.Add(service);
+                signals.OnBeatChanged(service, id);
                 if (change.IsTombstone)
                 {
                     signals.BeatEnded(service, id);

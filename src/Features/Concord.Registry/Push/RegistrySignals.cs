@@ -14,10 +14,15 @@ public sealed class RegistrySignals
     private bool _membershipChanged = true;
     private bool _agentsChanged;
 
+    /// <summary>The heartbeat key of an instance was written or deleted. Handlers must not block.</summary>
+    internal event Action<string, string>? BeatChanged;
+
     /// <summary>Signals that the expiry has something to do.</summary>
     public WakeUp Expiry { get; } = new();
 
     public WakeUp Checks { get; } = new();
+
+    public void OnBeatChanged(string service, string id) => BeatChanged?.Invoke(service, id);
 
     public void BeatEnded(string service, string id)
     {

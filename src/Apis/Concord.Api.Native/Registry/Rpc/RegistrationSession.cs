@@ -1,682 +1,355 @@
-using Concord.Admission;
-using Concord.Api.Errors;
-using Concord.Api.Native.Rpc;
+using System.Runtime.ExceptionServices;
 using Concord.Http.Calls;
-using Concord.Mvcc;
 using Concord.Protocol.V1;
 using Concord.Registry;
 using Concord.Registry.Model;
-using Concord.Registry.Planning;
+using Concord.Registry.Streams;
 using Concord.Store;
-using Grpc.Core;
 
 namespace Concord.Api.Native.Registry.Rpc;
 
 /// <summary>
-/// One registration stream. All its instances use one lease, which this server renews as long as the client sends
-/// heartbeats. So a thousand instances cost one renewal, and renewals do not use the replicated log.
+/// The liveness of one registration stream: it renews the lease while it hears the client, and decides what the end of
+/// the stream means. A heartbeat only stores its time; <see cref="Tick"/> does the rest.
 /// </summary>
 /// <param name="caller">Writes with the client's permissions.</param>
-/// <param name="server">Writes with the server's own permissions, for changes after the client is gone.</param>
-/// <param name="share">Counts the list of the instances. Null where memory is not counted.</param>
+/// <param name="ending">Cancels the call.</param>
+/// <param name="memory">Counts the list of the instances. Null where memory is not counted.</param>
 internal sealed class RegistrationSession(
     RegistryWriter caller,
-    RegistryWriter server,
-    RegistryStore store,
-    TimeProvider time,
-    RegistryLog log,
-    IServerStreamWriter<RegisterResponse> output,
-    RequestMemory? share = null
+    RegistrationSessions sessions,
+    IRegisterCall call,
+    CancellationTokenSource ending,
+    RequestMemory? memory = null
 ) : IDisposable
 {
-    /// <summary>
-    /// Renewals within one time to live. If one fails, the client still has time to find another member.
-    /// </summary>
+    /// <summary>If one renewal fails, the client still has time to find another member.</summary>
     private const int RenewalsPerTtl = 3;
 
-    /// <summary>Attempts within one renewal, if the store cannot renew the lease at the moment.</summary>
-    private const int RetriesPerRenewal = 8;
+    /// <summary>The time that a client gets to claim its instances on another stream.</summary>
+    private static readonly TimeSpan ClaimTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>How many instances are marked as lost at once when a stream breaks; they share flushes.</summary>
-    private const int LossesAtOnce = 16;
-
-    /// <summary>The memory of an instance in the list of the stream, without the characters of its names.</summary>
-    private const long HeldBytes = 96;
-
-    /// <summary>Pause before an instance that could not be removed is tried again.</summary>
-    private static readonly TimeSpan RemovalRetry = TimeSpan.FromSeconds(1);
-
-    /// <summary>The time that a client gets to continue its instances after a proxy has reset their stream.</summary>
-    private static readonly TimeSpan ResetGrace = TimeSpan.FromSeconds(2);
-
+    private readonly InstanceHolder _instances = new(caller, sessions.Services);
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Service, string Id), long> _held = [];
-    private readonly HashSet<(string Service, string Id)> _putting = [];
-    private LeaseId _lease;
-    private int _ttlSeconds;
-    private long _lastHeard = time.GetTimestamp();
+
+    /// <summary>The interval of heartbeats and renewals. Zero until the stream has a lease.</summary>
+    private TimeSpan _period;
+    private TimeSpan _answeredAt;
+
+    /// <summary>Since then, all answers were frequent enough for the client to stay.</summary>
+    private TimeSpan _punctualSince;
+    private TimeSpan _renewAt;
+
+    /// <summary>The first attempt of a renewal that has not succeeded yet.</summary>
+    private TimeSpan? _renewingSince;
+    private bool _isRenewing;
     private volatile bool _isAnswering;
+    private bool _isOver;
+    private Exception? _failure;
 
-    /// <summary>Null until the stream has a lease.</summary>
-    private volatile Renewal? _renewal;
+    /// <summary>Identifies the permissions that the instances were checked against.</summary>
+    private Task? _checkedRights;
+    private Task _checkingRights = Task.CompletedTask;
+    private Task _notifying = Task.CompletedTask;
 
-    /// <summary>The last renewal of the lease.</summary>
-    /// <param name="Begun">The time when it began.</param>
-    private sealed record Renewal(long Begun)
+    private StreamServices Server => sessions.Services;
+
+    private TimeSpan Now => Server.Now;
+
+    /// <summary>Clients leave a server that has not answered for two periods.</summary>
+    private TimeSpan AnswerGapMax => 1.5 * _period;
+
+    public void Dispose()
     {
-        /// <summary>Completed if the next renewal must not wait for the end of the period.</summary>
-        public TaskCompletionSource Due { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _instances.Dispose();
+        _writing.Dispose();
     }
 
-    private TimeSpan Period => TimeSpan.FromSeconds(_ttlSeconds) / RenewalsPerTtl;
-
-    public void Dispose() => _writing.Dispose();
-
-    /// <summary>Takes requests until the client has no more.</summary>
-    /// <exception cref="RegistryException"> The client was silent for its whole time to live, the lease has ended, or
-    /// the client's user is no longer accepted.
+    /// <summary>Takes requests. True if the client has ended them, false if the call was cancelled or broke.</summary>
+    /// <exception cref="RegistryException">
+    /// The client was silent for its whole time to live, the lease has ended, or the user is no longer accepted.
     /// </exception>
-    /// <exception cref="StoreException">This member cannot reach the leader. The majority may end the instances of this
-    /// stream, so the client has to use another member.</exception>
-    public async Task RunAsync(IAsyncStreamReader<RegisterRequest> requests, CancellationToken cancellation)
+    /// <exception cref="StoreException">The client has to use another member.</exception>
+    public async Task<bool> RunAsync()
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var reading = ReadAsync(requests, started, ending.Token);
-        var keeping = KeepAsync(started.Task, ending.Token);
-        var judging = FollowRightsAsync(ending.Token);
+        var hasLeft = false;
+        sessions.Add(this);
         try
         {
-            var firstToEnd = await Task.WhenAny(reading, keeping, judging);
-            await firstToEnd;
+            while (await call.ReadAsync() is { } request)
+            {
+                // Heartbeats are not read during a slow request, so the client must not count as silent.
+                _isAnswering = true;
+                var answer = await RegisterAnswers.ToAsync(request, _instances, Server.Store, memory, ending.Token);
+                NoteAnswer();
+                await WriteAsync(answer);
+            }
+
+            hasLeft = !ending.IsCancellationRequested;
+        }
+        catch (Exception e) when (IsEndOfCall(e))
+        {
+            // The result or the failure below reports it.
         }
         finally
         {
-            await ending.CancelAsync();
-            await Task.WhenAll(reading, keeping, judging).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            sessions.Remove(this);
+            lock (_lock)
+            {
+                _isOver = true;
+            }
+
+            if (!_checkingRights.IsCompleted || !_notifying.IsCompleted)
+            {
+                await ending.CancelAsync();
+                await _checkingRights;
+                await _notifying;
+            }
         }
+
+        if (_failure is not null)
+        {
+            ExceptionDispatchInfo.Throw(_failure);
+        }
+
+        return hasLeft;
     }
 
     /// <summary>The client has ended the stream, so its instances are removed.</summary>
-    public async Task LeaveAsync(CancellationToken cancellation)
+    public async Task LeaveAsync()
     {
-        await Parallel.ForEachAsync(
-            Held(),
-            new ParallelOptions { MaxDegreeOfParallelism = LossesAtOnce, CancellationToken = cancellation },
-            (one, stop) => RemoveIfOwnAsync(one.Service, one.Id, one.Generation, stop)
+        if (await _instances.ChallengeAsync(CancellationToken.None))
+        {
+            await Task.Delay(ClaimTime, Server.Time, CancellationToken.None);
+        }
+
+        await _instances.LeaveAsync(CancellationToken.None);
+    }
+
+    /// <summary>The stream broke or fell silent. Its instances become critical, unless the client has moved.</summary>
+    /// <param name="closed">
+    /// Cancelled when the connection has ended. A process that dies closes it, whereas a proxy resets only the stream.
+    /// </param>
+    public async Task LoseAsync(string reason, CancellationToken closed, CancellationToken stopping)
+    {
+        var isLate = Now - _answeredAt > AnswerGapMax;
+        if (_instances.Count == 0 || (Server.Grace.IsOverloaded && (isLate || Now - _punctualSince < _period)))
+        {
+            // The client may only have given up on this member, so the lease decides.
+            return;
+        }
+
+        var isChallenged = (isLate || !closed.IsCancellationRequested) && await _instances.ChallengeAsync(stopping);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(
+            isLate && isChallenged ? CancellationToken.None : closed,
+            stopping
         );
-        if (!_lease.IsNone)
+        await Task.Delay(ClaimTime, Server.Time, waiting.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stopping.IsCancellationRequested)
         {
-            await store.RevokeAsync(_lease, cancellation);
+            await _instances.LoseAsync(reason, stopping);
         }
     }
 
-    /// <summary>
-    /// Gives the client time to open another stream. A process that dies closes its connection, whereas a proxy with a
-    /// timeout resets only the stream.
-    /// </summary>
-    public async Task AwaitReconnectAsync(CancellationToken connectionClosed)
-    {
-        if (Held().Length > 0)
-        {
-            await Task.Delay(ResetGrace, time, connectionClosed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    /// <summary>
-    /// The stream broke. Its instances are critical until another stream continues them or their time to live is over.
-    /// </summary>
-    public Task LoseAsync(string reason) =>
-        Parallel.ForEachAsync(
-            Held(),
-            new ParallelOptions { MaxDegreeOfParallelism = LossesAtOnce },
-            async (one, stop) =>
-            {
-                try
-                {
-                    await server.LoseAsync(one.Service, one.Id, one.Generation, _lease, reason, stop);
-                }
-                catch (Exception e) when (e is StoreException or RegistryException)
-                {
-                    // The lease ends by itself.
-                    log.LossNotWritten(e, one.Service, one.Id);
-                }
-            }
-        );
-
-    private async ValueTask RemoveIfOwnAsync(string service, string id, long generation, CancellationToken cancellation)
-    {
-        try
-        {
-            await server.DeregisterAsync(service, id, generation, cancellation, _lease);
-        }
-        catch (RegistryException e)
-            when (e.Error.Code
-                    is RegistryErrorCode.Superseded
-                        or RegistryErrorCode.UnknownInstance
-                        or RegistryErrorCode.Expired
-            )
-        {
-            // Another registration or another stream owns the instance now.
-        }
-    }
-
-    private (string Service, string Id, long Generation)[] Held()
+    /// <summary>Starts the work that is due. Returns the renewal if it has started one. Neither throws.</summary>
+    /// <param name="rights">The task of the next change of permissions.</param>
+    public Task? Tick(TimeSpan now, Task rights)
     {
         lock (_lock)
         {
-            return [.. _held.Select(static one => (one.Key.Service, one.Key.Id, one.Value))];
+            if (_isOver)
+            {
+                return null;
+            }
+
+            if (rights != _checkedRights && _checkingRights.IsCompleted)
+            {
+                _checkingRights = CheckRightsAsync(rights);
+            }
+
+            var isDue = _period > TimeSpan.Zero && now >= _renewAt;
+            if ((isDue || _instances.IsInvalidated) && _notifying.IsCompleted)
+            {
+                _notifying = NotifyLossesAsync();
+            }
+
+            if (isDue && Overdue(now) is { } failure)
+            {
+                End(failure);
+            }
+
+            return isDue && !_isRenewing && !_isOver ? RenewAsync(now) : null;
         }
     }
 
-    private async Task ReadAsync(
-        IAsyncStreamReader<RegisterRequest> requests,
-        TaskCompletionSource started,
-        CancellationToken cancellation
-    )
+    private Exception? Overdue(TimeSpan now)
     {
-        while (await requests.MoveNext(cancellation))
+        if (!_isAnswering && now - _answeredAt >= RenewalsPerTtl * _period)
         {
-            Volatile.Write(ref _lastHeard, time.GetTimestamp());
+            return new RegistryException(
+                RegistryErrorCode.Expired,
+                $"No message was received for {_instances.TtlSeconds} s.",
+                "heartbeat",
+                "Send a heartbeat at least three times within the time to live."
+            );
+        }
 
-            // During a slow request (an election, for example) heartbeats are not read, so the client must not count as
-            // silent.
-            _isAnswering = true;
-            var answer = await AnswerAsync(requests.Current, started, cancellation);
-            Volatile.Write(ref _lastHeard, time.GetTimestamp());
-            _isAnswering = false;
+        // The majority counts the lease down even if this member is cut off. If it is only busy, reconnecting
+        // clients would add to its load.
+        return now - _renewingSince >= _period && !(Server.Grace.IsOverloaded && Server.Store.HasLeader())
+            ? StoreFailures.NoLeaderForLease()
+            : null;
+    }
+
+    private void NoteAnswer()
+    {
+        var now = Now;
+        lock (_lock)
+        {
+            if (_period == TimeSpan.Zero)
+            {
+                _period = TimeSpan.FromSeconds(_instances.TtlSeconds) / RenewalsPerTtl;
+                (_renewAt, _punctualSince) = (now + _period, now);
+            }
+            else if (now - _answeredAt > AnswerGapMax)
+            {
+                _punctualSince = now;
+            }
 
             // If this server freezes after the answer, the client waits two periods before it moves. The lease must
             // last longer than that. So renewals fall in step with the heartbeats, and are then no more frequent.
-            if (_renewal is { } last && time.GetElapsedTime(last.Begun) >= Period / 2)
+            if (_renewAt - now <= _period / 2)
             {
-                last.Due.TrySetResult();
+                _renewAt = now;
             }
 
-            await WriteAsync(answer, cancellation);
+            (_answeredAt, _isAnswering) = (now, false);
         }
     }
 
-    private async Task<RegisterResponse> AnswerAsync(
-        RegisterRequest request,
-        TaskCompletionSource started,
-        CancellationToken cancellation
-    )
+    private async Task RenewAsync(TimeSpan now)
     {
-        if (request.RequestCase != RegisterRequest.RequestOneofCase.Heartbeat && store.IsStalled())
-        {
-            // The lease keeps the instances until the client continues them at another member.
-            throw StoreFailures.Stalled();
-        }
-
-        var (service, id) = request.RequestCase switch
-        {
-            RegisterRequest.RequestOneofCase.Put => (
-                request.Put.Instance?.Service ?? "",
-                request.Put.Instance?.Id ?? ""
-            ),
-            RegisterRequest.RequestOneofCase.Report => (request.Report.Service, request.Report.Id),
-            RegisterRequest.RequestOneofCase.Remove => (request.Remove.Service, request.Remove.Id),
-            _ => ("", ""),
-        };
+        var isRenewed = false;
+        (_isRenewing, _renewingSince) = (true, _renewingSince ?? now);
         try
         {
-            return request.RequestCase switch
+            isRenewed = await _instances.RenewAsync();
+            if (!isRenewed)
             {
-                RegisterRequest.RequestOneofCase.Put => new()
-                {
-                    Service = service,
-                    Id = id,
-                    Registered = await PutAsync(request.Put, started, cancellation),
-                },
-                RegisterRequest.RequestOneofCase.Report => new()
-                {
-                    Service = service,
-                    Id = id,
-                    Taken = new() { Revision = await SetStateAsync(request.Report, cancellation) },
-                },
-                RegisterRequest.RequestOneofCase.Remove => new()
-                {
-                    Service = service,
-                    Id = id,
-                    Removed = new() { Revision = await RemoveAsync(request.Remove, cancellation) },
-                },
-                RegisterRequest.RequestOneofCase.Heartbeat => new()
-                {
-                    Heartbeat = new() { Revision = store.View().Revision },
-                },
-                _ => throw new RegistryException(
-                    RegistryErrorCode.InvalidRequest,
-                    "The request is empty.",
-                    "request",
-                    "Send put, report, remove or heartbeat."
-                ),
-            };
-        }
-        catch (RegistryException e)
-        {
-            return new()
-            {
-                Service = service,
-                Id = id,
-                Refused = RpcErrors.Detail(e.Error),
-            };
-        }
-        catch (StoreException e) when (e.Failure == StoreFailure.DiskFull && !store.IsAlone() && Held().Length == 0)
-        {
-            // After a refusal, the client would try here again and again, although other members may have room.
-            throw StoreFailures.DiskFullHere();
-        }
-        catch (StoreException e) when (e.Failure != StoreFailure.Stopped && store.HasLeader())
-        {
-            return new()
-            {
-                Service = service,
-                Id = id,
-                Refused = RpcErrors.Detail(ApiError.Of(e)),
-            };
-        }
-    }
-
-    private async Task<RegisterResponse.Types.Registered> PutAsync(
-        RegisterRequest.Types.Put put,
-        TaskCompletionSource started,
-        CancellationToken cancellation
-    )
-    {
-        var registration = RegistryRequests.Registration(put.Instance) with
-        {
-            Nonce = put.Nonce,
-            Attempt = put.Attempt,
-        };
-        if (registration.Persistent)
-        {
-            throw new RegistryException(
-                RegistryErrorCode.InvalidRequest,
-                "A persistent instance cannot be registered on a stream.",
-                "instance.persistent",
-                "Register it by RegisterInstance."
-            );
-        }
-
-        var key = (registration.Service, registration.Id);
-        lock (_lock)
-        {
-            if (_held.Count >= RegistryLimits.InstancesPerStream && !_held.ContainsKey(key))
-            {
-                throw new RegistryException(
-                    RegistryErrorCode.TooMany,
-                    $"The stream has {RegistryLimits.InstancesPerStream} instances; more are not allowed.",
-                    "instance",
-                    "Open another stream."
+                End(
+                    new RegistryException(
+                        RegistryErrorCode.Expired,
+                        "The lease of the stream is gone.",
+                        "",
+                        "Open another stream and register the instances again with their generations."
+                    )
                 );
             }
-
-            if (!_held.ContainsKey(key) && !TryCountHeld())
-            {
-                throw new StoreException(StoreFailure.TooManyRequests, MemoryBudget.ExhaustedMessage);
-            }
-        }
-
-        var ttl = RegistryNames.Number(
-            put.TtlSeconds,
-            RegistryLimits.TtlSecondsMin,
-            RegistryLimits.TtlSecondsMax,
-            RegistryLimits.TtlSecondsDefault,
-            "ttl_seconds"
-        );
-        if (_lease.IsNone)
-        {
-            var isKnown = await caller.CheckAsync(registration, put.Generation, cancellation);
-            _ttlSeconds = ttl;
-            _lease = await store.GrantAsync(ttl, cancellation, isKnown);
-            started.TrySetResult();
-        }
-
-        lock (_lock)
-        {
-            _putting.Add(key);
-        }
-
-        try
-        {
-            var registered = await caller.RegisterAsync(
-                registration,
-                put.Generation,
-                _lease,
-                _ttlSeconds,
-                cancellation
-            );
-            lock (_lock)
-            {
-                _held[key] = registered.Generation;
-            }
-
-            // The permission may have been taken away after the write and before the instance was in the list.
-            if (caller.Refusal(key.Service, key.Id) is { } refusal)
-            {
-                await RemoveForbiddenAsync(key.Service, key.Id, registered.Generation, cancellation);
-                throw new RegistryException(refusal);
-            }
-
-            return new()
-            {
-                Generation = registered.Generation,
-                Revision = registered.Revision,
-                TtlSeconds = _ttlSeconds,
-            };
-        }
-        finally
-        {
-            lock (_lock)
-            {
-                _putting.Remove(key);
-            }
-        }
-    }
-
-    /// <summary>
-    /// The list keeps an instance that another stream has taken over until the next renewal. So the limit of the
-    /// registry does not limit the lists. Requires the lock.
-    /// </summary>
-    private bool TryCountHeld()
-    {
-        var characters = _held.Keys.Sum(static one => one.Service.Length + one.Id.Length);
-        var bytes = (HeldBytes * Math.Max(_held.Count, _held.Capacity / 2)) + (sizeof(char) * characters);
-        return share?.TryHoldList(bytes > MemoryBudget.BytesPerCall / 2 ? bytes : 0) != false;
-    }
-
-    private async Task<long> SetStateAsync(RegisterRequest.Types.Report report, CancellationToken cancellation)
-    {
-        var (service, id, generation) = Own(report.Service, report.Id);
-        return await caller.SetStateAsync(
-            service,
-            id,
-            generation,
-            InstanceStates.From((int)report.State, "report.state"),
-            report.Reason,
-            cancellation,
-            isOwn: true,
-            _lease
-        ) ?? store.View().Revision;
-    }
-
-    private async Task<long> RemoveAsync(RegisterRequest.Types.Remove remove, CancellationToken cancellation)
-    {
-        var (service, id, generation) = Own(remove.Service, remove.Id);
-        var revision = await caller.DeregisterAsync(service, id, generation, cancellation) ?? store.View().Revision;
-        lock (_lock)
-        {
-            _held.Remove((service, id));
-        }
-
-        return revision;
-    }
-
-    private (string Service, string Id, long Generation) Own(string service, string id)
-    {
-        var key = (RegistryNames.Service(service, "service"), RegistryNames.Id(id, "id"));
-        lock (_lock)
-        {
-            return _held.TryGetValue(key, out var generation)
-                ? (key.Item1, key.Item2, generation)
-                : throw new RegistryException(
-                    RegistryErrorCode.UnknownInstance,
-                    $"{key.Item1}/{key.Item2} is not registered on this stream.",
-                    "id",
-                    "Send put first."
-                );
-        }
-    }
-
-    /// <summary>
-    /// Renews the lease while the client sends heartbeats, and checks whether the instances still belong to the stream.
-    /// </summary>
-    private async Task KeepAsync(Task started, CancellationToken cancellation)
-    {
-        await started.WaitAsync(cancellation);
-        var period = Period;
-        var last = _renewal = new(time.GetTimestamp());
-        while (true)
-        {
-            var pause = period - time.GetElapsedTime(last.Begun);
-            await last
-                .Due.Task.WaitAsync(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, time, cancellation)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellation.ThrowIfCancellationRequested();
-            if (!_isAnswering && time.GetElapsedTime(Volatile.Read(ref _lastHeard)) >= period * RenewalsPerTtl)
-            {
-                throw new RegistryException(
-                    RegistryErrorCode.Expired,
-                    $"No message was received for {_ttlSeconds} s.",
-                    "heartbeat",
-                    "Send a heartbeat at least three times within the time to live."
-                );
-            }
-
-            last = _renewal = new(time.GetTimestamp());
-            if (await RenewAsync(period, cancellation) == 0)
-            {
-                throw new RegistryException(
-                    RegistryErrorCode.Expired,
-                    "The lease of the stream is gone.",
-                    "",
-                    "Open another stream and register the instances again with their generations."
-                );
-            }
-
-            foreach (var (service, id, generation) in Held())
-            {
-                if (Loss(service, id, generation) is { } error && Drop(service, id, generation, error))
-                {
-                    await WriteAsync(
-                        new()
-                        {
-                            Service = service,
-                            Id = id,
-                            Refused = RpcErrors.Detail(error),
-                        },
-                        cancellation
-                    );
-                }
-            }
-        }
-    }
-
-    /// <summary>
-    /// When permissions change, removes the instances that the client may no longer register. The client's heartbeats
-    /// keep the lease alive, so nothing else would end them.
-    /// </summary>
-    /// <exception cref="RegistryException">
-    /// The user of the client no longer exists, or the client has to sign in again.
-    /// </exception>
-    private async Task FollowRightsAsync(CancellationToken cancellation)
-    {
-        // Notices are sent concurrently with the removals. Otherwise a client that does not read them could keep its
-        // instances.
-        var telling = Task.CompletedTask;
-        try
-        {
-            await FollowRightsAsync(notices => telling = TellAsync(telling, notices, cancellation), cancellation);
-        }
-        finally
-        {
-            await telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private async Task FollowRightsAsync(Action<List<RegisterResponse>> tell, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            var change = store.AuthChange();
-            var isDone = true;
-            var removed = new List<RegisterResponse>();
-            foreach (var (service, id, generation) in Held())
-            {
-                if (caller.Refusal(service, id) is not { } refusal)
-                {
-                    continue;
-                }
-
-                if (refusal.Code == RegistryErrorCode.Unauthenticated)
-                {
-                    // Access control was switched on, or the password was changed. The client signs in and continues
-                    // its instances on another stream; until then the rest of the lease keeps them. Removing them now
-                    // would be an outage.
-                    lock (_lock)
-                    {
-                        _held.Clear();
-                    }
-
-                    throw new RegistryException(refusal);
-                }
-
-                if (await RemoveForbiddenAsync(service, id, generation, cancellation))
-                {
-                    removed.Add(
-                        new()
-                        {
-                            Service = service,
-                            Id = id,
-                            Refused = RpcErrors.Detail(refusal),
-                        }
-                    );
-                }
-                else
-                {
-                    isDone = false;
-                }
-            }
-
-            if (removed.Count > 0)
-            {
-                // Empty lists would pile up behind a notice that the client does not read.
-                tell(removed);
-            }
-
-            if (isDone)
-            {
-                caller.RequireCaller();
-                await change.WaitAsync(cancellation);
-            }
-            else
-            {
-                await Task.Delay(RemovalRetry, time, cancellation);
-            }
-        }
-    }
-
-    /// <summary>False: the store did not answer, and the instance is still there.</summary>
-    private async Task<bool> RemoveForbiddenAsync(
-        string service,
-        string id,
-        long generation,
-        CancellationToken cancellation
-    )
-    {
-        try
-        {
-            await RemoveIfOwnAsync(service, id, generation, cancellation);
         }
         catch (StoreException e) when (e.Failure != StoreFailure.Stopped)
         {
-            return false;
-        }
-
-        lock (_lock)
-        {
-            _held.Remove((service, id));
-        }
-
-        return true;
-    }
-
-    /// <summary>
-    /// Tries one renewal repeatedly for a limited time. The majority counts the lease down even if this member is cut
-    /// off, so the client must have a third of the time to live left to find another member.
-    /// </summary>
-    private async Task<long> RenewAsync(TimeSpan timeLimit, CancellationToken cancellation)
-    {
-        using var over = new CancellationTokenSource(timeLimit, time);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellation);
-        try
-        {
-            while (true)
+            // The next tick tries again.
+            if (e.Failure == StoreFailure.TooManyRequests)
             {
-                try
-                {
-                    return await store.KeepAlive(_lease, ending.Token);
-                }
-                catch (StoreException e) when (e.Failure != StoreFailure.Stopped)
-                {
-                    await Task.Delay(timeLimit / RetriesPerRenewal, time, ending.Token);
-                }
+                Server.Grace.ReportLateClient();
             }
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (Exception e)
         {
-            throw StoreFailures.NoLeaderForLease();
+            End(e);
         }
-    }
 
-    /// <summary>
-    /// Drops an instance that no longer belongs to the stream. False if the client has registered it again since the
-    /// check. An instance that can be continued stays in the list. Otherwise a report would get
-    /// <c>unknown_instance</c>, and the client would give up its generation.
-    /// </summary>
-    private bool Drop(string service, string id, long generation, RegistryError reason)
-    {
         lock (_lock)
         {
-            return !_putting.Contains((service, id))
-                && _held.GetValueOrDefault((service, id)) == generation
-                && (reason.Code == RegistryErrorCode.Expired || _held.Remove((service, id)));
+            _isRenewing = false;
+            if (isRenewed)
+            {
+                (_renewAt, _renewingSince) = (now + _period, null);
+            }
         }
     }
 
-    /// <summary>Why an instance no longer belongs to this stream. Null if it still does.</summary>
-    private RegistryError? Loss(string service, string id, long generation)
+    private async Task CheckRightsAsync(Task rights)
     {
-        var known = store.State().Instance(service, id);
-        if (known?.Record.Generation < generation)
-        {
-            // This member is behind, and has not applied the registration yet.
-            return null;
-        }
-
         try
         {
-            // A late request of an earlier stream may have moved the instance to a lease that nobody renews.
-            known = RegistryPlanner.Require(known, service, id, generation);
-            return known.Lease == _lease.Value ? null : StreamOwnership.NotKept(known).Error;
+            await _instances.RemoveForbiddenAsync(Notify, ending.Token);
+            _checkedRights = rights;
         }
-        catch (RegistryException e)
+        catch (StoreException e) when (e.Failure != StoreFailure.Stopped)
         {
-            return e.Error;
+            // The next tick tries again.
+        }
+        catch (Exception e)
+        {
+            End(e);
+        }
+
+        // Removals do not wait for their notices. Otherwise a client that does not read could keep its instances.
+        void Notify(InstanceLoss loss)
+        {
+            lock (_lock)
+            {
+                _notifying = NotifyAsync(_notifying, loss);
+            }
         }
     }
 
-    private async Task TellAsync(Task before, List<RegisterResponse> notices, CancellationToken cancellation)
+    private async Task NotifyLossesAsync()
     {
-        await before;
-        foreach (var notice in notices)
-        {
-            await WriteAsync(notice, cancellation);
-        }
-    }
-
-    private async Task WriteAsync(RegisterResponse response, CancellationToken cancellation)
-    {
-        await _writing.WaitAsync(cancellation);
         try
         {
-            await output.WriteAsync(response, cancellation);
+            foreach (var loss in _instances.FindLosses())
+            {
+                await WriteAsync(RegisterAnswers.Of(loss));
+            }
+        }
+        catch (Exception e)
+        {
+            End(e);
+        }
+    }
+
+    private async Task NotifyAsync(Task earlier, InstanceLoss loss)
+    {
+        try
+        {
+            await earlier;
+            await WriteAsync(RegisterAnswers.Of(loss));
+        }
+        catch (Exception e)
+        {
+            End(e);
+        }
+    }
+
+    private async ValueTask WriteAsync(RegisterResponse response)
+    {
+        await _writing.WaitAsync(ending.Token);
+        try
+        {
+            await call.WriteAsync(response);
         }
         finally
         {
             _writing.Release();
         }
     }
+
+    /// <summary>Ends <see cref="RunAsync"/> with the first failure of the background work.</summary>
+    private void End(Exception failure)
+    {
+        lock (_lock)
+        {
+            if (!_isOver)
+            {
+                (_isOver, _failure) = (true, IsEndOfCall(failure) ? null : failure);
+                _ = ending.CancelAsync();
+            }
+        }
+    }
+
+    private bool IsEndOfCall(Exception e) =>
+        e is IOException or OperationCanceledException || ending.IsCancellationRequested;
 }

@@ -22,7 +22,7 @@ internal sealed class RegistryService(
     LeaderMonitor leader,
     TimeProvider time,
     IHostApplicationLifetime lifetime,
-    ILogger<RegistryService> logger
+    RegistrationSessions sessions
 ) : Protocol.V1.Registry.RegistryBase
 {
     public override async Task Register(
@@ -31,52 +31,40 @@ internal sealed class RegistryService(
         ServerCallContext context
     )
     {
-        using var session = new RegistrationSession(
-            access.Writer(context.GetHttpContext()),
-            new(store, time),
-            store,
-            time,
-            new(logger),
-            responseStream,
-            context.GetHttpContext().Features.Get<RequestMemory>()
-        );
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
-            context.CancellationToken,
-            lifetime.ApplicationStopping
-        );
+        var (http, stopping) = (context.GetHttpContext(), lifetime.ApplicationStopping);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
+        using var call = new RegisterCall(http, requestStream, ending.Token);
+        using var session = new RegistrationSession(access.Writer(http), sessions, call, ending, Call(context));
 
         // An agent resets the stream of a process that has died, and keeps its own connection.
-        var isOfAgent = context.GetHttpContext().Request.Headers.ContainsKey(ConcordHeaders.Node);
-        var closed = context.GetHttpContext().Features.Get<IConnectionLifetimeFeature>()?.ConnectionClosed ?? default;
+        var closed = http.Request.Headers.ContainsKey(ConcordHeaders.Node)
+            ? new(canceled: true)
+            : http.Features.Get<IConnectionLifetimeFeature>()?.ConnectionClosed ?? default;
         try
         {
-            await session.RunAsync(requestStream, ending.Token);
+            if (await session.RunAsync())
+            {
+                await session.LeaveAsync();
+            }
+            else if (stopping.IsCancellationRequested)
+            {
+                // The client resumes its instances at another member.
+                context.Status = Stopping().Status;
+            }
+            else
+            {
+                await session.LoseAsync("the connection of the instance broke", closed, stopping);
+            }
         }
-        catch (Exception) when (lifetime.ApplicationStopping.IsCancellationRequested)
+        catch (Exception) when (stopping.IsCancellationRequested)
         {
-            // The client continues with another member and registers its instances there again.
             throw Stopping();
         }
         catch (RegistryException e)
         {
-            await session.LoseAsync(e.Error.Message);
+            await session.LoseAsync(e.Error.Message, closed: new(canceled: true), stopping);
             throw;
         }
-        catch (Exception e)
-            when (e is OperationCanceledException or IOException or InvalidOperationException
-                && context.CancellationToken.IsCancellationRequested
-            )
-        {
-            if (!isOfAgent)
-            {
-                await session.AwaitReconnectAsync(closed);
-            }
-
-            await session.LoseAsync("the connection of the instance broke");
-            return;
-        }
-
-        await session.LeaveAsync(CancellationToken.None);
     }
 
     public override async Task<RegisterInstanceResponse> RegisterInstance(
