@@ -96,6 +96,9 @@ public sealed class ConcordConfigurationOptions
     /// and a slow network.</summary>
     public TimeSpan? StartupBudget { get; set; }
 
+    /// <summary>The secrets in Vault, the files and the variables that settings may refer to.</summary>
+    public ConcordReferenceOptions References { get; } = new();
+
     /// <summary>The last known good file.</summary>
     public ConcordCacheOptions Cache { get; } = new();
 

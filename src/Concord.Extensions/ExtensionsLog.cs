@@ -26,6 +26,9 @@ internal static partial class ExtensionsLog
     [LoggerMessage(7103, LogLevel.Error, "A listener for changes of {View} failed; the new values are in place")]
     public static partial void ListenerFailed(ILogger log, Exception error, ConfigurationView view);
 
+    [LoggerMessage(9600, LogLevel.Warning, "A reference in {View} keeps its last value: {Fault}")]
+    public static partial void ReferenceStale(ILogger log, ConfigurationView view, string fault);
+
     [LoggerMessage(7104, LogLevel.Warning, "Following {View} did not end cleanly")]
     public static partial void EndFailed(ILogger log, Exception error, ConfigurationView view);
 

@@ -35,6 +35,8 @@ public sealed class ConfigSubscription : IAsyncDisposable
     // stream writes it.
     private volatile SettingsSnapshot? _received;
 
+    private volatile bool _judgesAgain;
+
     // How many members in a row could not tell whether the view exists. Only the reader of the stream uses it.
     private long _uncertainAnswers;
 
@@ -159,6 +161,20 @@ public sealed class ConfigSubscription : IAsyncDisposable
         Raise(StateChanged, state);
         _stream.Wake();
         return true;
+    }
+
+    /// <summary>
+    /// Asks the server for the newest settings and decides about them again. Use it when the reason for a rejection
+    /// lay outside the settings, and has gone.
+    /// </summary>
+    public void Reconsider()
+    {
+        lock (_gate)
+        {
+            (_judgesAgain, _subscribedOn) = (true, 0);
+        }
+
+        _stream.Wake();
     }
 
     /// <summary>Stops following. <see cref="Current"/> stays readable.</summary>
@@ -317,8 +333,9 @@ public sealed class ConfigSubscription : IAsyncDisposable
             snapshot = SettingsSnapshot.From(new() { Version = snapshot.Version, Release = snapshot.Release });
             Reject(snapshot, "The settings are too large for this process. Shorten them, or give it more memory.");
         }
-        else if (!sameContent || _current is null)
+        else if (!sameContent || _current is null || _judgesAgain)
         {
+            _judgesAgain = false;
             Decide(snapshot);
         }
         else

@@ -4,6 +4,7 @@ using Concord.Client;
 using Concord.Client.Cache;
 using Concord.Client.Subscriptions;
 using Concord.Extensions.Live;
+using Concord.Extensions.References;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Extensions.Following;
@@ -21,6 +22,13 @@ internal sealed class ConfigFollower : IAsyncDisposable
     private readonly ILogger _log;
     private readonly Lock _gate = new();
     private readonly Lock _saving = new();
+    private readonly ReferenceResolver? _resolver;
+    private readonly PeriodicTimer? _refreshTimer;
+    private readonly Task _refreshing = Task.CompletedTask;
+
+    // A release and a refresh of references validate and announce their settings one at a time.
+    private readonly Lock _changing = new();
+    private volatile IReadOnlyList<string> _referenceFaults = [];
     private volatile FollowedData _data = FollowedData.Empty;
 
     // The gate guards these arrays. They are replaced and never changed, so they can be read without the gate.
@@ -31,13 +39,14 @@ internal sealed class ConfigFollower : IAsyncDisposable
     private volatile FollowedData? _lastGood;
     private volatile bool _confirmed;
 
-    // The settings that were validated last. MapValue may fail or give other values if it is asked again.
+    // The settings that were accepted last. MapValue may fail or give other values if it is asked again.
     private volatile FollowedData? _judged;
 
     public ConfigFollower(FollowerSettings settings, ConcordClient client)
     {
         Settings = settings;
         _log = GuardedLogger.Create(client.Options.LoggerFactory, "Concord.Configuration");
+        _resolver = settings.References is null ? null : new(settings.References);
         _confirmed = !settings.ConfirmedByHost;
         if (settings.CacheDirectory is { } directory)
         {
@@ -75,6 +84,12 @@ internal sealed class ConfigFollower : IAsyncDisposable
         {
             OnChanged(current);
         }
+
+        if (settings.References is { } references)
+        {
+            _refreshTimer = new(references.RefreshInterval, client.Options.TimeProvider);
+            _refreshing = RefreshPeriodicallyAsync(_refreshTimer);
+        }
     }
 
     public FollowerSettings Settings { get; }
@@ -83,6 +98,9 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
     /// <summary>What is in use; null before the first snapshot.</summary>
     public SettingsSnapshot? Current => _subscription.Current;
+
+    /// <summary>Why references have kept older values at the last refresh.</summary>
+    public IReadOnlyList<string> ReferenceFaults => _referenceFaults;
 
     public ConfigSubscriptionState State => _subscription.State;
 
@@ -211,11 +229,75 @@ internal sealed class ConfigFollower : IAsyncDisposable
         }
 
         ExtensionsLog.FellBack(_log, Settings.View, bad.Snapshot.Release, good.Snapshot!.Release, reason);
+        _judged = null;
         Replace(good);
         return true;
     }
 
-    public ValueTask DisposeAsync() => _subscription.DisposeAsync();
+    /// <summary>Resolves the references again. New values are validated and announced like a release.</summary>
+    public async Task RefreshReferencesAsync()
+    {
+        var data = _data;
+        var refreshed = await _resolver!.ResolveAsync(data.References.References).ConfigureAwait(false);
+        var faults = refreshed.Select(static one => one.Fault).OfType<string>().ToList();
+        lock (_changing)
+        {
+            // A release has come in between, or is about to be applied. The next refresh starts from it.
+            if (_data != data || (_judged ?? data).Snapshot?.Version != data.Snapshot?.Version)
+            {
+                return;
+            }
+
+            var candidate = data.With(data.References.With(refreshed));
+            if (Validate(candidate) is { } fault)
+            {
+                faults.Add($"The new values are rejected. {fault}");
+            }
+            else
+            {
+                Replace(_judged = candidate);
+            }
+        }
+
+        foreach (var fault in faults.Except(_referenceFaults))
+        {
+            ExtensionsLog.ReferenceStale(_log, Settings.View, fault);
+        }
+
+        _referenceFaults = faults;
+        ReconsiderRejected();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _refreshTimer?.Dispose();
+        await _subscription.DisposeAsync().ConfigureAwait(false);
+        await _refreshing.ConfigureAwait(false);
+        _resolver?.Dispose();
+    }
+
+    private async Task RefreshPeriodicallyAsync(PeriodicTimer timer)
+    {
+        while (await timer.WaitForNextTickAsync().ConfigureAwait(false))
+        {
+            await RefreshReferencesAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A rejected release becomes valid if its secret is created or corrected, or if Vault is back.</summary>
+    private void ReconsiderRejected()
+    {
+        if (
+            State.RejectedReason is not null
+            && _subscription.Received is { } rejected
+            && TryMap(rejected, out var candidate, out _)
+            && candidate.References.Keys.Count > 0
+            && Validate(candidate) is null
+        )
+        {
+            _subscription.Reconsider();
+        }
+    }
 
     private void RequireAccepted(FollowerSettings settings)
     {
@@ -229,7 +311,11 @@ internal sealed class ConfigFollower : IAsyncDisposable
         }
     }
 
-    private FollowedData Map(SettingsSnapshot snapshot) => new(snapshot, Settings.Mapping.Map(snapshot));
+    private FollowedData Map(SettingsSnapshot snapshot)
+    {
+        var data = new FollowedData(snapshot, Settings.Mapping.Map(snapshot));
+        return _resolver is null ? data : data.With(_data.References.For(data.Values, _resolver));
+    }
 
     private bool TryMap(
         SettingsSnapshot snapshot,
@@ -252,16 +338,25 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
     private ConfigVerdict Judge(SettingsSnapshot snapshot)
     {
-        if (!TryMap(snapshot, out var candidate, out var fault))
+        lock (_changing)
         {
-            return ConfigVerdict.Rejected(fault);
-        }
+            if ((TryMap(snapshot, out var candidate, out var fault) ? Validate(candidate) : fault) is { } reason)
+            {
+                return ConfigVerdict.Rejected(reason);
+            }
 
-        _judged = candidate;
+            _judged = candidate;
+            return ConfigVerdict.Accepted;
+        }
+    }
+
+    /// <returns>Why the settings cannot be used; null if they can.</returns>
+    private string? Validate(FollowedData candidate)
+    {
         var changed = candidate.DifferenceTo(_data);
         if (changed.Count == 0)
         {
-            return ConfigVerdict.Accepted;
+            return null;
         }
 
         var faults = new List<string>();
@@ -270,12 +365,16 @@ internal sealed class ConfigFollower : IAsyncDisposable
             judge.Judge(this, candidate, changed, faults);
         }
 
-        return faults.Count == 0 ? ConfigVerdict.Accepted : ConfigVerdict.Rejected(string.Join(" ", faults.Distinct()));
+        return faults.Count == 0 ? null : string.Join(" ", faults.Distinct());
     }
 
     private void OnChanged(SettingsSnapshot snapshot)
     {
-        Replace(_judged is { } judged && judged.Snapshot == snapshot ? judged : Map(snapshot));
+        lock (_changing)
+        {
+            Replace(_judged is { } judged && judged.Snapshot == snapshot ? judged : Map(snapshot));
+        }
+
         if (_confirmed)
         {
             Save();
@@ -319,7 +418,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
         catch (Exception error)
         {
             // A listener has failed. The new values are still in use.
-            ExtensionsLog.ListenerFailed(_log, error, Settings.View);
+            ExtensionsLog.ListenerFailed(_log, WithheldMessages.OfListener(error, this), Settings.View);
         }
     }
 

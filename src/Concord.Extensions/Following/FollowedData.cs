@@ -1,4 +1,5 @@
 using Concord.Client.Subscriptions;
+using Concord.Extensions.References;
 
 namespace Concord.Extensions.Following;
 
@@ -13,6 +14,14 @@ internal sealed class FollowedData(SettingsSnapshot? snapshot, IReadOnlyDictiona
     public IReadOnlyDictionary<string, string?> Values => values;
 
     public PublishedLists Lists { get; } = new(values);
+
+    /// <summary>
+    /// Their values are in <see cref="Values"/>, but never in <see cref="Snapshot"/>, which is saved.
+    /// </summary>
+    public ResolvedReferences References { get; private init; } = ResolvedReferences.None;
+
+    public FollowedData With(ResolvedReferences references) =>
+        new(snapshot, references.ApplyTo(values)) { References = references };
 
     /// <summary>The keys whose values differ between the two states.</summary>
     public HashSet<string> DifferenceTo(FollowedData other)

@@ -1,6 +1,7 @@
 using Concord.Client;
 using Concord.Client.Cache;
 using Concord.Client.Configs;
+using Concord.Extensions.References;
 
 namespace Concord.Extensions.Following;
 
@@ -22,6 +23,9 @@ internal sealed record FollowerSettings
     public required ConfigurationView View { get; init; }
 
     public required KeyMapping Mapping { get; init; }
+
+    /// <summary>Null if references are ordinary texts.</summary>
+    public ReferenceSettings? References { get; init; }
 
     public required bool Optional { get; init; }
 
@@ -53,7 +57,7 @@ internal sealed record FollowerSettings
         return ConfigureClient?.Invoke(options) ?? options;
     }
 
-    public FollowerKey Key => new(Client, View.Key, Mapping, CacheDirectory, Protector);
+    public FollowerKey Key => new(Client, View.Key, Mapping, References, CacheDirectory, Protector);
 
     public string EndpointNames =>
         string.Join(", ", Endpoints.Select(endpoint => endpoint.GetLeftPart(UriPartial.Authority)));
@@ -73,6 +77,7 @@ internal sealed record FollowerKey(
     ClientKey Client,
     string View,
     KeyMapping Mapping,
+    ReferenceSettings? References,
     string? CacheDirectory,
     ConfigCacheProtector? Protector
 );

@@ -3,6 +3,7 @@ using System.Reflection;
 using Concord.Client;
 using Concord.Client.Cache;
 using Concord.Client.Configs;
+using Concord.Extensions.References;
 using Microsoft.Extensions.Configuration;
 
 namespace Concord.Extensions.Following;
@@ -54,6 +55,7 @@ internal static class SettingsResolver
         var cached = options.Cache.Enabled && Flag(section?["Cache:Enabled"], true, "Cache:Enabled", faults);
         var enabled = options.Enabled ?? Flag(section?["Enabled"], true, "Enabled", faults);
         var precedence = options.Precedence ?? PrecedenceOf(section?["Precedence"], faults);
+        var references = ReferenceSettings.From(options.References, faults);
         var release = options.Release ?? ReleaseOf(section?["Release"], faults);
         if (release < 0)
         {
@@ -90,6 +92,7 @@ internal static class SettingsResolver
                 ),
                 MapValue = options.MapValue,
             },
+            References = references,
             Optional = optional,
             StartupBudget = LongTimes.ForTimer(budget),
             CacheDirectory = cached

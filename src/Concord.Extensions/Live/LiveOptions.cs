@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using Concord.Extensions.References;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
 
@@ -198,7 +199,11 @@ internal sealed class LiveOptionsMonitor<
             }
             catch (Exception error)
             {
-                ExtensionsLog.OptionsHandlerFailed(_judge.Log, error, OptionsFault.NameOf(typeof(T), name));
+                ExtensionsLog.OptionsHandlerFailed(
+                    _judge.Log,
+                    WithheldMessages.OfListener(error, _judge.Followers),
+                    OptionsFault.NameOf(typeof(T), name)
+                );
             }
         }
     }
@@ -252,25 +257,32 @@ internal sealed class LiveOptionsFactory<
 
     public T Create(string name)
     {
-        if (ReadScope.IsJudging)
-        {
-            return _inner.Create(name);
-        }
-
         judge.Attach();
-        var reads = new ReadSet();
-        var (options, error) = ReadScope.Record(reads, () => _inner.Create(name));
-        judge.Remember<T>(name, reads);
-        if (error is null)
+        var (options, error) = Make(name, out var reads);
+        if (!ReadScope.IsJudging)
         {
-            return options;
+            judge.Remember<T>(name, reads);
+            if (error is not null && judge.TryFallBack<T>(name, error))
+            {
+                (options, error) = Make(name, out _);
+            }
         }
 
-        if (!judge.TryFallBack<T>(name, error))
+        if (error is not null)
         {
             System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(error);
         }
 
-        return _inner.Create(name);
+        return options;
+    }
+
+    private (T Options, Exception? Error) Make(string name, out ReadSet reads)
+    {
+        reads = new();
+        var (options, error) = ReadScope.Record(reads, () => _inner.Create(name));
+        return (
+            options,
+            error is null ? null : WithheldMessages.OfOptions(error, typeof(T), name, reads, judge.Followers)
+        );
     }
 }

@@ -8,7 +8,7 @@ namespace Concord.Extensions.Live;
 /// </summary>
 internal sealed class ReadSet
 {
-    private readonly HashSet<(ConfigFollower, string)> _keys = new(Comparer);
+    private readonly HashSet<(ConfigFollower Follower, string Key)> _keys = new(Comparer);
     private readonly HashSet<(ConfigFollower, string)> _sections = new(Comparer);
     private readonly Dictionary<ConfigFollower, FollowedData> _pinned = [];
 
@@ -34,6 +34,9 @@ internal sealed class ReadSet
     public void AddKey(ConfigFollower follower, string key) => _keys.Add((follower, key));
 
     public void AddSection(ConfigFollower follower, string? path) => _sections.Add((follower, path ?? ""));
+
+    public IEnumerable<string> KeysOf(ConfigFollower follower) =>
+        _keys.Where(read => read.Follower == follower).Select(static read => read.Key);
 
     public void UnionWith(ReadSet other)
     {

@@ -61,6 +61,11 @@ internal sealed class ConcordHealthCheck(ConcordStatus status) : IHealthCheck
             return $"{view.View} keeps release {view.Release}, release {view.RejectedRelease} was rejected: {reason}";
         }
 
+        if (view.Connected)
+        {
+            return $"{view.View} keeps the last values of references: {string.Join(" ", view.ReferenceFaults)}";
+        }
+
         var source = view.FromFile ? "the last known good file" : "what was received before";
         return $"{view.View} runs release {view.Release} from {source}, no server since {view.Since:O}: "
             + $"{view.LastError}";

@@ -44,8 +44,11 @@ public sealed record ConcordViewStatus
     /// <summary>What the server could not resolve in the content in use.</summary>
     public required IReadOnlyList<string> Problems { get; init; }
 
-    /// <summary>Connected, and running the newest release.</summary>
-    public bool IsHealthy => Connected && RejectedReason is null;
+    /// <summary>Why references to secrets could not be refreshed. They keep their last values.</summary>
+    public IReadOnlyList<string> ReferenceFaults { get; init; } = [];
+
+    /// <summary>Connected, and running the newest release with fresh references.</summary>
+    public bool IsHealthy => Connected && RejectedReason is null && ReferenceFaults.Count == 0;
 
     internal static ConcordViewStatus Of(ConfigFollower follower)
     {
@@ -64,6 +67,7 @@ public sealed record ConcordViewStatus
             LastError = state.LastError,
             RejectedRelease = state.RejectedRelease,
             RejectedReason = state.RejectedReason,
+            ReferenceFaults = follower.ReferenceFaults,
             Problems = current?.Problems ?? [],
         };
     }

@@ -1,0 +1,14 @@
+using System.Text.RegularExpressions;
+
+namespace Concord.Routing;
+
+/// <summary>
+/// <c>ref{vault:secret/orders/db#password}</c>, <c>ref{file:/run/secrets/db}</c> or <c>ref{env:DB_PASSWORD}</c> in a
+/// value. Servers store and deliver it as text, and a service resolves it with its own credentials.
+/// </summary>
+public static partial class SecretReference
+{
+    /// <summary>Matches one reference, with the groups <c>source</c> and <c>address</c>.</summary>
+    [GeneratedRegex(@"ref\{(?<source>vault|file|env):(?<address>[^{}]*)\}")]
+    public static partial Regex Pattern { get; }
+}
