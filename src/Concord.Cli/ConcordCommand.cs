@@ -11,6 +11,7 @@ using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Regions;
+using Concord.Cli.Schemas;
 using Concord.Cli.Services;
 using Concord.Cli.Snapshot;
 using Concord.Cli.Status;
@@ -34,6 +35,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(Global.Author);
         Add(Global.NoColor);
         Add(ConfigCommands.Create());
+        Add(SchemaCommands.Create());
         Add(ServiceCommands.Create());
         Add(MirrorCommands.Create());
         Add(KvCommands.Create());

@@ -6,6 +6,7 @@ using Concord.Client.Kv;
 using Concord.Client.Leases;
 using Concord.Client.Registry;
 using Concord.Client.Routing;
+using Concord.Client.Schemas;
 using Concord.Client.Users;
 
 namespace Concord.Client;
@@ -37,6 +38,8 @@ public sealed partial class ConcordClient
 
     /// <summary>Pruning and pinning releases.</summary>
     public HistoryClient History => field ??= new HistoryClient(Invoker);
+    /// <summary>The schemas that releases are checked against.</summary>
+    public SchemasClient Schemas => field ??= new SchemasClient(Invoker);
 
     /// <summary>Services and their instances: register, find and follow them.</summary>
     public RegistryClient Registry => field ??= new RegistryClient((FailoverInvoker)Invoker, Options);

@@ -9,6 +9,7 @@ using Concord.WebConsole.Pages.Home;
 using Concord.WebConsole.Pages.Keys;
 using Concord.WebConsole.Pages.Members;
 using Concord.WebConsole.Pages.Releases;
+using Concord.WebConsole.Pages.Schemas;
 using Concord.WebConsole.Pages.Searching;
 using Concord.WebConsole.Pages.Services;
 using Microsoft.AspNetCore.Builder;
@@ -40,6 +41,7 @@ public static class ConsoleMap
         ChangesPage.Map(pages);
         HistoryPage.Map(pages);
         InstancesPage.Map(pages);
+        SchemaPage.Map(pages);
         KeyPage.Map(pages);
         DocumentPage.Map(pages);
         EditorPage.Map(pages);

@@ -21,23 +21,28 @@ internal static class ChangeList
         foreach (var configuration in diff.Changes.GroupBy(change => change.Path))
         {
             screen.Line(Ink.Strong(configuration.Key.ToString()));
-            var width = Math.Min(KeyColumnMax, configuration.Max(change => Visible.Of(change.Key).Length));
-            foreach (var change in configuration)
-            {
-                WriteKey(
-                    screen,
-                    change.Kind,
-                    change.Key,
-                    change.OldIsNull ? Null : change.OldValue,
-                    change.NewIsNull ? Null : change.NewValue,
-                    width
-                );
-            }
+            WriteKeys(screen, [.. configuration]);
         }
 
         foreach (var path in diff.TextOnly)
         {
             screen.Line(Ink.Strong(path.ToString()), Ink.Dim("  only the text differs: comments, order or spacing"));
+        }
+    }
+
+    public static void WriteKeys(Screen screen, IReadOnlyList<KeyChange> changes)
+    {
+        var width = Math.Min(KeyColumnMax, changes.Max(change => (int?)Visible.Of(change.Key).Length) ?? 0);
+        foreach (var change in changes)
+        {
+            WriteKey(
+                screen,
+                change.Kind,
+                change.Key,
+                change.OldIsNull ? Null : change.OldValue,
+                change.NewIsNull ? Null : change.NewValue,
+                width
+            );
         }
     }
 

@@ -34,5 +34,6 @@ internal sealed class PublishArguments
             Author = call.Author,
             Message = call.Get(_message) ?? "",
             DryRun = call.Get(_dryRun),
+            WithPreview = call.Get(_dryRun),
         };
 }

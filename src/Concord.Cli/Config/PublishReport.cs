@@ -15,6 +15,8 @@ internal sealed record PublishedRelease
     public required IReadOnlyList<KeyChange> Changes { get; init; }
 
     public required IReadOnlyList<ConfigurationPath> TextOnly { get; init; }
+
+    public ReleasePreview? Preview { get; init; }
 }
 
 /// <summary>Prints the result of publish and rollback: exactly what changed.</summary>
@@ -42,6 +44,10 @@ internal static class PublishReport
 
         ChangeList.Write(call.Screen, result.Diff);
         call.Screen.Line(Ink.Dim(ChangeList.Summary(result.Diff)));
+        if (result.Preview is { } preview)
+        {
+            PreviewReport.Write(call.Screen, preview);
+        }
     }
 
     private static PublishedRelease Document(PublishResult result) =>
@@ -52,5 +58,6 @@ internal static class PublishReport
             DryRun = result.DryRun,
             Changes = result.Diff.Changes,
             TextOnly = result.Diff.TextOnly,
+            Preview = result.Preview,
         };
 }

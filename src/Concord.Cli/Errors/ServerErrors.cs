@@ -20,7 +20,8 @@ internal static class ServerErrors
             { Code: "unknown_application" or "unknown_environment" or "unknown_configuration" or "unknown_release" } =>
                 ExitCode.NotFound,
             // The document is wrong, so the user has to change it.
-            { Code: "cannot_edit" or "unresolved_reference" or "unknown_import" } => ExitCode.Usage,
+            { Code: "cannot_edit" or "unresolved_reference" or "unknown_import" or "schema_violation" } =>
+                ExitCode.Usage,
             { Status: StatusCode.Aborted or StatusCode.AlreadyExists } => ExitCode.Conflict,
             { Status: StatusCode.InvalidArgument or StatusCode.OutOfRange } => ExitCode.Usage,
             { Status: StatusCode.NotFound } => ExitCode.NotFound,

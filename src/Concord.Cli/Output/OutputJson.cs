@@ -11,10 +11,12 @@ using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Regions;
+using Concord.Cli.Schemas;
 using Concord.Cli.Services;
 using Concord.Cli.Snapshot;
 using Concord.Cli.Status;
 using Concord.Client.Configs;
+using Concord.Client.Schemas;
 
 namespace Concord.Cli.Output;
 
@@ -59,6 +61,9 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(MemberList))]
 [JsonSerializable(typeof(MembersChanged))]
 [JsonSerializable(typeof(GossipGroupJson))]
+[JsonSerializable(typeof(ApplicationSchema))]
+[JsonSerializable(typeof(SchemaReport))]
+[JsonSerializable(typeof(SchemaDeleted))]
 [JsonSerializable(typeof(EngineJson))]
 [JsonSerializable(typeof(GlobalJson))]
 [JsonSerializable(typeof(RegionListJson))]

@@ -219,6 +219,7 @@ public sealed class ConfigsClient
             Author = options.Author,
             Message = options.Message,
             DryRun = options.DryRun,
+            WithPreview = options.WithPreview,
             OwnOnly = options.OwnOnly,
             IfPlan = options.IfPlan,
         };
@@ -247,6 +248,7 @@ public sealed class ConfigsClient
             Author = options.Author,
             Message = options.Message,
             DryRun = options.DryRun,
+            WithPreview = options.WithPreview,
             IfPlan = options.IfPlan,
         };
         request.Targets.Add(targets.Select(ConfigsMapping.ToMessage));

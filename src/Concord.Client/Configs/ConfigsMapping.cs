@@ -145,6 +145,7 @@ internal static class ConfigsMapping
             Revision = response.Revision,
             DryRun = response.DryRun,
             Plan = response.Plan,
+            Preview = ReleasePreview.From(response.Preview),
             Diff = ToRecord(response.Changes, response.TextOnly),
             Others =
             [

@@ -54,6 +54,9 @@ public sealed record PublishOptions
     /// <summary>Only return what would change, and write nothing.</summary>
     public bool DryRun { get; init; }
 
+    /// <summary>A dry run also returns <see cref="PublishResult.Preview"/>.</summary>
+    public bool WithPreview { get; init; }
+
     /// <summary>
     /// Refuse a release that would contain drafts by others. This has no effect on a rollback, which has no drafts.
     /// </summary>
@@ -81,6 +84,9 @@ public sealed record PublishResult
     public required bool DryRun { get; init; }
 
     public required ConfigurationDiff Diff { get; init; }
+
+    /// <summary>Null without <see cref="PublishOptions.WithPreview"/>, and from an older server.</summary>
+    public ReleasePreview? Preview { get; init; }
 
     /// <summary>The configurations that contained drafts by others.</summary>
     public IReadOnlyList<DraftedByOthers> Others { get; init; } = [];

@@ -13,6 +13,7 @@ namespace Concord.Api.Native.Configs;
 public sealed class ConfigAccess(
     ConfigStore store,
     ConfigReader reader,
+    FleetInstances fleet,
     TimeProvider time,
     ILogger<ConfigReleases> logger
 )
@@ -25,5 +26,8 @@ public sealed class ConfigAccess(
 
     public ConfigDrafts Drafts(HttpContext http) => new(Store(http), time);
 
-    public ConfigReleases Releases(HttpContext http) => new(Store(http), time, logger);
+    public ConfigReleases Releases(HttpContext http) =>
+        new(Store(http), time, logger) { TakeCensus = fleet.TakeCensusAsync };
+
+    public ConfigSchemas Schemas(HttpContext http) => new(Store(http));
 }

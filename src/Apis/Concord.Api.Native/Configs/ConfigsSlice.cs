@@ -24,8 +24,10 @@ public static class ConfigsSlice
 
         services
             .AddGrpc()
+            .AddServiceOptions<SchemasService>(static options => options.Interceptors.Add<NativeInterceptor>())
             .AddServiceOptions<ConfigsService>(static options => options.Interceptors.Add<NativeInterceptor>());
         services.AddSingleton<ConfigsService>();
+        services.AddSingleton<SchemasService>();
         return services.ConfigureHttpJsonOptions(static json =>
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default)
         );
@@ -51,6 +53,17 @@ public static class ConfigsSlice
             unknown: edit
         );
         routes.MapHistory();
+        routes.AddGrpc<SchemasService>(
+            "concord.v1.Schemas",
+            method =>
+                method switch
+                {
+                    "GetSchema" or "CheckSchema" or "DescribeKeys" => read,
+                    "PutSchema" or "DeleteSchema" => edit,
+                    _ => null,
+                },
+            unknown: edit
+        );
         app.Services.GetRequiredService<OtherServers>().Answer(app.Services.GetRequiredService<FleetInstances>().Tell);
     }
 }

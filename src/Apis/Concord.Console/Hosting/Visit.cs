@@ -68,6 +68,8 @@ public sealed class Visit
 
     public Configs.ConfigsClient Configs => field ??= new(Api);
 
+    public Schemas.SchemasClient Schemas => field ??= new(Api);
+
     public Theme Theme => Themes.Of(Http.Request);
 
     /// <summary>The problem of a write that may have been carried out; null if there was no such write.</summary>

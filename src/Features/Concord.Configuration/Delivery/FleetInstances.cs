@@ -1,5 +1,6 @@
 using Concord.Admission;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
@@ -112,6 +113,21 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
                 );
             return (First(own.Concat(told), page ?? Page.All, asker.Context), others.Silent);
         }
+    }
+
+    /// <summary>
+    /// The views of all instances. As for a list, they are collected only when the caller has its permit.
+    /// </summary>
+    public async Task<InstanceCensus> TakeCensusAsync()
+    {
+        var silent = (await OthersAsync()).Silent;
+        var views = new Lazy<ILookup<string, (ViewKey View, Labels Labels)>>(() =>
+            hub.Find(null, null)
+                .Select(static one => (View: one.Key, one.Labels))
+                .Concat(_last!.Instances.Select(static one => (one.Status.View, one.Labels)))
+                .ToLookup(static one => one.View.Application)
+        );
+        return new(application => views.Value[application].Select(static one => one.View.With(one.Labels)), silent);
     }
 
     /// <summary>

@@ -71,6 +71,7 @@ public static class Messages
             Changes = { outcome.Plan.Changes.Select(Change) },
             DryRun = outcome.Revision == 0,
             Plan = outcome.Plan.Mark,
+            Preview = outcome.Plan.Preview is { } preview ? PreviewMessages.Of(preview) : null,
             TextOnly = { outcome.Plan.TextOnly.Select(Id) },
             Others =
             {

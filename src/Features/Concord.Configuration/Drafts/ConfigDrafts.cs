@@ -70,6 +70,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
 
     /// <summary>Sets and removes keys of the draft, or of what is published when there is no draft.</summary>
     /// <param name="format">The format if the configuration does not exist yet. Null is .properties.</param>
+    /// <param name="keepsLists">See <see cref="InheritedLists"/>.</param>
     public Task<StoredDraft> EditAsync(
         ConfigPath path,
         IReadOnlyCollection<KeyValuePair<string, string>> set,
@@ -77,7 +78,8 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         ConfigFormat? format,
         string author,
         CancellationToken cancellation,
-        string? match = null
+        string? match = null,
+        bool keepsLists = false
     )
     {
         if (set.Count + remove.Count == 0)
@@ -112,6 +114,9 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 return writer.Edit(
                     start =>
                     {
+                        start = keepsLists
+                            ? InheritedLists.CopyInto(start, format, state, path, set.Select(static pair => pair.Key))
+                            : start;
                         var document = DocumentEditor.Edit(
                             start ?? new(format ?? ConfigFormat.Properties, ""),
                             path.Name,

@@ -141,7 +141,7 @@ internal static class AffectedScopes
     /// The environments of the application and of what it imports. If there are none, the defaults serve everybody.
     /// An environment in which everything is withdrawn gets the defaults, like one that never existed.
     /// </summary>
-    private static IEnumerable<string> Environments(ConfigState state, string application) =>
+    public static IEnumerable<string> Environments(ConfigState state, string application) =>
         Imported(state, application, ConfigNames.DefaultEnvironment)
             .Select(state.PublishedEnvironments)
             .Aggregate(state.PublishedEnvironments(application), StoredNames.Merge)

@@ -27,7 +27,13 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
     /// <summary>The client gets the first refusal. So a stage can rely on what earlier ones have checked.</summary>
     public static ChangePipeline Default { get; } =
         new(
-            Validators: [new DocumentValidator(), new ViewValidator(), new HiddenReferenceValidator()],
+            Validators:
+            [
+                new DocumentValidator(),
+                new ViewValidator(),
+                new HiddenReferenceValidator(),
+                new SchemaValidator(),
+            ],
             Policies: [new SeenPlanPolicy(), new OwnDraftsPolicy()]
         );
 

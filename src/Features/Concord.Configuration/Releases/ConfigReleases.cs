@@ -15,6 +15,9 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
     public ChangePipeline Pipeline { get; init; } = ChangePipeline.Default;
 
+    /// <summary>Without it, previews have no numbers of instances.</summary>
+    public Func<Task<InstanceCensus>>? TakeCensus { get; init; }
+
     public Task<ReleaseOutcome> PublishAsync(
         IReadOnlyList<ReleaseTarget> targets,
         ReleaseRequest request,
@@ -58,6 +61,8 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
     {
         var actor = store.ActorOf(request.Author);
         RequestText.CheckLength(request.Message, ConfigLimits.MessageCharacters, "message");
+        var isPreviewed = request is { DryRun: true, WithPreview: true };
+        var census = isPreviewed && TakeCensus is not null ? await TakeCensus() : null;
         var (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);
         if (!request.DryRun)
         {
@@ -84,7 +89,9 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 };
             }
 
-            return new(ReleasePlan.Of(context), transaction, ConfigRights.ToPublish(context.Change.Paths))
+            var preview = isPreviewed ? ReleasePreview.Of(context, census) : null;
+            var planned = ReleasePlan.Of(context) with { Preview = preview };
+            return new(planned, transaction, ConfigRights.ToPublish(context.Change.Paths))
             {
                 Audit = context.Audit,
                 Quota = context.Change.Documents.Any(static one => one.StoresText)

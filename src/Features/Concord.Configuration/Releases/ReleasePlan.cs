@@ -24,6 +24,9 @@ public sealed record ReleasePlan(
     IReadOnlyList<Scope> Reaches
 )
 {
+    /// <summary>Null unless the request has asked for it.</summary>
+    public ReleasePreview? Preview { get; init; }
+
     /// <summary>A user may have the right to publish drafts without the right to see them.</summary>
     public static ReleasePlan Of(ChangeContext context)
     {

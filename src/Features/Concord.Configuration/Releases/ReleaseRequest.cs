@@ -12,4 +12,8 @@ public sealed record ReleaseRequest(
     bool DryRun = false,
     bool OwnOnly = false,
     string IfPlan = ""
-);
+)
+{
+    /// <summary>A dry run also returns a <see cref="ReleasePreview"/>.</summary>
+    public bool WithPreview { get; init; }
+}

@@ -88,7 +88,7 @@ public static class Records
             ? author
             : author[..(char.IsLowSurrogate(author[AuthorMax]) ? AuthorMax - 1 : AuthorMax)];
 
-    private static T? Read<T>(ReadOnlySpan<byte> value, JsonTypeInfo<T> type)
+    internal static T? Read<T>(ReadOnlySpan<byte> value, JsonTypeInfo<T> type)
         where T : class
     {
         try

@@ -36,6 +36,9 @@ public enum ConfigErrorCode
 
     /// <summary>This member does not know the view, but it may lack the release that made it.</summary>
     NoLeader,
+    InvalidSchema,
+    UnknownSchema,
+    SchemaViolation,
 }
 
 public static class ConfigErrorCodes
@@ -63,6 +66,9 @@ public static class ConfigErrorCodes
             ConfigErrorCode.UnknownImport => ("unknown_import", ErrorKind.Unprocessable),
             ConfigErrorCode.UnresolvedReference => ("unresolved_reference", ErrorKind.Unprocessable),
             ConfigErrorCode.CannotEdit => ("cannot_edit", ErrorKind.Unprocessable),
+            ConfigErrorCode.InvalidSchema => ("invalid_schema", ErrorKind.Invalid),
+            ConfigErrorCode.UnknownSchema => ("unknown_schema", ErrorKind.NotFound),
+            ConfigErrorCode.SchemaViolation => ("schema_violation", ErrorKind.Unprocessable),
             ConfigErrorCode.Conflict => ("conflict", ErrorKind.Conflict),
             ConfigErrorCode.NothingToPublish => ("nothing_to_publish", ErrorKind.WrongState),
             ConfigErrorCode.Contention => ("contention", ErrorKind.Conflict),

@@ -147,6 +147,11 @@ internal static class WaysInData
             Subscribe = new() { Subscription = 1, View = ShopView },
         }),
         ["concord.v1.Configs/ListInstances"] = ("grep", static _ => new ListInstancesRequest()),
+        ["concord.v1.Schemas/GetSchema"] = ("rep", static _ => new GetSchemaRequest { Application = "shop" }),
+        ["concord.v1.Schemas/CheckSchema"] = ("rep", static _ => new CheckSchemaRequest { Application = "shop" }),
+        ["concord.v1.Schemas/DescribeKeys"] = ("rep", static _ => new DescribeKeysRequest { Application = "shop" }),
+        ["concord.v1.Schemas/PutSchema"] = ("", static _ => new PutSchemaRequest { Application = "shop" }),
+        ["concord.v1.Schemas/DeleteSchema"] = ("", static _ => new DeleteSchemaRequest { Application = "shop" }),
 
         ["concord.v1.Registry/Register"] = ("e", static caller => new RegisterRequest
         {
@@ -213,6 +218,8 @@ internal static class WaysInData
             "",
             """{"targets":[{"application":"shop","environment":"prod"}],"message":"m","dryRun":true}"""
         ),
+        ["GetSchema"] = ("rep", "", null),
+        ["CheckSchema"] = ("rep", "", null),
         ["ListReleases"] = ("grep", "", null),
         ["GetRelease"] = ("grep", "", null),
         ["Prune"] = ("", "", """{"application":"shop","keep":1,"dryRun":true}"""),

@@ -95,7 +95,8 @@ internal sealed record DraftEdit(
     IReadOnlyDictionary<string, string>? Set = null,
     IReadOnlyList<string>? Remove = null,
     string? Format = null,
-    string? Author = null
+    string? Author = null,
+    [property: Description("Setting an element of an inherited list copies the others.")] bool KeepLists = false
 );
 
 internal sealed record DiscardBody(bool Discarded);
@@ -161,8 +162,11 @@ internal sealed record PublishBody(
     [property: Description("Refuse the release if it would contain drafts of other people.")] bool OwnOnly = false
 )
 {
+    [Description("A dry run also returns the effective values that would change.")]
+    public bool WithPreview { get; init; }
+
     public ReleaseRequest ToRequest(HttpRequest request) =>
-        new(RestRequests.Author(request, Author), Message ?? "", DryRun, OwnOnly);
+        new(RestRequests.Author(request, Author), Message ?? "", DryRun, OwnOnly) { WithPreview = WithPreview };
 }
 
 internal sealed record RollbackBody(
@@ -173,8 +177,11 @@ internal sealed record RollbackBody(
     bool DryRun = false
 )
 {
+    [Description("A dry run also returns the effective values that would change.")]
+    public bool WithPreview { get; init; }
+
     public ReleaseRequest ToRequest(HttpRequest request) =>
-        new(RestRequests.Author(request, Author), Message ?? "", DryRun);
+        new(RestRequests.Author(request, Author), Message ?? "", DryRun) { WithPreview = WithPreview };
 }
 
 internal sealed record DraftedBody(ConfigurationName Id, IReadOnlyList<string> Authors);
@@ -186,7 +193,8 @@ internal sealed record PublishedBody(
     IReadOnlyList<ChangeBody> Changes,
     IReadOnlyList<ConfigurationName> TextOnly,
     [property: Description("The parts of the release that other people had drafted.")]
-        IReadOnlyList<DraftedBody>? Others
+        IReadOnlyList<DraftedBody>? Others,
+    PreviewBody? Preview
 ) : IDryRunBody
 {
     public static PublishedBody Of(ReleaseOutcome outcome) =>
@@ -203,7 +211,8 @@ internal sealed record PublishedBody(
                         ConfigurationName.Of(drafted.Path),
                         drafted.Authors
                     ))
-                    .ToList()
+                    .ToList(),
+            outcome.Plan.Preview is { } preview ? PreviewBody.Of(preview) : null
         );
 }
 
@@ -378,6 +387,9 @@ internal sealed record InstanceList(IReadOnlyList<InstanceBody> Instances, strin
 [JsonSerializable(typeof(DraftEdit))]
 [JsonSerializable(typeof(DiscardBody))]
 [JsonSerializable(typeof(DiffBody))]
+[JsonSerializable(typeof(SchemaBody))]
+[JsonSerializable(typeof(SchemaDeletedBody))]
+[JsonSerializable(typeof(SchemaReportBody))]
 [JsonSerializable(typeof(PublishBody))]
 [JsonSerializable(typeof(RollbackBody))]
 [JsonSerializable(typeof(PublishedBody))]

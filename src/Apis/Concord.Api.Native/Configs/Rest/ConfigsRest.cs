@@ -22,6 +22,7 @@ internal static class ConfigsRest
         EffectiveEndpoints.Map(scope);
         ConfigurationEndpoints.Map(scope);
         HistoryEndpoints.Map(v1);
+        SchemaEndpoints.Map(v1);
         ReleaseEndpoints.MapDiff(scope);
         ReleaseEndpoints.Map(v1.MapGroup("/releases"));
     }

@@ -191,7 +191,8 @@ internal static class ConfigurationEndpoints
                     format,
                     RestRequests.Author(request, edit.Author),
                     cancellation,
-                    ConfigRequests.Match(request)
+                    ConfigRequests.Match(request),
+                    edit.KeepLists
                 )
         );
     }

@@ -165,7 +165,8 @@ public sealed class ConfigsService(
                     Requests.OptionalFormat(request.Format, "format"),
                     request.Author,
                     context.CancellationToken,
-                    Requests.Match(request.IfMatch)
+                    Requests.Match(request.IfMatch),
+                    request.KeepLists
                 )
         );
 
@@ -425,10 +426,16 @@ public static class Requests
             .ToList();
 
     public static ReleaseRequest Release(PublishRequest request) =>
-        new(request.Author, request.Message, request.DryRun, request.OwnOnly, request.IfPlan);
+        new(request.Author, request.Message, request.DryRun, request.OwnOnly, request.IfPlan)
+        {
+            WithPreview = request.WithPreview,
+        };
 
     public static ReleaseRequest Release(RollbackRequest request) =>
-        new(request.Author, request.Message, request.DryRun, IfPlan: request.IfPlan);
+        new(request.Author, request.Message, request.DryRun, IfPlan: request.IfPlan)
+        {
+            WithPreview = request.WithPreview,
+        };
 
     public static ViewKey View(ViewId? view, string field) =>
         view is null

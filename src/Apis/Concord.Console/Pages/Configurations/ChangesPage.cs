@@ -59,7 +59,7 @@ internal static class ChangesPage
 
         var request = Request(head.Application, head.Environment);
         request.Author = Authors.Of(visit);
-        request.DryRun = true;
+        request.DryRun = request.WithPreview = true;
         try
         {
             // The page shows the changes of this plan, and the form publishes this plan.

@@ -29,6 +29,9 @@ public sealed record ValuesModel(
     /// <summary>What the drafts of this environment change, by key, as far as they are for these labels.</summary>
     public ILookup<string, KeyChange>? Drafted { get; init; }
 
+    /// <summary>What the schema says about the keys of this page.</summary>
+    public IReadOnlyList<DescribeKeysResponse.Types.Field> Fields { get; init; } = [];
+
     /// <summary>Keys that drafts add and that have no row yet. They are shown at the top of the first page.</summary>
     public IReadOnlyList<KeyChange> Added =>
         Drafted is null || Page > 1 || All == 0
@@ -121,6 +124,7 @@ internal static class ValuesPage
             {
                 Page = page,
                 Entries = found.Entries,
+                Fields = await Shared.SchemaFields.ReadAsync(visit, found.Entries.Select(static entry => entry.Key)),
                 Total = found.Found,
                 All = found.Total,
                 Drafted = head.Drafts > 0 ? await DraftedAsync(visit, view) : null,

@@ -20,6 +20,9 @@ public sealed record KeyModel(
 {
     public PageProblem? Problem { get; init; }
 
+    /// <summary>What the schema says about the key. Without a key, it has all keys that the schema declares.</summary>
+    public IReadOnlyList<DescribeKeysResponse.Types.Field> Fields { get; init; } = [];
+
     /// <summary>Nothing was saved, because the key has a value that the writer had not seen.</summary>
     public bool IsTaken { get; init; }
 
@@ -53,7 +56,10 @@ internal static class KeyPage
     {
         var present = await PresentKey.ReadAsync(visit, id, key);
         var head = await EnvironmentHead.ReadAsync(visit, mayBeMissing: true);
-        return new(head, id.Name, visit.Query("key"), key, "", present);
+        return new(head, id.Name, visit.Query("key"), key, "", present)
+        {
+            Fields = await SchemaFields.ReadAsync(visit, key.Length > 0 ? [key] : []),
+        };
     }
 
     private static async Task SaveAsync(Visit visit)
@@ -64,6 +70,7 @@ internal static class KeyPage
             Id = Id(visit, visit.Form("name")),
             Author = Authors.Take(visit),
             IfMatch = visit.Form("etag"),
+            KeepLists = true,
         };
         if (visit.Form("do") == "remove")
         {

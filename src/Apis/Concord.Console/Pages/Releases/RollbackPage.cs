@@ -57,6 +57,7 @@ internal static class RollbackPage
         {
             ToRelease = long.Parse(visit.Route("number"), CultureInfo.InvariantCulture),
             DryRun = true,
+            WithPreview = true,
         };
         if (visit.Query("app").Length > 0)
         {

@@ -1,0 +1,41 @@
+using Concord.Cli.Output;
+using Concord.Client.Configs;
+
+namespace Concord.Cli.Config;
+
+/// <summary>Prints the effective values that a release would change, below the views that get them.</summary>
+internal static class PreviewReport
+{
+    public static void Write(Screen screen, ReleasePreview preview)
+    {
+        screen.Line();
+        screen.Line(preview is { Groups: [], Restricted: false } ? "No effective value changes." : "Effective values:");
+        foreach (var (views, changes) in preview.Groups)
+        {
+            foreach (var (name, count) in views)
+            {
+                screen.Line(
+                    Ink.Strong(name),
+                    Ink.Dim(count is null ? "" : $"  {count} instance{(count == 1 ? "" : "s")}")
+                );
+            }
+
+            ChangeList.WriteKeys(screen, changes);
+        }
+
+        Note(preview.Truncated, "The release changes more than a preview can list.");
+        Note(preview.Restricted, "The release reaches views that you may not read.");
+        Note(
+            preview.Silent.Count > 0,
+            $"The instances at {Visible.Of(string.Join(", ", preview.Silent))} are not counted: no answer."
+        );
+
+        void Note(bool applies, string text)
+        {
+            if (applies)
+            {
+                screen.Line(new Ink("note: ", Palette.Warning), text);
+            }
+        }
+    }
+}

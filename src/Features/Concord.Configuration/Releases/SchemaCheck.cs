@@ -1,0 +1,72 @@
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Documents.Schemas;
+using Concord.Routing;
+
+namespace Concord.Configuration.Releases;
+
+/// <param name="Layer">The configuration that sets the key; null if the key is missing.</param>
+public sealed record ViewViolation(ViewKey View, SchemaViolation Violation, ConfigPath? Layer)
+{
+    public string ViewName => ReachedViews.NameOf(View);
+
+    /// <summary>It is equal for the views of an environment that inherit the same mistake.</summary>
+    internal (string, string, string, ConfigPath?) Identity =>
+        (View.Environment, Violation.Key, Violation.Demand, Layer);
+
+    public override string ToString() =>
+        $"{Violation.Message} (rule '{Violation.Rule}'"
+        + (Layer is null ? "" : $", in {Layer}")
+        + (Violation.Line > 0 ? $" line {Violation.Line}" : "")
+        + $", as {ViewName} sees it)";
+}
+
+/// <summary>Applies an application's schema to its views.</summary>
+/// <param name="mayOpen">
+/// Whether the secrets of a configuration are checked. With patterns of their own, callers could guess any secret that
+/// is checked for them.
+/// </param>
+internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> mayOpen)
+{
+    private readonly SchemaChecker _checker = new(schema);
+
+    /// <summary>The views in which a secret was not checked.</summary>
+    public int RestrictedViews { get; private set; }
+
+    public List<ViewViolation> Of(ConfigState state, ResolvedView view)
+    {
+        var unknown = view.Problems.Select(static problem => problem.Key).ToHashSet(KeyText.Identity);
+        var settings = new List<FlatSetting>(view.Settings.Count);
+        _ = mayOpen;
+        foreach (var (key, value, raw) in view.Revealed(state.Revealer, null).Settings)
+        {
+            settings.Add(new(key, raw with { Text = value }));
+            if (SecretReference.Pattern.IsMatch(value))
+            {
+                unknown.Add(key);
+            }
+        }
+
+        return
+        [
+            .. _checker
+                .Check(settings, IsComplete(state, view.Key), unknown)
+                .Select(one => new ViewViolation(
+                    view.Key,
+                    one,
+                    one.Layer < 0 ? null : view.Layers.Layers[one.Layer].Head.Path
+                )),
+        ];
+    }
+
+    /// <summary>Defaults may leave keys to the environments, and one configuration may leave them to another.</summary>
+    private static bool IsComplete(ConfigState state, ViewKey key) =>
+        state.IsPublished(key.Application, state.Spelled(key.Application, key.Environment))
+        && (
+            key.Environment != ConfigNames.DefaultEnvironment
+            || !state.PublishedEnvironments(key.Application).Skip(1).Any()
+        )
+        && ViewKey.OfAll(state, key.Application, key.Environment).Names.All(key.Names.Contains);
+}

@@ -1,0 +1,95 @@
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>No view that a release changes may get a new violation of its application's schema.</summary>
+public sealed class SchemaValidator : IChangeValidator
+{
+    /// <summary>An error travels in a gRPC trailer, which proxies limit to a few kilobytes.</summary>
+    private const int ViolationsShown = 5;
+
+    public void Validate(ChangeContext context)
+    {
+        if (context.Read(StoredSchema.ChangeKey) is null)
+        {
+            return;
+        }
+
+        var rights = context.Before.Rights;
+        foreach (var scopes in ReachedViews.ScopesOf(context).GroupBy(static scope => scope.Application))
+        {
+            if (StoredSchema.Find(context.Before, scopes.Key) is { } schema)
+            {
+                var check = new SchemaCheck(schema.Compile(), path =>
+                    rights.MayPublish(path) || rights.MayReadSecrets(path)
+                );
+                foreach (var key in scopes.SelectMany(scope => ReachedViews.Of(context, scope)))
+                {
+                    Validate(context, check, ResolvedView.Of(context.After, key));
+                }
+            }
+        }
+    }
+
+    private static void Validate(ChangeContext context, SchemaCheck check, ResolvedView view)
+    {
+        var violations = check.Of(context.After, view);
+        if (violations.Count == 0)
+        {
+            return;
+        }
+
+        // A schema may be newer than the settings. An old violation may stay as long as its value is not changed.
+        var (before, _, changes) = EffectiveDiff.Of(context, view.Key);
+        var changed = changes.SelectMany(static one => KeyText.Upwards(one.Key)).ToHashSet(KeyText.Identity);
+        var old = check
+            .Of(context.Before, before)
+            .Select(static one => (one.Violation.Key, one.Violation.Demand))
+            .ToHashSet();
+        violations.RemoveAll(one =>
+            old.Contains((one.Violation.Key, one.Violation.Demand)) && !changed.Contains(one.Violation.Key)
+        );
+        if (violations.Count > 0)
+        {
+            throw Refusal(context.Visibility, view, violations);
+        }
+    }
+
+    private static ConfigException Refusal(
+        PublisherVisibility visibility,
+        ResolvedView view,
+        List<ViewViolation> violations
+    )
+    {
+        var (application, seesAll) = (view.Key.Application, visibility.MaySeeAll(view));
+        var visible = violations.FindAll(one => one.Layer is null ? seesAll : visibility.MaySee(one.Layer));
+        var knowsView =
+            visibility.Rights.MayReadSome(application, null)
+            && visibility.KnowsEnvironment(view)
+            && (seesAll || view.Key.Labels.IsEmpty);
+        if (!knowsView || visible is not [var first, ..])
+        {
+            var own = visible.Where(static one => one.Layer is not null).Select(static one => $"'{one.Violation.Key}'");
+            return ViewCheck.Unseen(ConfigErrorCode.SchemaViolation, own);
+        }
+
+        var listed = string.Join("; ", visible.Take(ViolationsShown));
+        var more = visible.Count > ViolationsShown ? $"; and {visible.Count - ViolationsShown} more" : "";
+        return new(
+            new ConfigError(
+                ConfigErrorCode.SchemaViolation,
+                $"The release violates the schema of '{application}': {listed}{more}.",
+                "targets",
+                $"Correct the settings, or have an owner change the schema ('concord schema get {application}')."
+            )
+            {
+                Path = first.Layer,
+                Line = first.Violation.Line,
+                Column = Math.Sign(first.Violation.Line),
+            }
+        );
+    }
+}
