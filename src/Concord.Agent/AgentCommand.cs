@@ -68,6 +68,7 @@ internal static class AgentCommand
             "--user",
             "NAME:PASSWORD",
             $"The user for all its calls, including those of the processes on this host [default: "
+                + $"${ConcordCredentials.TokenVariable}, ${ConcordCredentials.TokenFileVariable} or "
                 + $"${ConcordCredentials.UserVariable}]"
         );
         var privateTargets = Text(
@@ -147,10 +148,9 @@ internal static class AgentCommand
                             ),
                         DataDir = parsed.GetValue(data) ?? $"{called}.concord-agent",
                         Zone = parsed.GetValue(zone) ?? "",
-                        Credentials = ConcordCredentials.Parse(
-                            parsed.GetValue(user) ?? Variable(ConcordCredentials.UserVariable),
-                            Variable(ConcordCredentials.PasswordVariable)
-                        ),
+                        Credentials = parsed.GetValue(user) is { } named
+                            ? ConcordCredentials.Parse(named, Variable(ConcordCredentials.PasswordVariable))
+                            : ConcordCredentials.FromVariables(Variable),
                         Tls = TlsOfEnvironment(),
                         CheckPrivateTargets = TargetWords.Networks(
                             parsed.GetValue(privateTargets) ?? "",

@@ -55,6 +55,8 @@ internal sealed class ConcordCommand : RootCommand
         Add(UserCommands.Create());
         Add(RoleCommands.Create());
         Add(AuditCommands.Create());
+        Add(MachineCommands.Tokens());
+        Add(MachineCommands.Trust());
         Add(new CompletionCommand());
 
         var help = Options.OfType<HelpOption>().Single();

@@ -38,7 +38,8 @@ internal sealed class GlobalOptions
         {
             Description =
                 $"The user for the calls, if the servers check access. "
-                + $"Default: ${ConcordCredentials.UserVariable}; for a name without a password, "
+                + $"Default: ${ConcordCredentials.TokenVariable}, ${ConcordCredentials.TokenFileVariable} or "
+                + $"${ConcordCredentials.UserVariable}; for a name without a password, "
                 + $"the password is taken from ${ConcordCredentials.PasswordVariable}",
             HelpName = "NAME:PASSWORD",
             Recursive = true,
@@ -180,8 +181,13 @@ internal sealed class GlobalOptions
     {
         try
         {
-            var text = Set(parsed.GetValue(User)) ?? Set(host.Variable(ConcordCredentials.UserVariable));
-            return ConcordCredentials.Parse(text, host.Variable(ConcordCredentials.PasswordVariable));
+            var password = host.Variable(ConcordCredentials.PasswordVariable);
+            return ConcordCredentials.Parse(Set(parsed.GetValue(User)), password)
+                ?? ConcordCredentials.FromTokenOrFile(
+                    host.Variable(ConcordCredentials.TokenVariable),
+                    host.Variable(ConcordCredentials.TokenFileVariable)
+                )
+                ?? ConcordCredentials.Parse(Set(host.Variable(ConcordCredentials.UserVariable)), password);
         }
         catch (FormatException exception)
         {

@@ -42,7 +42,10 @@ internal sealed class Invocation : IAsyncDisposable
     public string Author => _global.AuthorOf(Parsed, Host);
 
     /// <summary>The user that signs in with a password. Null if there is none.</summary>
-    public string? User => _global.CredentialsOf(Parsed, Host)?.User;
+    public async Task<string?> UserAsync(CancellationToken stop) =>
+        Client.Options.Credentials is { IsToken: true }
+            ? (await Client.Identities.WhoAmIAsync(stop)).User
+            : Client.Options.Credentials?.User;
 
     public ConcordClient Client => _client ??= Connect(Endpoints);
 

@@ -61,6 +61,9 @@ public sealed partial class ConcordClient
         return new(this, service, environment, labels ?? new Dictionary<string, string>(), cacheDirectory);
     }
 
+    /// <summary>Manages tokens, trusted issuers and rights on configurations.</summary>
+    public IdentitiesClient Identities => field ??= new IdentitiesClient(Invoker);
+
     /// <summary>Manages users, roles and access control.</summary>
     public UsersClient Users => field ??= new UsersClient(Invoker);
 

@@ -1,6 +1,6 @@
 namespace Concord.Client;
 
-/// <summary>A user's name and password. Its text form contains only the name.</summary>
+/// <summary>A user's name and password, or a token. Its text form contains only the name.</summary>
 public sealed class ConcordCredentials
 {
     /// <summary>The environment variable with the user: <c>name:password</c>, or the name alone.</summary>
@@ -8,6 +8,15 @@ public sealed class ConcordCredentials
 
     /// <summary>The environment variable with the password of a user that is named without one.</summary>
     public const string PasswordVariable = "CONCORD_PASSWORD";
+
+    /// <summary>The environment variable with an access token, or with the JWT of a trusted issuer.</summary>
+    public const string TokenVariable = "CONCORD_TOKEN";
+
+    /// <summary>The environment variable with the path of a file that contains a token.</summary>
+    public const string TokenFileVariable = "CONCORD_TOKEN_FILE";
+
+    /// <summary>A token signs in like a password. The servers ignore the name that comes with it.</summary>
+    private const string TokenUser = "token";
 
     /// <exception cref="ArgumentException">There is no name.</exception>
     public ConcordCredentials(string user, string password)
@@ -21,6 +30,32 @@ public sealed class ConcordCredentials
     public string User { get; }
 
     public string Password { get; }
+
+    /// <summary>If true, only the servers know the user's name.</summary>
+    public bool IsToken { get; private init; }
+
+    /// <summary>The file that is read at each sign-in. Null if there is none.</summary>
+    public string? TokenFile { get; private init; }
+
+    /// <param name="token">An access token, or the JWT of a trusted issuer.</param>
+    public static ConcordCredentials FromToken(string token)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(token);
+        return new(TokenUser, token.Trim()) { IsToken = true };
+    }
+
+    /// <summary>The file is read again when the servers refuse its token, so the token can be rotated.</summary>
+    public static ConcordCredentials FromTokenFile(string path)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(path);
+        return new(TokenUser, "") { IsToken = true, TokenFile = Path.GetFullPath(path) };
+    }
+
+    /// <summary>The token if there is one, or else the file. Null if both are null or blank.</summary>
+    public static ConcordCredentials? FromTokenOrFile(string? token, string? path) =>
+        !string.IsNullOrWhiteSpace(token) ? FromToken(token)
+        : !string.IsNullOrWhiteSpace(path) ? FromTokenFile(path)
+        : null;
 
     /// <summary>Reads <c>name:password</c>; the password may hold further colons.</summary>
     /// <param name="text">The text; null or empty: no user.</param>
@@ -54,8 +89,16 @@ public sealed class ConcordCredentials
 
     /// <summary>The credentials from the environment variables; null if there are none.</summary>
     /// <exception cref="FormatException">There is a name but no password.</exception>
-    public static ConcordCredentials? FromEnvironment() =>
-        Parse(Environment.GetEnvironmentVariable(UserVariable), Environment.GetEnvironmentVariable(PasswordVariable));
+    public static ConcordCredentials? FromEnvironment() => FromVariables(Environment.GetEnvironmentVariable);
+
+    /// <summary>As <see cref="FromEnvironment"/>. A token takes precedence over a user.</summary>
+    /// <exception cref="FormatException">There is a name but no password.</exception>
+    public static ConcordCredentials? FromVariables(Func<string, string?> variable)
+    {
+        ArgumentNullException.ThrowIfNull(variable);
+        return FromTokenOrFile(variable(TokenVariable), variable(TokenFileVariable))
+            ?? Parse(variable(UserVariable), variable(PasswordVariable));
+    }
 
     public override string ToString() => User;
 }

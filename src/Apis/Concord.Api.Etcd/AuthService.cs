@@ -1,4 +1,5 @@
 using Concord.AccessControl;
+using Concord.AccessControl.Machines;
 using Concord.Api.Errors;
 using Concord.Http;
 using Concord.Http.Calls;
@@ -26,6 +27,7 @@ internal sealed class AuthService(
     TokenIssuer tokens,
     TokenKeyRotation keys,
     AuthRoom room,
+    AuthWriter writer,
     ServerOptions options
 ) : Protocol.Etcd.Auth.AuthBase
 {
@@ -57,6 +59,11 @@ internal sealed class AuthService(
     )
     {
         store.CheckLeader(context);
+        if (MachineTokens.HasShape(request.Password))
+        {
+            return await AuthenticateMachineAsync(request.Password, context).ConfigureAwait(false);
+        }
+
         try
         {
             var (state, isGood) = await callers
@@ -144,7 +151,7 @@ internal sealed class AuthService(
     )
     {
         var header = await ChangeAsync(new DeleteUser(request.Name), context).ConfigureAwait(false);
-        await DeletedUserLeases.EndAsync(store, request.Name).ConfigureAwait(false);
+        await FollowUpAsync(writer.EndLeasesAsync(request.Name)).ConfigureAwait(false);
         return new() { Header = header };
     }
 
@@ -332,32 +339,40 @@ internal sealed class AuthService(
         var result = await store
             .ProposeAsync(new AuthCommand(change) { Caller = caller, Audit = audit }, context.CancellationToken)
             .ConfigureAwait(false);
-        await KeepOverRestartAsync().ConfigureAwait(false);
+        await FollowUpAsync(writer.KeepOverRestartAsync()).ConfigureAwait(false);
         return store.Header(result.Revision);
     }
 
-    /// <summary>
-    /// A member stores that an entry is committed only when it writes the next entry. If it restarts without a
-    /// majority, it answers from the state before its last entry. So a change of permissions must not be the last
-    /// entry.
-    /// </summary>
-    private async Task KeepOverRestartAsync()
+    private static async Task FollowUpAsync(Task work)
     {
-        if (store.Raw.IsAlone || !store.View.Auth.IsEnabled)
-        {
-            return;
-        }
-
         try
         {
-            var nothing = new WriteCommand(new TransactionOperation([], [], [])) { Caller = Caller.Server };
-            await store.Raw.ProposeAnywayAsync(nothing, CancellationToken.None).ConfigureAwait(false);
+            await work.ConfigureAwait(false);
         }
-        catch (StoreException)
+        catch (StoreException exception)
         {
-            // Other errors would tell the client that nothing was changed.
-            throw EtcdErrors.TimedOut();
+            throw EtcdErrors.From(exception);
         }
+    }
+
+    /// <summary>Returns the token that was sent as a password. So nothing that is made from it outlives it.</summary>
+    private async Task<AuthenticateResponse> AuthenticateMachineAsync(string token, ServerCallContext context)
+    {
+        if (!store.View.Auth.IsEnabled && !(await ReadNewestAsync(context).ConfigureAwait(false)).Auth.IsEnabled)
+        {
+            throw EtcdErrors.AuthNotEnabled();
+        }
+
+        return await callers
+            .ByPasswordAsync("", token, AddressOf(context), context.CancellationToken)
+            .ConfigureAwait(false) switch
+        {
+            (not null, _) => new() { Header = store.Header(store.View.Revision), Token = token },
+
+            // After "invalid auth token", etcd's clients would sign in again at once.
+            (_, AuthRefusal.InvalidToken) => throw EtcdErrors.AuthFailed(),
+            (_, var refusal) => throw EtcdErrors.From(refusal),
+        };
     }
 
     private async ValueTask<KeySpaceView> ReadAsRootAsync(ServerCallContext context)

@@ -1,4 +1,5 @@
 using Concord.AccessControl;
+using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Settings;
 using Concord.Store;
@@ -32,6 +33,7 @@ public static class AuthSlice
             provider.GetRequiredService<PasswordVerifier>(),
             provider.GetRequiredService<ConsoleSessions>(),
             provider.GetRequiredService<SignInAudit>(),
+            provider.GetRequiredService<MachineTokens>(),
             options.ClientTls.ClientCertAuth
         ));
         services.AddSingleton<SignInAudit>();
@@ -40,6 +42,12 @@ public static class AuthSlice
         services.AddSingleton<ConsoleSessions>();
         services.AddSingleton<OpenCalls>();
         services.AddHostedService(static provider => provider.GetRequiredService<OpenCalls>());
+        services.AddSingleton<AuthWriter>();
+        services.AddSingleton<OwnPassword>();
+        services.AddSingleton<MachineDirectory>();
+        services.AddSingleton<MachineTokens>();
+        services.AddSingleton<MachineAdministration>();
+        services.AddHostedService<MachineKeeper>();
         services.AddSingleton<NewMember>();
         services.AddSingleton<AuthGate>();
         return services;

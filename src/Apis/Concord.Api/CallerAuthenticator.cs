@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Concord.AccessControl;
+using Concord.AccessControl.Machines;
 using Concord.Http.InProcess;
 using Concord.Http.Tls;
 using Concord.Mvcc.Auth;
@@ -23,6 +24,7 @@ public sealed class CallerAuthenticator(
     PasswordVerifier passwords,
     ConsoleSessions sessions,
     SignInAudit audit,
+    MachineTokens machines,
     bool trustsCertificates
 )
 {
@@ -36,6 +38,11 @@ public sealed class CallerAuthenticator(
 
         return http.Policy().Credentials(http.Request) switch
         {
+            RequestCredentials.Token { Text: var text } when MachineTokens.HasShape(text) => ByBearerAsync(text, http),
+            RequestCredentials.Password { Text: var text } when MachineTokens.HasShape(text) => ByMachineAsync(
+                text,
+                http
+            ),
             RequestCredentials.Token token => ByTokenAsync(tokens, token.Text, http, http.RequestAborted),
             RequestCredentials.Password password => ByPasswordAsync(
                 password.User,
@@ -66,7 +73,11 @@ public sealed class CallerAuthenticator(
     /// certain without a signature check or a newer state.
     /// </summary>
     public Caller? Recall(AuthState state, Credentials credentials) =>
-        (credentials.Token is { } token ? tokens.Recall(state, token) : ByCommonName(credentials.CommonName))
+        (
+            credentials.Token is { } token
+                ? tokens.Recall(state, token) ?? machines.Recall(state, token)
+                : ByCommonName(credentials.CommonName)
+        )
             is { } caller
         && AuthGate.Evaluate(state, caller, AccessLevel.User) == AuthRefusal.None
             ? caller
@@ -130,6 +141,30 @@ public sealed class CallerAuthenticator(
             : (caller, refusal);
     }
 
+    /// <summary>With <c>--auth-token jwt</c>, the server's own tokens look like those of trusted issuers.</summary>
+    private async ValueTask<(Caller?, AuthRefusal)> ByBearerAsync(string token, HttpContext http) =>
+        tokens is JwtTokens
+        && machines.Recall(store.View.Auth, TokenId.Of(token)) is null
+        && await ByTokenAsync(tokens, token, http, http.RequestAborted).ConfigureAwait(false)
+            is var own
+                and not
+                (null, AuthRefusal.InvalidToken)
+            ? own
+            : await ByMachineAsync(token, http).ConfigureAwait(false);
+
+    private async ValueTask<(Caller?, AuthRefusal)> ByMachineAsync(string token, HttpContext http)
+    {
+        var result = await machines
+            .IdentifyAsync(token, ForwardedClient.AddressOf(http), http.RequestAborted)
+            .ConfigureAwait(false);
+        if (result.Caller is { } caller && machines.BeginCall(caller) is { } call)
+        {
+            http.Response.RegisterForDispose(call);
+        }
+
+        return result;
+    }
+
     private async ValueTask<(Caller?, AuthRefusal)> ByTokenAsync(
         TokenIssuer issuer,
         string token,
@@ -187,6 +222,12 @@ public sealed class CallerAuthenticator(
         CancellationToken cancellation
     )
     {
+        // For clients that can only send a password, a token serves as one. It names its user itself.
+        if (MachineTokens.HasShape(password) && password.Length <= RequestCredentials.CharactersMax)
+        {
+            return await machines.IdentifyAsync(password, address, cancellation).ConfigureAwait(false);
+        }
+
         try
         {
             var (state, isGood) = await CheckPasswordAsync(user, password, address, cancellation).ConfigureAwait(false);

@@ -91,7 +91,7 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
         catch (ConcordServerException refusal) when (refusal.Status == StatusCode.PermissionDenied)
         {
             List<Etcd.Permission> permissions = [];
-            var own = UserName(client.Options.Credentials, client.Options.Tls) ?? "";
+            var own = await UserNameAsync(client, stop) ?? "";
             var user = await _auth.UserGetAsync(new() { Name = own }, cancellationToken: stop).ResponseAsync;
             foreach (var name in user.Roles)
             {
@@ -103,8 +103,14 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
         }
     }
 
+    /// <summary>Only the servers know whom a token stands for.</summary>
+    public static async Task<string?> UserNameAsync(ConcordClient client, CancellationToken stop) =>
+        client.Options.Credentials is { IsToken: true }
+            ? (await client.Identities.WhoAmIAsync(stop)).User
+            : UserName(client.Options.Credentials, client.Options.Tls);
+
     /// <summary>Without a password, the servers know the user by the common name of its certificate.</summary>
-    public static string? UserName(ConcordCredentials? credentials, ConcordTlsOptions tls)
+    private static string? UserName(ConcordCredentials? credentials, ConcordTlsOptions tls)
     {
         if (credentials is not null || tls.CertificateFile is not { } file)
         {

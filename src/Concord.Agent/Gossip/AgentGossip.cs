@@ -61,7 +61,7 @@ internal sealed class AgentGossip(
     /// </summary>
     public async Task SayChecksAsync(bool checks)
     {
-        var user = checks ? User() : null;
+        var user = checks ? await UserAsync() : null;
         if (_checks == checks && _user == user)
         {
             return;
@@ -219,15 +219,16 @@ internal sealed class AgentGossip(
             User = _user,
         };
 
-    private string? User()
+    private async Task<string?> UserAsync()
     {
         try
         {
-            return RightsWatch.UserName(options.Credentials, options.Tls);
+            return await RightsWatch.UserNameAsync(client, CancellationToken.None);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception e)
+            when (e is IOException or UnauthorizedAccessException or CryptographicException or ConcordException)
         {
-            // The certificate is being replaced. The client reports this when it needs a new connection.
+            // The certificate is being replaced, or the servers are unreachable. The client reports both.
             return _user;
         }
     }

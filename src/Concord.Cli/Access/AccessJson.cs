@@ -1,3 +1,5 @@
+using Concord.Client.Users;
+
 namespace Concord.Cli.Access;
 
 /// <summary>The JSON form of <c>concord auth</c>.</summary>
@@ -43,3 +45,13 @@ internal sealed record PermissionJson
     /// <summary>True for a range of all keys from <see cref="Key"/> on. Otherwise it is left out.</summary>
     public bool? ToEnd { get; init; }
 }
+
+/// <summary>What a command of <c>concord token</c> or <c>concord trust</c> has changed.</summary>
+/// <param name="Done">created, revoked, added or deleted.</param>
+internal sealed record MachineChanged(string Name, string Done, string? Token = null);
+
+internal sealed record TokenList(IReadOnlyList<TokenInfo> Tokens);
+
+internal sealed record TrustRuleList(IReadOnlyList<TrustRule> Rules);
+
+internal sealed record GrantList(IReadOnlyList<RoleGrant> Grants);

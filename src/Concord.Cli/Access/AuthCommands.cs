@@ -8,6 +8,7 @@ internal static class AuthCommands
             "Switch access control on or off.",
             new AuthEnableCommand(),
             new AuthDisableCommand(),
-            new AuthStatusCommand()
+            new AuthStatusCommand(),
+            new AuthWhoAmICommand()
         );
 }

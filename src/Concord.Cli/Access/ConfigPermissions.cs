@@ -1,7 +1,9 @@
 using System.CommandLine;
+using Concord.Client;
 using Concord.Client.Kv;
 using Concord.Client.Users;
 using Concord.Protocol.V1;
+using Grpc.Core;
 
 namespace Concord.Cli.Access;
 
@@ -14,13 +16,19 @@ internal static class ConfigPermissions
 
     public static Argument<string> Target()
     {
-        var argument = new Argument<string>("APP[/ENV]") { Description = "The application, or one environment of it" };
+        var argument = new Argument<string>("APP[/ENV]")
+        {
+            Description = "The application, or one environment of it. * stands for any text",
+        };
         argument.Validators.Add(result =>
         {
-            var text = result.Tokens.Single().Value;
-            if (text.Split('/') is not ([{ Length: > 0 }] or [{ Length: > 0 }, { Length: > 0 }]))
+            try
             {
-                result.AddError($"'{text}' is not an application: write APP, or APP/ENV for one environment");
+                ConfigurationGrant.Parse(ConfigurationRight.Read, result.Tokens.Single().Value);
+            }
+            catch (FormatException error)
+            {
+                result.AddError(error.Message);
             }
         });
         return argument;
@@ -76,9 +84,28 @@ internal static class ConfigPermissions
         ];
 
     public static ConfigurationGrant Grant(string target, string right) =>
-        target.ToLowerInvariant().Split('/') is [var app, var env]
-            ? new(ConfigurationRight.Find(right)!, app, env)
-            : new(ConfigurationRight.Find(right)!, target.ToLowerInvariant(), NamePattern.Any);
+        ConfigurationGrant.Parse(ConfigurationRight.Find(right)!, target);
+
+    /// <summary>Empty for an owner who may change the role's rights but not see all its permissions.</summary>
+    public static async Task<IReadOnlyList<KeyPermission>> VisibleAsync(
+        Invocation call,
+        string role,
+        CancellationToken stop
+    )
+    {
+        try
+        {
+            return await call.Client.Users.GetRoleAsync(role, stop);
+        }
+        catch (ConcordServerException error) when (error.Status == StatusCode.PermissionDenied)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>True if a server knows only permissions on keys. The command then sets those itself.</summary>
+    public static bool IsOlderCluster(ConcordServerException error) =>
+        error.Status == StatusCode.Unimplemented || error.Code == "members_outdated";
 
     private static KeyRange Range(string begin, string target) =>
         KeyRange.Prefix($"{begin}{target.ToLowerInvariant()}/");

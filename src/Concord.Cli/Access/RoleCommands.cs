@@ -13,6 +13,7 @@ internal static class RoleCommands
             new RoleRevokeCommand(),
             new RoleGrantConfigCommand(),
             new RoleRevokeConfigCommand(),
+            new RoleListConfigCommand(),
             new RoleDeleteCommand()
         );
 }

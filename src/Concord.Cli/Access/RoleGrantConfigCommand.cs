@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Client;
 using Concord.Client.Users;
 
 namespace Concord.Cli.Access;
@@ -11,7 +12,7 @@ internal sealed class RoleGrantConfigCommand : CliCommand
     private readonly Argument<string> _target = ConfigPermissions.Target();
 
     public RoleGrantConfigCommand()
-        : base("grant-config", "Let a role read, edit or publish configurations.")
+        : base("grant-config", "Give a role a right on configurations. Root and their owners may do this.")
     {
         Add(_role);
         Add(_deed);
@@ -20,25 +21,37 @@ internal sealed class RoleGrantConfigCommand : CliCommand
     }
 
     public override IReadOnlyList<string> Examples { get; } =
-    ["concord role grant-config orders-app read orders/prod", "concord role grant-config release-team publish orders"];
+    [
+        "concord role grant-config orders-app read orders/prod",
+        "concord role grant-config release-team publish orders",
+        "concord role grant-config developers edit '*/dev'",
+        "concord role grant-config shop-leads owner 'shop-*'",
+    ];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var (role, deed, target) = (call.Get(_role), call.Get(_deed), call.Get(_target));
-        var present = await call.Client.Users.GetRoleAsync(role, stop);
-        var granted = new List<KeyPermission>();
-        foreach (var needed in ConfigPermissions.Of(target, deed))
+        var (role, deed) = (call.Get(_role), call.Get(_deed));
+        var grant = ConfigPermissions.Grant(call.Get(_target), deed);
+        var present = await ConfigPermissions.VisibleAsync(call, role, stop);
+
+        // A grant replaces the permission for the same keys, so it must include what the role already has.
+        var granted = ConfigPermissions
+            .Of(grant.Target, deed)
+            .Select(needed => new KeyPermission(
+                needed.Access | (present.FirstOrDefault(one => one.Range == needed.Range)?.Access ?? KeyAccess.None),
+                needed.Range
+            ))
+            .ToList();
+        try
         {
-            // A grant replaces the permission for the same keys, so it must include what the role already has.
-            var access =
-                needed.Access | (present.FirstOrDefault(one => one.Range == needed.Range)?.Access ?? KeyAccess.None);
-            var permission = new KeyPermission(access, needed.Range);
-            if (!present.Contains(permission))
+            await call.Client.Identities.GrantAsync(role, deed, grant.Target, stop);
+        }
+        catch (ConcordServerException error) when (grant.IsKeyRanges && ConfigPermissions.IsOlderCluster(error))
+        {
+            foreach (var permission in granted.Except(present))
             {
                 await call.Client.Users.GrantPermissionAsync(role, permission, stop);
             }
-
-            granted.Add(permission);
         }
 
         var change = new AccessChanged
@@ -47,6 +60,7 @@ internal sealed class RoleGrantConfigCommand : CliCommand
             Done = "granted",
             Permissions = [.. granted.Select(PermissionText.ToJson)],
         };
-        return AccessReport.Write(call, change, $"The role {Visible.Of(role)} may {deed} {Visible.Of(target)}.");
+        var verb = grant.Right.FollowsFromKeys ? $"may {deed}" : $"has the right {deed} on";
+        return AccessReport.Write(call, change, $"The role {Visible.Of(role)} {verb} {call.Get(_target)}.");
     }
 }

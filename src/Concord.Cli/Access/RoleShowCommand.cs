@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Client.Users;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Access;
 
@@ -37,7 +39,22 @@ internal sealed class RoleShowCommand : CliCommand
         var table = new TableView(new("ACCESS", KeepWidth: true), new("KEYS"));
         foreach (var permission in permissions)
         {
-            table.Row(PermissionText.WordOf(permission.Access), PermissionText.KeysOf(permission.Range));
+            var keys = PermissionText.KeysOf(permission.Range);
+            if (
+                permission is { Access: KeyAccess.ReadWrite, Range.IsSingle: true }
+                && ConfigurationGrant.FromKey(keys) is { } grant
+            )
+            {
+                table.Row(grant.Right.Name, $"configurations of {grant.Target}");
+                continue;
+            }
+
+            var isLiteralPattern =
+                keys.StartsWith("/concord/config/", StringComparison.Ordinal) && NamePattern.IsPattern(keys[..^1]);
+            table.Row(
+                PermissionText.WordOf(permission.Access),
+                isLiteralPattern ? $"{keys} (no effect; grant it again with grant-config)" : keys
+            );
         }
 
         if (permissions.Count > 0)

@@ -1,11 +1,13 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Client;
+using Grpc.Core;
 
 namespace Concord.Cli.Access;
 
 internal sealed class UserPasswordCommand : CliCommand
 {
-    private readonly Argument<string> _user = new("NAME") { Description = "The user" };
+    private readonly Argument<string> _user = new("NAME") { Description = "The user. Only root may name another one" };
     private readonly Argument<string> _password = new("PASSWORD")
     {
         Description = "The new password; without it, it is read from standard input",
@@ -26,11 +28,20 @@ internal sealed class UserPasswordCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var name = call.Get(_user);
-        await call.Client.Users.ChangePasswordAsync(
-            name,
-            await PasswordText.ReadAsync(call, call.Get(_password), stop),
-            stop
-        );
+        var password = await PasswordText.ReadAsync(call, call.Get(_password), stop);
+        try
+        {
+            await call.Client.Users.ChangePasswordAsync(name, password, stop);
+        }
+        catch (ConcordServerException error)
+            when (error.Status == StatusCode.PermissionDenied
+                && call.Client.Options.Credentials is { } own
+                && own.User == name
+            )
+        {
+            await call.Client.Identities.ChangeOwnPasswordAsync(own.Password, password, stop);
+        }
+
         return AccessReport.Write(
             call,
             new AccessChanged { User = name, Done = "changed" },

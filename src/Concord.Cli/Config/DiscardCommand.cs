@@ -26,6 +26,7 @@ internal sealed class DiscardCommand : CliCommand
     {
         // A target that does not exist stops the command before any draft is discarded.
         var configs = call.Client.Configs;
+        var caller = await call.UserAsync(stop);
         var canAsk = Question.CanAsk(call);
         var found = new List<(ConfigurationPath Path, string Whose, string? ETag)>();
         foreach (var target in call.Get(_targets))
@@ -33,7 +34,7 @@ internal sealed class DiscardCommand : CliCommand
             foreach (var path in await TargetsWithDrafts.PathsAsync(configs, target, stop))
             {
                 var state = await ReplacedDocument.FindAsync(call, path, stop);
-                found.Add((path, OthersOf(call, state?.Draft), state?.ETag));
+                found.Add((path, OthersOf(call, caller, state?.Draft), state?.ETag));
             }
         }
 
@@ -96,11 +97,11 @@ internal sealed class DiscardCommand : CliCommand
     }
 
     /// <summary>The other authors of a draft, with commas between them. Empty if there are none.</summary>
-    private static string OthersOf(Invocation call, ConfigurationDraft? draft)
+    private static string OthersOf(Invocation call, string? caller, ConfigurationDraft? draft)
     {
         var others = new[] { draft?.Author }
             .Concat(draft?.Others ?? [])
-            .Where(author => !string.IsNullOrEmpty(author) && !IsCaller(call, author))
+            .Where(author => !string.IsNullOrEmpty(author) && !IsCaller(call, caller, author))
             .Distinct();
         return Visible.Of(string.Join(", ", others));
     }
@@ -109,8 +110,8 @@ internal sealed class DiscardCommand : CliCommand
     /// The server writes <c>AUTHOR (as USER)</c> for a user. Two users can give the same author, such as
     /// <c>root@bastion</c>.
     /// </summary>
-    private static bool IsCaller(Invocation call, string author) =>
+    private static bool IsCaller(Invocation call, string? caller, string author) =>
         author.Split(" (as ", 2) is [var given, var user]
-            ? given == call.Author && (call.User is null || user == $"{call.User})")
+            ? given == call.Author && (caller is null || user == $"{caller})")
             : author == call.Author;
 }

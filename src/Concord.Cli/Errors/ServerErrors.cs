@@ -44,8 +44,10 @@ internal static class ServerErrors
     public static string RemedyOf(ConcordServerException exception) =>
         exception switch
         {
+            // The client has explained why its token was refused.
+            { InnerException: ConcordServerException, Remedy.Length: > 0 } => exception.Remedy,
             { Status: StatusCode.InvalidArgument } when IsAboutWho(exception) =>
-                "Name a user with its password: --user name:password, or CONCORD_USER.",
+                "Name a user with its password: --user name:password, or CONCORD_USER. Or set CONCORD_TOKEN.",
             { Remedy.Length: > 0 } => exception.Remedy,
             { Status: StatusCode.PermissionDenied } =>
                 "Ask for a role that has the right ('concord user show', 'concord role show').",

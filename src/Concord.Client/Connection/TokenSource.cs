@@ -14,6 +14,9 @@ internal sealed class TokenSource(ConcordCredentials credentials, CallInvoker an
 
     public const string Outdated = "etcdserver: revision of auth store is old";
 
+    /// <summary>Twice what the servers accept.</summary>
+    private const int TokenFileCharactersMax = 16 * 1024;
+
     private static readonly string[] Refusals =
     [
         "etcdserver: invalid auth token",
@@ -89,7 +92,10 @@ internal sealed class TokenSource(ConcordCredentials credentials, CallInvoker an
         Signed signed;
         try
         {
-            var request = new Etcd.AuthenticateRequest { Name = credentials.User, Password = credentials.Password };
+            var secret = credentials.TokenFile is { } file
+                ? await ReadAsync(file).ConfigureAwait(false)
+                : credentials.Password;
+            var request = new Etcd.AuthenticateRequest { Name = credentials.User, Password = secret };
             signed = new((await _auth.AuthenticateAsync(request).ResponseAsync.ConfigureAwait(false)).Token);
         }
         catch (ConcordServerException error) when (error.Status == StatusCode.FailedPrecondition)
@@ -98,8 +104,39 @@ internal sealed class TokenSource(ConcordCredentials credentials, CallInvoker an
             // refused, and then the client signs in again.
             signed = new(Token: null);
         }
+        catch (ConcordServerException error) when (credentials.IsToken && error.Status == StatusCode.InvalidArgument)
+        {
+            var detail = new Protocol.V1.ErrorDetail
+            {
+                Code = CallErrors.Unauthenticated,
+                Message = "The token is unknown, expired or revoked, or no trust rule accepts it.",
+                Remedy = "Check 'concord token list', 'concord trust list' and the log of the server.",
+            };
+            throw new ConcordServerException(error.Status, detail, error);
+        }
 
         return _signed = signed;
+    }
+
+    /// <summary>A file that is missing or empty may be about to be written, so this failure is temporary.</summary>
+    private static async Task<string> ReadAsync(string file)
+    {
+        try
+        {
+            using var reader = new StreamReader(file);
+            var buffer = new char[TokenFileCharactersMax];
+            var count = await reader.ReadBlockAsync(buffer.AsMemory()).ConfigureAwait(false);
+            return new string(buffer, 0, count).Trim() is { Length: > 0 } token
+                ? token
+                : throw new IOException("It is empty.");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new ConcordUnavailableException($"The token file {file} cannot be read: {error.Message}", error)
+            {
+                NothingSent = true,
+            };
+        }
     }
 
     /// <summary>

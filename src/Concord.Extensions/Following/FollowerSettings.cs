@@ -44,7 +44,13 @@ internal sealed record FollowerSettings
     public bool ConfirmedByHost { get; init; }
 
     public ClientKey Client =>
-        new(string.Join(' ', Endpoints), Tls, Credentials?.User, Credentials?.Password, ConfigureClient);
+        new(
+            string.Join(' ', Endpoints),
+            Tls,
+            Credentials?.User,
+            Credentials?.TokenFile ?? Credentials?.Password,
+            ConfigureClient
+        );
 
     public ConcordClientOptions ToClientOptions()
     {

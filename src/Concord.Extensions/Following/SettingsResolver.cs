@@ -210,7 +210,9 @@ internal static class SettingsResolver
         {
             return options.Credentials
                 ?? ConcordCredentials.FromEnvironment()
+                ?? ConcordCredentials.FromTokenOrFile(connection.Token, connection.TokenFile)
                 ?? ConcordCredentials.Parse(connection.User, connection.Password)
+                ?? ConcordCredentials.FromTokenOrFile(section?["Token"], section?["TokenFile"])
                 ?? ConcordCredentials.Parse(section?["User"], section?["Password"]);
         }
         catch (FormatException error)

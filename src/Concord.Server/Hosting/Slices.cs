@@ -5,6 +5,7 @@ using Concord.Api.Etcd.Json;
 using Concord.Api.Native;
 using Concord.Api.Native.Audit;
 using Concord.Api.Native.Configs;
+using Concord.Api.Native.Identity;
 using Concord.Api.Native.Regions;
 using Concord.Api.Native.Registry;
 using Concord.Api.Redis;
@@ -63,6 +64,7 @@ internal static class Slices
         services.AddNativeApi();
         services.AddConfigs();
         services.AddRedis(options);
+        services.AddIdentities();
         services.AddHostedService<MirrorKeeper>();
         services.AddRegions();
         services.AddGossip(gossip);
@@ -100,6 +102,7 @@ internal static class Slices
         routes.MapEtcdApi();
         routes.MapGateway();
         routes.MapAudit();
+        routes.MapIdentities();
         routes.MapGossip();
         routes.MapRegistry();
         routes.MapRest();

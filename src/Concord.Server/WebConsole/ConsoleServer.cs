@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Concord.AccessControl;
+using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Api;
 using Concord.Api.Etcd.Json;
@@ -108,6 +109,14 @@ internal sealed class ConsoleServer(
         }
 
         var (caller, _) = session is null ? default : await callers.BySessionAsync(session, cancellation);
+        if (caller is not null && !store.IsAlone)
+        {
+            // The session may have been signed out a moment ago at another member.
+            await store.ReadForPageAsync(cancellation);
+            await Task.Yield();
+            (caller, _) = await callers.BySessionAsync(session!, cancellation);
+        }
+
         return caller is null
             ? new(IsAccessChecked: true, null, null)
             : new(IsAccessChecked: true, caller.User, await sessions.RenewAsync(session!, caller, cancellation));
@@ -158,6 +167,21 @@ internal sealed class ConsoleServer(
         }
     }
 
+    public async Task SignOutAsync(HttpContext http, string user, string session)
+    {
+        try
+        {
+            await sessions.EndAsync(
+                session,
+                new("session.end", user) { User = user, Address = ForwardedClient.AddressOf(http) }
+            );
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+    }
+
     public async Task<IDisposable> TakeProviderPlaceAsync(HttpContext http, CancellationToken cancellation) =>
         await SignIns.AcquireAsync(ForwardedClient.AddressOf(http), cancellation);
 
@@ -171,6 +195,11 @@ internal sealed class ConsoleServer(
 
     public IReadOnlyList<string> Administrators() =>
         store.View.Auth is { IsEnabled: true } auth
-            ? [.. auth.Users.Values.Where(static user => user.IsRoot).Select(static user => user.Name)]
+            ?
+            [
+                .. auth
+                    .Users.Values.Where(static user => user.IsRoot && MachineDirectory.IsPerson(user))
+                    .Select(static user => user.Name),
+            ]
             : [];
 }

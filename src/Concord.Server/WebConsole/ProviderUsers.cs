@@ -49,7 +49,7 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Auth
             if (roles.Count == 0)
             {
                 // Otherwise any account of the provider could take the names of others, and add a key for each.
-                throw Refused(NoGroup);
+                throw Refused(person.GroupsProblem ?? NoGroup);
             }
 
             if (view.Auth.User(name) is not null)
@@ -74,7 +74,7 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Auth
                 roles.Count > 0
                     ? $"Your groups give you the role '{roles[0]}', which does not exist here. "
                         + $"The operator of this server can create it with: concord role add {roles[0]}"
-                    : NoGroup
+                    : person.GroupsProblem ?? NoGroup
             );
         }
 

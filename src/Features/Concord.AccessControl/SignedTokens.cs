@@ -51,7 +51,11 @@ public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider tim
 
     private sealed record Derived(TokenKey Of, byte[] Key);
 
-    public override string Issue(AuthState state, string user)
+    public override string Issue(AuthState state, string user) =>
+        Issue(state, user, BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))));
+
+    /// <param name="id">The random part. A renewed session keeps it.</param>
+    public string Issue(AuthState state, string user, long id)
     {
         var key = state.Key
             ?? throw new InvalidOperationException("A token cannot be issued while access control is off.");
@@ -61,11 +65,15 @@ public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider tim
         BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(1), key.Number);
         BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(9), state.Revision);
         BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(17), time.GetUtcNow().ToUnixTimeMilliseconds());
-        RandomNumberGenerator.Fill(token.AsSpan(25, 8));
+        BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(25), id);
         name.CopyTo(token, UserOffset);
         Sign(key, token.AsSpan(0, UserOffset + name.Length), token.AsSpan(UserOffset + name.Length));
         return Base64Url.EncodeToString(token);
     }
+
+    /// <summary>The random part of a token that was recognised.</summary>
+    public static long IdOf(string token) =>
+        BinaryPrimitives.ReadInt64LittleEndian(Base64Url.DecodeFromChars(token).AsSpan(25));
 
     /// <summary>The time of issue of a token that was recognised.</summary>
     public static DateTimeOffset IssuedAt(string token) =>

@@ -8,7 +8,14 @@ public static class Auditing
 {
     /// <summary>Attributes an event to the user and the address of a request. Null is the server itself.</summary>
     public static AuditEvent By(this AuditEvent audit, RequestContext? request) =>
-        request is null ? audit : audit with { User = request.Caller?.User ?? "", Address = request.Address };
+        request is null
+            ? audit
+            : audit with
+            {
+                User = request.Caller?.User ?? "",
+                Address = request.Address,
+                Author = request.Caller?.Subject ?? audit.Author,
+            };
 
     /// <summary>Records an event that changes nothing. Completes when it is durable, also in a full store.</summary>
     /// <exception cref="StoreException">The entry may be missing.</exception>

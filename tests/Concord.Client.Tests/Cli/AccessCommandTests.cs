@@ -24,6 +24,63 @@ public sealed class AccessCommandTests
     }
 
     [Fact]
+    public async Task A_token_is_printed_alone_and_takes_precedence_over_the_user_variable()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        var token = await OkAsync(
+            server,
+            "token",
+            "create",
+            "ci",
+            "--role",
+            "r",
+            "--expires",
+            "90d",
+            "--user",
+            "root:root"
+        );
+        Assert.Matches("^concord_ci_[0-9a-f]{64}\n$", token);
+        var job = new CliStart
+        {
+            Endpoint = server.Url,
+            Variables = new Dictionary<string, string> { ["CONCORD_TOKEN"] = token, ["CONCORD_USER"] = "root:root" },
+        };
+        Assert.Equal("token:ci, roles: r\n", (await job.RunAsync("auth", "whoami")).Out);
+
+        Assert.Equal(0, (await job.RunAsync("token", "revoke", "ci", "--user", "root:root")).ExitCode);
+
+        Assert.Equal(6, (await job.RunAsync("auth", "whoami")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Users_change_only_their_own_password()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+
+        await OkAsync(server, "user", "password", "alice", "n3w", "--user", "alice:alice");
+
+        await OkAsync(server, "auth", "whoami", "--user", "alice:n3w");
+        Assert.Equal(6, (await RunAsync(server, "user", "password", "root", "x", "--user", "alice:n3w")).ExitCode);
+    }
+
+    [Fact]
+    public async Task During_an_upgrade_plain_rights_are_granted_and_patterns_are_refused()
+    {
+        await using var server = await AuthServer.StartAsync(static options =>
+            options with
+            {
+                DefersNewFeatures = true,
+            }
+        );
+        await OkAsync(server, "role", "add", "r");
+
+        await OkAsync(server, "role", "grant-config", "r", "read", "orders");
+        await OkAsync(server, "role", "revoke-config", "r", "orders");
+
+        Assert.NotEqual(0, (await RunAsync(server, "role", "grant-config", "r", "read", "*/dev")).ExitCode);
+    }
+
+    [Fact]
     public async Task From_a_free_server_to_one_where_an_application_reads_its_own_configuration()
     {
         await using var server = await AuthServer.StartAsync();

@@ -66,6 +66,20 @@ public sealed class ProviderTests : IAsyncLifetime
         await ann.OpenAsync("apps/shop/prod", HttpStatusCode.Forbidden);
     }
 
+    [Theory]
+    [InlineData("""{"sub":"1","groups":[]}""", "None of your groups")]
+    [InlineData("""{"sub":"1"}""", "did not send the claim 'groups'")]
+    [InlineData("""{"sub":"1","_claim_names":{"groups":"src1"}}""", "too many groups")]
+    public async Task Empty_missing_and_oversized_groups_are_told_apart(string userInfo, string expected)
+    {
+        _provider.UserInfo = userInfo;
+        using var ann = new Visitor(_server.Server);
+
+        var page = await ann.OpenAsync(Continue, HttpStatusCode.Forbidden);
+
+        Assert.Contains(expected, page.QuerySelector("[role=alert]")!.TextContent, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_name_stays_with_the_account_that_came_with_it()
     {

@@ -35,6 +35,9 @@ internal sealed class TestProvider : IAsyncDisposable
 
     public Account Person { get; set; } = new("ann", "1", "shop");
 
+    /// <summary>The JSON of the user info, if it is not that of <see cref="Person"/>.</summary>
+    public string? UserInfo { get; set; }
+
     public string SecretFile { get; }
 
     public Uri Url => new(_app.Urls.Single());
@@ -121,7 +124,11 @@ internal sealed class TestProvider : IAsyncDisposable
         });
 
         // The groups are reported only here, as some providers do it.
-        _app.MapGet("/userinfo", () => Json(new() { ["sub"] = Person.Subject, ["groups"] = Person.Groups }));
+        _app.MapGet("/userinfo", () =>
+            UserInfo is { } json
+                ? Results.Text(json, "application/json")
+                : Json(new() { ["sub"] = Person.Subject, ["groups"] = Person.Groups })
+        );
     }
 
     private string Issuer => Url.GetLeftPart(UriPartial.Authority);

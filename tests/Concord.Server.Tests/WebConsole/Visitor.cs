@@ -27,6 +27,8 @@ internal sealed class Visitor : IDisposable
 
     public CookieContainer Cookies { get; } = new();
 
+    public System.Net.Http.Headers.HttpRequestHeaders Headers => _http.DefaultRequestHeaders;
+
     public Uri Root => _http.BaseAddress!;
 
     /// <summary>Where the last answer came from, after all redirects.</summary>

@@ -12,4 +12,10 @@ internal sealed partial class ConsoleLog(ILogger logger)
 
     [LoggerMessage(1401, LogLevel.Warning, "A sign-in failed: {Message}")]
     public partial void ProviderFailed(Exception? error, string message);
+
+    [LoggerMessage(9410, LogLevel.Information, "The provider has sent {Count} groups for {Name}: {Groups}")]
+    public partial void GroupsReceived(string name, int count, IEnumerable<string> groups);
+
+    [LoggerMessage(9411, LogLevel.Warning, "{Name} gets only the roles that are for everybody. {Problem}")]
+    public partial void NoGroups(string name, string problem);
 }

@@ -66,6 +66,10 @@ public interface IConsoleServer
     /// <exception cref="RpcException">The password could not be checked.</exception>
     ValueTask<string?> SignInAsync(HttpContext http, string user, string password);
 
+    /// <summary>Ends a recognised session on all members.</summary>
+    /// <exception cref="RpcException">It may still be valid.</exception>
+    Task SignOutAsync(HttpContext http, string user, string session);
+
     /// <summary>The OpenID Connect provider that people can sign in with; null if there is none.</summary>
     ProviderSettings? Provider { get; }
 

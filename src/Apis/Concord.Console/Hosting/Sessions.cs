@@ -40,11 +40,7 @@ internal static class Sessions
             visit.ShowAsync<SignInPage>(new SignInModel(Places.Within(visit.Query("back")), null, []))
         );
         pages.Post(SignInPlace, SignInAsync);
-        pages.Post("signout", static visit =>
-        {
-            visit.Http.Response.Cookies.Delete(Cookie(visit.Http, visit.Server), Options(visit.Http));
-            return visit.GoTo("");
-        });
+        pages.Post("signout", SignOutAsync);
         pages.Post("theme", Themes.ChooseAsync);
     }
 
@@ -54,13 +50,17 @@ internal static class Sessions
     {
         if (visitor.Renewed is { } session)
         {
-            http.Response.Cookies.Append(Cookie(http, server), session, Options(http));
+            http.Response.Cookies.Append(Cookie(http, server), session, Options(http, server));
         }
     }
 
     /// <summary>Gives the browser a new session.</summary>
     public static void Begin(Visit visit, string session) =>
-        visit.Http.Response.Cookies.Append(Cookie(visit.Http, visit.Server), session, Options(visit.Http));
+        visit.Http.Response.Cookies.Append(
+            Cookie(visit.Http, visit.Server),
+            session,
+            Options(visit.Http, visit.Server)
+        );
 
     /// <summary>
     /// Whether the page may be made. If not, the visit has been answered: the visitor has to sign in first.
@@ -188,6 +188,29 @@ internal static class Sessions
         );
     }
 
+    private static async Task SignOutAsync(Visit visit)
+    {
+        visit.Http.Response.Cookies.Delete(Cookie(visit.Http, visit.Server), Options(visit.Http, visit.Server));
+        try
+        {
+            if (visit.Visitor.User is { } user)
+            {
+                await visit.Server.SignOutAsync(visit.Http, user, Of(visit.Http, visit.Server)!);
+            }
+
+            await visit.GoTo("");
+        }
+        catch (RpcException)
+        {
+            const string Problem =
+                "This browser is signed out, but the cluster could not record it. A copy of your session may still "
+                + "work. If somebody could have one, change your password.";
+            await visit
+                .As(null, null)
+                .ShowAsync<SignInPage>(new SignInModel("", Problem, []), StatusCodes.Status503ServiceUnavailable);
+        }
+    }
+
     /// <summary>The sign-in form as it was sent, without the password, which never appears in a page.</summary>
     private static SignInModel Sent(Visit visit) =>
         new(Places.Within(visit.Form("back")), null, KeptFields(visit))
@@ -204,10 +227,13 @@ internal static class Sessions
         return root < 0 ? "" : Places.Within(page[(root + Places.Root.Length + 1)..]);
     }
 
+    /// <summary>The fields to give back. Passwords never appear in a page.</summary>
     private static List<KeyValuePair<string, string>> Fields(Visit visit) =>
         [
             .. visit
-                .Http.Request.Form.Where(static field => field.Key != Visit.TokenField)
+                .Http.Request.Form.Where(static field =>
+                    field.Key is not (Visit.TokenField or "password" or "new-password" or "repeated-password")
+                )
                 .SelectMany(static field => field.Value.Select(value => KeyValuePair.Create(field.Key, value ?? ""))),
         ];
 
@@ -223,14 +249,22 @@ internal static class Sessions
     /// removes the cookies with these names (<c>ConsoleCookies</c>).
     /// </summary>
     private static string Cookie(HttpContext http, IConsoleServer server) =>
-        $"concord-{(http.Request.IsHttps ? "secure-" : "")}session-{server.ClusterId}";
+        $"concord-{(IsSecure(http.Request, server) ? "secure-" : "")}session-{server.ClusterId}";
 
-    private static CookieOptions Options(HttpContext http) =>
+    /// <summary>The console's public URL counts too, except for a browser that talks to this server directly.</summary>
+    private static bool IsSecure(HttpRequest request, IConsoleServer server) =>
+        request.IsHttps
+        || (
+            server.Provider?.Console is { Scheme: "https" } console
+            && (request.Host.Value == console.Authority || request.Headers["X-Forwarded-Proto"] == console.Scheme)
+        );
+
+    private static CookieOptions Options(HttpContext http, IConsoleServer server) =>
         new()
         {
             Path = "/",
             HttpOnly = true,
             SameSite = SameSiteMode.Strict,
-            Secure = http.Request.IsHttps,
+            Secure = IsSecure(http.Request, server),
         };
 }

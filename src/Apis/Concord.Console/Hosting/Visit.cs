@@ -37,10 +37,11 @@ public sealed class Visit
     {
         (_host, Http, Visitor, _session) = (host, http, visitor, session);
         Place = Places.Of(http.Request.Path);
-        if (visitor.User is { } user)
-        {
-            http.User = new(new ClaimsIdentity([new(ClaimTypes.Name, user)], "concord"));
-        }
+        http.User = new(
+            visitor.User is { } user
+                ? new ClaimsIdentity([new(ClaimTypes.Name, user)], "concord")
+                : new ClaimsIdentity()
+        );
     }
 
     public HttpContext Http { get; }
@@ -135,8 +136,8 @@ public sealed class Visit
     internal Task ValidateFormAsync() =>
         Server.RenderInTurnAsync(Http, Visitor.User, () => _host.Antiforgery.ValidateRequestAsync(Http));
 
-    /// <summary>The same request, after the visitor has signed in.</summary>
-    internal Visit As(string user, string session) => new(_host, Http, Visitor with { User = user }, session);
+    /// <summary>The same request, after the visitor has signed in or out.</summary>
+    internal Visit As(string? user, string? session) => new(_host, Http, Visitor with { User = user }, session);
 
     /// <summary>
     /// The first key for forms must be written to the store, which may be impossible now. The page is still readable. A

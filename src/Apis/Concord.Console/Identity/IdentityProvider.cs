@@ -1,4 +1,6 @@
+using System.Buffers.Text;
 using System.Security.Claims;
+using System.Text.Json;
 using Concord.WebConsole.Hosting;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
@@ -25,11 +27,13 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>The result of the framework's handler.</summary>
-    private sealed class Outcome
+    private sealed class Outcome(string groupsClaim)
     {
         public ClaimsPrincipal? Principal { get; set; }
 
         public string Back { get; set; } = "";
+
+        public GroupsClaim Groups { get; } = new(groupsClaim);
 
         public Exception? Failure { get; set; }
     }
@@ -77,7 +81,7 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
     /// <exception cref="ProviderException">It does not prove who the person is.</exception>
     public async Task<(ProvenPerson Person, string Back)> ReceiveAsync(HttpContext http, IConsoleServer server)
     {
-        var outcome = new Outcome();
+        var outcome = new Outcome(settings.GroupsClaim);
         http.Features.Set(outcome);
         using (await TakePlaceAsync(http, server))
         {
@@ -94,6 +98,11 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
             );
         }
 
+        var groups = principal
+            .FindAll(settings.GroupsClaim)
+            .Select(static claim => claim.Value)
+            .Union(outcome.Groups.Names)
+            .ToList();
         var name = principal.FindFirst(settings.NameClaim)?.Value;
         return string.IsNullOrWhiteSpace(name)
             ? throw new ProviderException(
@@ -102,11 +111,10 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
                 null
             )
             : (
-                new(
-                    name,
-                    principal.FindFirst("sub")?.Value ?? "",
-                    [.. principal.FindAll(settings.GroupsClaim).Select(static claim => claim.Value)]
-                ),
+                new(name, principal.FindFirst("sub")?.Value ?? "", groups)
+                {
+                    GroupsProblem = groups.Count > 0 ? null : outcome.Groups.Problem,
+                },
                 outcome.Back
             );
     }
@@ -155,6 +163,17 @@ internal sealed class IdentityProvider(ProviderSettings settings, IServiceProvid
                 context.ProtocolMessage.RedirectUri = new Uri(console, AnswerPlace).AbsoluteUri;
             }
 
+            return Task.CompletedTask;
+        };
+        options.Events.OnTokenValidated = static context =>
+        {
+            var claims = JsonElement.Parse(Base64Url.DecodeFromChars(context.SecurityToken.RawPayload));
+            context.HttpContext.Features.GetRequiredFeature<Outcome>().Groups.Read(claims);
+            return Task.CompletedTask;
+        };
+        options.Events.OnUserInformationReceived = static context =>
+        {
+            context.HttpContext.Features.GetRequiredFeature<Outcome>().Groups.Read(context.User.RootElement);
             return Task.CompletedTask;
         };
         options.Events.OnTicketReceived = static context =>

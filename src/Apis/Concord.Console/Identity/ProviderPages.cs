@@ -10,6 +10,8 @@ internal static class ProviderPages
 {
     public const string AskPlace = "signin/provider";
 
+    private const int LoggedGroupsMax = 50;
+
     public static void Map(PageRoutes pages)
     {
         pages.Get(AskPlace, AskAsync);
@@ -50,6 +52,15 @@ internal static class ProviderPages
         try
         {
             var (person, back) = await provider.ReceiveAsync(visit.Http, visit.Server);
+            if (person.GroupsProblem is { } problem)
+            {
+                visit.Log.NoGroups(person.Name, problem);
+            }
+            else
+            {
+                visit.Log.GroupsReceived(person.Name, person.Groups.Count, person.Groups.Take(LoggedGroupsMax));
+            }
+
             Sessions.Begin(visit, await visit.Server.SignInAsync(visit.Http, person));
             await visit.GoTo(Places.Within(back));
         }

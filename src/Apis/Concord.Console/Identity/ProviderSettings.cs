@@ -36,4 +36,8 @@ public sealed record ProviderSettings(
 
 /// <summary>Somebody who has signed in at the provider.</summary>
 /// <param name="Subject">The provider's id of the account, which no other account ever gets.</param>
-public sealed record ProvenPerson(string Name, string Subject, IReadOnlyList<string> Groups);
+public sealed record ProvenPerson(string Name, string Subject, IReadOnlyList<string> Groups)
+{
+    /// <summary>Why the provider has sent no list of groups, and the remedy. Null if it has sent one.</summary>
+    public string? GroupsProblem { get; init; }
+}

@@ -58,6 +58,20 @@ public sealed class ConfigRights(AccessRights rights, string user)
         }
     }
 
+    /// <summary>True if the caller owns a part of the applications that a grant is for.</summary>
+    public bool OwnsPartOf(ConfigurationGrant grant)
+    {
+        return IsRoot
+            || Grants.Any(own =>
+                own.Right == ConfigurationRight.Owner
+                && Overlap(own.Application, grant.Application)
+                && Overlap(own.Environment, grant.Environment)
+            );
+
+        static bool Overlap(string one, string other) =>
+            NamePattern.Matches(one, other) || NamePattern.Matches(other, one);
+    }
+
     public void RequireReadSecrets(ConfigPath path) =>
         Require(MayReadSecrets(path), "read the secrets of", path, ConfigurationRight.ReadSecrets);
 

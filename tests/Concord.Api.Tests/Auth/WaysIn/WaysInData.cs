@@ -92,6 +92,21 @@ internal static class WaysInData
             Leader = new() { Key = Bytes("a/none"), Rev = 1 },
         }),
 
+        ["concord.v1.Identities/WhoAmI"] = ("grep", static _ => new V1.WhoAmIRequest()),
+        ["concord.v1.Identities/ChangeOwnPassword"] = ("grep", static _ => new V1.ChangeOwnPasswordRequest()),
+        ["concord.v1.Identities/ListRights"] = ("grep", static _ => new V1.ListRightsRequest()),
+        ["concord.v1.Identities/GrantRight"] = ("", static _ => new V1.RoleRight
+        {
+            Role = "none",
+            Right = "read",
+            Target = "orders",
+        }),
+        ["concord.v1.Identities/RevokeRight"] = ("", static _ => new V1.RoleRight
+        {
+            Role = "none",
+            Right = "read",
+            Target = "orders",
+        }),
         ["concord.v1.Cluster/ListMembers"] = ("grep", static _ => new ListMembersRequest()),
         ["concord.v1.Gossip/ListGossipMembers"] = ("grep", static _ => new ListGossipMembersRequest()),
 

@@ -37,10 +37,44 @@ internal static class AccessPage
         .. Protocol.V1.ConfigurationRight.All.Select(static right => right.Name),
     ];
 
-    public static void Map(PageRoutes pages) => pages.Get("access", ShowAsync);
+    public static void Map(PageRoutes pages)
+    {
+        AccessForms.Map(pages, "access", ShowAsync, AddAsync);
+        UserPage.Map(pages);
+        RolePage.Map(pages);
+        RightsPage.Map(pages);
+        TokensPage.Map(pages);
+        TrustPage.Map(pages);
+        AccountPage.Map(pages);
+    }
+
+    private static async Task AddAsync(Visit visit)
+    {
+        var auth = new Auth.AuthClient(visit.Api);
+        if (visit.Form("do") == "add-role")
+        {
+            var role = visit.Form("role-name").Trim();
+            await auth.RoleAddAsync(new() { Name = role }, cancellationToken: visit.Aborted);
+            await visit.GoTo(RolePage.Of(role));
+            return;
+        }
+
+        var user = visit.Form("user-name").Trim();
+        await auth.UserAddAsync(
+            new() { Name = user, Password = visit.Form("new-password") },
+            cancellationToken: visit.Aborted
+        );
+        await visit.GoTo(UserPage.Of(user));
+    }
 
     private static async Task ShowAsync(Visit visit)
     {
+        if (!visit.SeesEverything && (await RightsPage.ListAsync(visit)).Count > 0)
+        {
+            await visit.GoTo(RightsPage.Place);
+            return;
+        }
+
         var auth = new Auth.AuthClient(visit.Api);
         var filter = visit.Query("q");
         var names = (await NamesAsync(auth, visit))
@@ -64,7 +98,7 @@ internal static class AccessPage
             roles.Add(new(role, await PermissionsAsync(auth, role, visit)));
         }
 
-        await visit.ShowAsync<Access>(
+        await visit.ShowFormAsync<Access>(
             new AccessModel(filter, page, names.Count, users, roles, await JudgeAsync(auth, roles, visit))
         );
     }
@@ -90,7 +124,6 @@ internal static class AccessPage
             return null;
         }
 
-        var (key, writes) = Right.Needed(deed, place);
         if (!(await auth.UserListAsync(new(), cancellationToken: visit.Aborted)).Users.Contains(user))
         {
             return new(user, deed, place, null, IsUser: false);
@@ -101,7 +134,7 @@ internal static class AccessPage
             ? Root
             : roles
                 .FirstOrDefault(role =>
-                    own.Contains(role.Name) && role.Permissions.Any(one => Right.Covers(one, key, writes))
+                    own.Contains(role.Name) && role.Permissions.Any(one => Right.Gives(one, deed, place))
                 )
                 ?.Name;
         return new(user, deed, place, by);

@@ -20,7 +20,8 @@ internal static class Right
             permission.PermType != Permission.Types.Type.Read
         );
         var begin = permission.Key.ToStringUtf8();
-        return Below(begin, ConfigurationRight.Published) is { } published
+        return GrantOf(permission) is { } grant ? grant.ToString()
+            : Below(begin, ConfigurationRight.Published) is { } published
                 ? $"{(mayWrite ? "publish" : "read")} {Place(published)}"
             : Below(begin, ConfigurationRight.Drafts) is { } drafted
                 ? $"{(mayWrite ? "edit" : "see drafts of")} {Place(drafted)}"
@@ -34,9 +35,24 @@ internal static class Right
                 + $"{Range(permission.Key, permission.RangeEnd)}";
     }
 
+    /// <param name="place">An application, or one environment of it.</param>
+    public static bool Gives(Permission permission, string deed, string place)
+    {
+        var (right, names) = (ConfigurationRight.Find(deed)!, place.ToLowerInvariant().TrimEnd('/').Split('/'));
+        var (key, writes) = Needed(deed, place);
+        return GrantOf(permission) is { } grant
+            ? grant.Gives(right, names[0], names.ElementAtOrDefault(1) ?? NamePattern.Any)
+            : right.FollowsFromKeys && !NamePattern.IsPattern(place) && Covers(permission, key, writes);
+    }
+
+    private static ConfigurationGrant? GrantOf(Permission permission) =>
+        permission is { PermType: Permission.Types.Type.Readwrite, RangeEnd.IsEmpty: true }
+            ? ConfigurationGrant.FromKey(permission.Key.ToStringUtf8())
+            : null;
+
     /// <summary>The keys that an action on a configuration needs, and whether it writes them.</summary>
     /// <param name="place">An application, or one environment of it.</param>
-    public static (ByteString Key, bool Writes) Needed(string deed, string place)
+    private static (ByteString Key, bool Writes) Needed(string deed, string place)
     {
         // If the right includes writing, only the keys that it writes decide. The other keys are only read together
         // with those.
@@ -48,7 +64,7 @@ internal static class Right
     }
 
     /// <summary>Whether a permission is enough for all keys with a prefix.</summary>
-    public static bool Covers(Permission permission, ByteString prefix, bool writes)
+    private static bool Covers(Permission permission, ByteString prefix, bool writes)
     {
         var isOfKind =
             permission.PermType == Permission.Types.Type.Readwrite
@@ -65,7 +81,9 @@ internal static class Right
         key.StartsWith(folder, StringComparison.Ordinal) ? key[folder.Length..] : null;
 
     private static string Place(string below) =>
-        below.TrimEnd('/') is { Length: > 0 } place ? place : "all applications";
+        NamePattern.IsPattern(below) ? $"{below.TrimEnd('/')} (no effect; grant it again)"
+        : below.TrimEnd('/') is { Length: > 0 } place ? place
+        : "all applications";
 
     private static string Range(ByteString key, ByteString end)
     {

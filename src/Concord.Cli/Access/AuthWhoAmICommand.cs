@@ -1,0 +1,28 @@
+using Concord.Cli.Output;
+
+namespace Concord.Cli.Access;
+
+internal sealed class AuthWhoAmICommand : CliCommand
+{
+    public AuthWhoAmICommand()
+        : base("whoami", "Show the user and the roles that your credentials stand for.")
+    {
+        Add(OutputOption.TableOrJson());
+    }
+
+    public override IReadOnlyList<string> Examples { get; } = ["concord auth whoami"];
+
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var me = await call.Client.Identities.WhoAmIAsync(stop);
+        var roles = me.Roles.Count > 0 ? string.Join(", ", me.Roles) : "none";
+        return AccessReport.Write(
+            call,
+            me,
+            OutputJson.Pretty.CallerIdentity,
+            me.User is null
+                ? "Access control is off."
+                : Visible.Of($"{me.User}{(me.Subject is null ? "" : $" ({me.Subject})")}, roles: {roles}")
+        );
+    }
+}

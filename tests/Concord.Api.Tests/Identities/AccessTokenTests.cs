@@ -1,0 +1,179 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Concord.AccessControl;
+using Concord.Client;
+using Concord.Protocol.Etcd;
+using Concord.Tests.Auth;
+using Grpc.Core;
+using static Concord.Tests.Etcd.EtcdServer;
+
+namespace Concord.Tests.MachineAccess;
+
+public sealed class AccessTokenTests : IdentityTestBase
+{
+    [Fact]
+    public async Task A_token_works_in_every_api_until_it_is_revoked()
+    {
+        var token = await Root.Identities.CreateTokenAsync("c_i", ["r"]);
+        await using var client = Connect(ConcordCredentials.FromToken(token));
+        var kv = Server.Kv(Server.With(token));
+
+        // Repeated calls take the fast path.
+        for (var i = 0; i < 20; i++)
+        {
+            await kv.PutAsync(new() { Key = Bytes("a") });
+        }
+
+        Assert.Equal("token:c_i", (await client.Identities.WhoAmIAsync()).User);
+        await RefusedAsync(StatusCode.PermissionDenied, client.Kv.PutAsync("b", "1"));
+        Assert.Equal("OK OK +OK", await TryOtherApisAsync(token));
+        Assert.DoesNotContain(token[^64..], Store.View.Auth.User("token:c_i")!.PasswordHash, StringComparison.Ordinal);
+
+        await Root.Identities.RevokeTokenAsync("c_i");
+        await Root.Identities.CreateTokenAsync("c_i", ["r"]);
+
+        await Assert.ThrowsAsync<RpcException>(() => kv.PutAsync(new() { Key = Bytes("a") }).ResponseAsync);
+        await RefusedAsync(StatusCode.InvalidArgument, client.Identities.WhoAmIAsync());
+        Assert.Equal("Unauthorized Unauthorized -WRONGPASS", await TryOtherApisAsync(token));
+    }
+
+    [Theory]
+    [InlineData("token.revoke")]
+    [InlineData("token.expire")]
+    public async Task The_end_of_a_token_ends_its_streams_and_is_recorded(string end)
+    {
+        var token = await Root.Identities.CreateTokenAsync("ci", ["r"], TimeSpan.FromDays(1));
+        var (tokens, keeper) = FreshMember();
+        using var watch = new Watch.WatchClient(Server.With(token)).Watch();
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Bytes("a") } });
+        Assert.True(await watch.ResponseStream.MoveNext() && !watch.ResponseStream.Current.Canceled);
+        Assert.Equal("token:ci", await UserOfAsync(tokens, token));
+
+        if (end == "token.revoke")
+        {
+            await new Lease.LeaseClient(Server.With(token)).LeaseGrantAsync(new() { TTL = 3600 });
+            await Root.Identities.RevokeTokenAsync("ci");
+            Assert.False(Store.View.HasLeases);
+        }
+        else
+        {
+            Time.Advance(TimeSpan.FromDays(2));
+        }
+
+        Assert.Equal("InvalidToken", await UserOfAsync(tokens, token));
+        await keeper.SweepAsync(Cancellation);
+        await keeper.SweepAsync(Cancellation);
+        Assert.True(await watch.ResponseStream.MoveNext() && watch.ResponseStream.Current.Canceled);
+        Assert.Equal(
+            ["token.create", end],
+            Store
+                .View.Audit.Entries()
+                .Where(static one => one.Event.Target == "ci")
+                .Select(static one => one.Event.Action)
+        );
+    }
+
+    [Fact]
+    public async Task Other_members_learn_the_last_use_and_an_open_call_counts()
+    {
+        var token = await Root.Identities.CreateTokenAsync("ci", ["r"]);
+        var (tokens, keeper) = FreshMember();
+        Assert.Null((await Root.Identities.ListTokensAsync())[0].LastUsed);
+
+        using var call = tokens.BeginCall((await tokens.IdentifyAsync(token, "test", Cancellation)).Caller!);
+        Time.Advance(TimeSpan.FromDays(30));
+        await keeper.SweepAsync(Cancellation);
+        var written = Time.GetUtcNow().ToUnixTimeMilliseconds();
+        Time.Advance(TimeSpan.FromMinutes(9));
+        await keeper.SweepAsync(Cancellation);
+
+        Assert.Equal(written, (await Root.Identities.ListTokensAsync())[0].LastUsed?.ToUnixTimeMilliseconds());
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task A_fleet_signs_in_without_a_write_or_a_hash_for_each_instance(bool hasToken, int hashes)
+    {
+        var token = await Root.Identities.CreateTokenAsync("fleet", ["r"]);
+        var callers = Service<Api.CallerAuthenticator>();
+        var (computed, entries) = (Service<PasswordVerifier>().Computed, Store.Status.AppliedIndex);
+
+        var results = await Task.WhenAll(
+            Enumerable
+                .Range(0, 10_000)
+                .Select(i =>
+                    callers
+                        .ByPasswordAsync("alice", hasToken ? token : "alice", $"host {i % 100}", Cancellation)
+                        .AsTask()
+                )
+        );
+
+        Assert.Equal(10_000, results.Count(static result => result.Caller is not null));
+        Assert.Equal(hashes, Service<PasswordVerifier>().Computed - computed);
+        Assert.InRange((long)(Store.Status.AppliedIndex - entries), 0, 12);
+    }
+
+    [Fact]
+    public async Task A_client_reads_its_token_file_again()
+    {
+        var file = Path.Combine(Server.Server.DataDirectory, "token");
+        await File.WriteAllTextAsync(file, await Root.Identities.CreateTokenAsync("old", ["r"]) + "\n");
+        await using var client = Connect(ConcordCredentials.FromTokenFile(file));
+        Assert.Equal("token:old", (await client.Identities.WhoAmIAsync()).User);
+
+        await File.WriteAllTextAsync(file, await Root.Identities.CreateTokenAsync("new", ["r"]));
+        await Root.Identities.RevokeTokenAsync("old");
+
+        Assert.Equal("token:new", (await client.Identities.WhoAmIAsync()).User);
+    }
+
+    [Fact]
+    public async Task A_refused_token_leaves_nothing_behind()
+    {
+        await Root.Identities.CreateTokenAsync("ci", ["r"]);
+        var before = Store.View.Auth.Changes;
+
+        await RefusedAsync(StatusCode.FailedPrecondition, Root.Identities.CreateTokenAsync("ci", ["root"]));
+        await RefusedAsync(StatusCode.NotFound, Root.Identities.CreateTokenAsync("b", ["r", "missing"]));
+        await RefusedAsync(StatusCode.InvalidArgument, Root.Identities.CreateTokenAsync("a/b", ["r"]));
+        await RefusedAsync(StatusCode.InvalidArgument, Root.Identities.CreateTokenAsync("b", ["r"], TimeSpan.MaxValue));
+
+        Assert.Equal(before, Store.View.Auth.Changes);
+    }
+
+    [Fact]
+    public async Task Tokens_wait_for_all_members()
+    {
+        await using var server = await AuthServer.EnabledAsync(static options =>
+            options with
+            {
+                DefersNewFeatures = true,
+            }
+        );
+        await using var root = server.Client("root", "root");
+
+        await RefusedAsync(StatusCode.FailedPrecondition, root.Identities.CreateTokenAsync("ci", ["r"]));
+    }
+
+    /// <summary>As a bearer token for REST, as a password for etcd's JSON API, and on the Redis port.</summary>
+    private async Task<string> TryOtherApisAsync(string token)
+    {
+        using var http = new HttpClient { BaseAddress = new(Server.Url) };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        using var rest = await http.GetAsync("v1/services");
+        http.DefaultRequestHeaders.Authorization = new(
+            "Basic",
+            Convert.ToBase64String(Encoding.UTF8.GetBytes($"root:{token}"))
+        );
+        using var body = new StringContent("""{"key":"YQ=="}""");
+        using var etcd = await http.PostAsync("v3/kv/range", body);
+
+        using var redis = new TcpClient();
+        await redis.ConnectAsync(IPAddress.Loopback, Server.Server.RedisUrls[0].Port);
+        await redis.GetStream().WriteAsync(Encoding.UTF8.GetBytes($"AUTH {token}\r\n"));
+        using var reader = new StreamReader(redis.GetStream());
+        return $"{rest.StatusCode} {etcd.StatusCode} {(await reader.ReadLineAsync())!.Split(' ')[0]}";
+    }
+}

@@ -1,0 +1,186 @@
+using System.Text.Json.Nodes;
+using Concord.Client.Users;
+using Grpc.Core;
+
+namespace Concord.Tests.MachineAccess;
+
+public sealed class TrustRuleTests : IdentityTestBase
+{
+    [Fact]
+    public async Task A_jwt_needs_issuer_audience_claims_lifetime_and_signature()
+    {
+        await using var issuer = await TestIssuer.StartAsync();
+        await using var other = await TestIssuer.StartAsync();
+        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "all", "shop:*") with { Keys = issuer.Keys });
+        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "cart", "shop:cart") with { Keys = issuer.Keys });
+        var (tokens, now) = (FreshMember().Tokens, Time.GetUtcNow().ToUnixTimeSeconds());
+        var good = issuer.Sign(Claims(issuer));
+
+        Assert.Equal("jwt:all", await UserOfAsync(tokens, good));
+        Assert.Equal("jwt:cart", await UserOfAsync(tokens, issuer.Sign(Claims(issuer, "sub", "shop:cart"))));
+        string[] refused =
+        [
+            issuer.Sign(Claims(other)),
+            issuer.Sign(Claims(issuer, "aud", "vault")),
+            issuer.Sign(Claims(issuer, "sub", "billing:web")),
+            issuer.Sign(Claims(issuer, "sub", null)),
+            issuer.Sign(Claims(issuer, "exp", now)),
+            issuer.Sign(Claims(issuer, "exp", null)),
+            issuer.Sign(Claims(issuer, "nbf", now + 120)),
+            issuer.Sign(Claims(issuer), "none"),
+            issuer.Sign(Claims(issuer), "HS256"),
+            other.Sign(Claims(issuer)),
+        ];
+        await Assert.AllAsync(refused, async jwt => Assert.Equal("InvalidToken", await UserOfAsync(tokens, jwt)));
+
+        await Root.Identities.DeleteTrustRuleAsync("all");
+        Assert.Equal("InvalidToken", await UserOfAsync(tokens, good));
+        Assert.Equal(0, issuer.Requests + other.Requests);
+    }
+
+    [Fact]
+    public async Task Keys_follow_a_rotation_and_outlast_an_outage_of_the_issuer()
+    {
+        await using var issuer = await TestIssuer.StartAsync();
+        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "all", "*"));
+        var (tokens, old) = (FreshMember().Tokens, issuer.Sign(Claims(issuer)));
+        Assert.Equal("jwt:all", await UserOfAsync(tokens, old));
+
+        issuer.RotateKey();
+        var (requests, rotated) = (issuer.Requests, issuer.Sign(Claims(issuer)));
+        Assert.Equal("InvalidToken", await UserOfAsync(tokens, rotated));
+        Assert.Equal(requests, issuer.Requests);
+        Time.Advance(TimeSpan.FromMinutes(5));
+        Assert.Equal("jwt:all", await UserOfAsync(tokens, rotated));
+        Assert.Equal("InvalidToken", await UserOfAsync(tokens, old));
+
+        issuer.IsDown = true;
+        tokens = FreshMember().Tokens;
+        Assert.Equal("jwt:all", await UserOfAsync(tokens, rotated));
+        Assert.Equal("Unavailable", await UserOfAsync(tokens, old));
+    }
+
+    [Fact]
+    public async Task An_unsafe_or_broken_rule_is_refused()
+    {
+        await using var issuer = await TestIssuer.StartAsync();
+        var rule = Rule(issuer, "all", "*");
+        TrustRule[] refused =
+        [
+            rule with
+            {
+                Audience = "",
+            },
+            rule with
+            {
+                Claims = new Dictionary<string, string>(),
+            },
+            rule with
+            {
+                Issuer = "no url",
+            },
+            rule with
+            {
+                KeysUrl = $"{issuer.Url}/other",
+            },
+            rule with
+            {
+                CertificateAuthority = "text",
+            },
+            rule with
+            {
+                Keys = "[",
+            },
+            rule with
+            {
+                Keys = """{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}""",
+            },
+        ];
+
+        await Assert.AllAsync(refused, one =>
+            RefusedAsync(StatusCode.InvalidArgument, Root.Identities.AddTrustRuleAsync(one))
+        );
+    }
+
+    [Fact]
+    public async Task Malformed_claims_are_refused_without_an_exception()
+    {
+        await using var issuer = await TestIssuer.StartAsync();
+        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "all", "*") with { Keys = issuer.Keys });
+        issuer.RotateKey();
+        var (tokens, random) = (FreshMember().Tokens, new Random(1));
+        string[] names = ["iss", "aud", "sub", "exp", "nbf", "iat", "\\ud800"];
+        string[] values =
+        [
+            "null",
+            "[]",
+            "{}",
+            "[1,{}]",
+            "1e999",
+            "-1",
+            "99999999999999999999",
+            "\"\\ud800\"",
+            "\"x\"",
+            "[",
+        ];
+        for (var i = 0; i < 300; i++)
+        {
+            var payload =
+                $"{Claims(issuer)[..^1]},\"{random.GetItems(names, 1)[0]}\":{random.GetItems(values, 1)[0]}}}";
+            var jwt = issuer.Sign(payload);
+            Assert.Equal("InvalidToken", await UserOfAsync(tokens, jwt));
+            Assert.Equal("InvalidToken", await UserOfAsync(tokens, jwt.Remove(random.Next(jwt.Length), 1)));
+        }
+    }
+
+    [SystemTest]
+    [Fact]
+    public async Task A_service_account_of_kubernetes_signs_in()
+    {
+        await using var kubernetes = await KubeApiServer.StartAsync();
+        var claims = new Dictionary<string, string> { ["kubernetes.io.serviceaccount.name"] = "shop-*" };
+        var rule = new TrustRule("shop", kubernetes.Url, "concord", claims, ["r"]);
+        var token = await kubernetes.TokenAsync("shop-cart", "concord");
+        await using var pod = Connect(Concord.Client.ConcordCredentials.FromToken(token));
+
+        await Root.Identities.AddTrustRuleAsync(rule with { Keys = await kubernetes.KeysAsync() });
+        Assert.Equal("system:serviceaccount:default:shop-cart", (await pod.Identities.WhoAmIAsync()).Subject);
+
+        await kubernetes.AllowDiscoveryAsync();
+        await RefusedAsync(StatusCode.InvalidArgument, Root.Identities.AddTrustRuleAsync(rule, replace: true));
+        await Root.Identities.AddTrustRuleAsync(
+            rule with
+            {
+                CertificateAuthority = kubernetes.Authority,
+            },
+            replace: true
+        );
+        await pod.Kv.PutAsync("a", "1");
+
+        var tokens = Service<AccessControl.Machines.MachineTokens>();
+        Assert.Equal("InvalidToken", await UserOfAsync(tokens, await kubernetes.TokenAsync("billing", "concord")));
+        Assert.Equal("InvalidToken", await UserOfAsync(tokens, await kubernetes.TokenAsync("shop-web", "vault")));
+    }
+
+    private static TrustRule Rule(TestIssuer issuer, string name, string subject) =>
+        new(name, issuer.Url, "concord", new Dictionary<string, string> { ["sub"] = subject }, ["r"]);
+
+    /// <summary>Valid claims, of which one is replaced or, with null, removed.</summary>
+    private string Claims(TestIssuer issuer, string name = "", JsonNode? value = null)
+    {
+        var claims = new JsonObject
+        {
+            ["iss"] = issuer.Url,
+            ["aud"] = new JsonArray("other", "concord"),
+            ["sub"] = "shop:web",
+            ["exp"] = Time.GetUtcNow().AddHours(1).ToUnixTimeSeconds(),
+            [name] = value,
+        };
+        if (value is null)
+        {
+            claims.Remove(name);
+        }
+
+        return claims.ToJsonString();
+    }
+}
