@@ -4,6 +4,8 @@ using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Http.InProcess;
+using Concord.Transport;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace Concord.Api;
 
@@ -25,9 +27,21 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
     private readonly ConnectionsLog _log = new(logger);
     private readonly FairScheduler _parsing = admission.Scheduler(WorkClass.Parsing);
 
-    /// <summary>Charges the buffers of an HTTP/1 connection. It comes before all middlewares that respond.</summary>
+    /// <summary>
+    /// Charges a subscription, or the buffers of an HTTP/1 connection. It comes before all middlewares that respond.
+    /// </summary>
     public Task ChargeConnectionAsync(HttpContext http, RequestDelegate next)
     {
+        if (!http.Request.IsGrpc())
+        {
+            RetryHint.AddTo(http.Response);
+        }
+
+        if (IsSubscription(http))
+        {
+            return SubscribeAsync(http, next);
+        }
+
         if (!IsHttp1(http))
         {
             return next(http);
@@ -54,7 +68,10 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
     {
         var request = http.Request;
         var budget = admission.Budget(http.Policy().Memory);
-        if (TryCharge(http, budget, StreamMemory.HeaderBytes(request.Headers) + ParsedBytes(request)) is not { } memory)
+        var headerBytes = StreamMemory.HeaderBytes(request.Headers) + ParsedBytes(request);
+        if (
+            TryCharge(http, budget, headerBytes, IsSubscription(http) ? 0 : MemoryBudget.BytesPerCall) is not { } memory
+        )
         {
             await RefuseAsync(http, budget).ConfigureAwait(false);
             return;
@@ -84,6 +101,32 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
         return respond();
     }
 
+    private Task SubscribeAsync(HttpContext http, RequestDelegate next)
+    {
+        var budget = admission.Budget(MemoryPool.Subscriptions);
+        var account = budget.Open(ForwardedClient.AddressOf(http));
+        http.Response.RegisterForDispose(account);
+        if (http.Features.Get<ConnectionSlot>() is { IsReserve: true } slot)
+        {
+            http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+            _log.Refused(account.Client, slot.Limit.Most);
+            return RefuseAsync(http, () => http.Policy().Errors.RefuseAsync(http, ApiError.OutOfMemory));
+        }
+
+        // Over HTTP/1, each subscription has a connection of its own.
+        if (!account.TryGrow((IsHttp1(http) ? 2 : 1) * MemoryBudget.BytesPerCall))
+        {
+            return RefuseAsync(http, budget);
+        }
+
+        HeaderBuffer.TryShrink(http);
+        return next(http);
+    }
+
+    /// <summary>The console's own streams must work when the fleet has used up its budget.</summary>
+    private static bool IsSubscription(HttpContext http) =>
+        http.Policy().IsSubscription && !ForwardedClient.IsWithin(http);
+
     private Task RefuseAsync(HttpContext http, MemoryBudget exhausted)
     {
         _log.CallRefused(ForwardedClient.AddressOf(http), exhausted.Used, exhausted.Limit);
@@ -94,9 +137,17 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
     /// The charge lasts until the handler has returned and the client has read a long response. Over HTTP/2, a short
     /// one can still wait after that. It then counts with its stream.
     /// </summary>
-    private static RequestMemory? TryCharge(HttpContext http, MemoryBudget budget, long bytes)
+    private static RequestMemory? TryCharge(
+        HttpContext http,
+        MemoryBudget budget,
+        long bytes,
+        long baseBytes = MemoryBudget.BytesPerCall
+    )
     {
-        var memory = new RequestMemory(budget, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http));
+        var memory = new RequestMemory(budget, ForwardedClient.AddressOf(http), ForwardedClient.IsWithin(http))
+        {
+            BaseBytes = baseBytes,
+        };
         http.Response.RegisterForDispose(memory);
         return memory.TryBegin(bytes) ? memory : null;
     }

@@ -34,6 +34,9 @@ public sealed record EndpointPolicy(AccessLevel Access)
     /// <summary>The budget that the request and its response are charged to.</summary>
     public MemoryPool Memory { get; init; } = MemoryPool.Requests;
 
+    /// <summary>Services keep the request open, so it counts in <see cref="MemoryPool.Subscriptions"/>.</summary>
+    public bool IsSubscription { get; init; }
+
     /// <summary>The endpoint changes nothing, so it can still be refused if its response does not fit.</summary>
     public bool IsReadOnly { get; init; }
 

@@ -73,6 +73,7 @@ internal static class ClientPort
                 return;
             }
 
+            listen.Use(new ConnectionQueue(kestrel.ApplicationServices.GetRequiredService<AdmissionControl>()).Admit);
             var hasTls = url.Scheme == "https";
             if (hasTls)
             {
@@ -154,9 +155,12 @@ internal static class ClientPort
         );
         var input = new Bypass(new AuthorityRepair(connection.Transport.Input), output, TimeProvider.System);
         using var closed = connection.ConnectionClosed.Register(output.Bodies.CloseAll);
+        var ticks = new QuietTicks(() => streams.TakeQuiet(output.Bodies.Count));
         connection
             .Features.Get<IConnectionHeartbeatFeature>()
-            ?.OnHeartbeat(static held => ((HeldStreams)held).Expire(), streams);
+            ?.OnHeartbeat(static own => ((QuietTicks)own).Tick(), ticks);
+        connection.Features.Set<IConnectionHeartbeatFeature>(ticks);
+        ticks.OnHeartbeat(static held => ((HeldStreams)held).Expire(), streams);
         connection.Features.Set(input);
         InlineSockets.ReadOnEventThreadWhenAlone(connection);
         connection.Transport = new Http2Transport(input, output);

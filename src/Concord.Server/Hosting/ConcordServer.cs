@@ -415,6 +415,9 @@ internal sealed class ConcordServer : IAsyncDisposable
         builder.Services.Configure<SocketTransportOptions>(static sockets =>
             (sockets.MaxReadBufferSize, sockets.MaxWriteBufferSize) = (UnreadBytesMax, UnsentBytesMax)
         );
+
+        // The system shortens this to its own limit. A dropped connection attempt is repeated only after a second.
+        builder.Services.Configure<SocketTransportOptions>(static sockets => sockets.Backlog = int.MaxValue);
         builder.Services.Configure<SocketTransportOptions>(InlineSockets.Configure);
         ServerConnectionLimits.Put(builder.Services, options, logging);
 

@@ -29,10 +29,13 @@ internal static class ServerConnectionLimits
                     ProcessLimits.MemoryBytes,
                     ProcessLimits.Descriptors
                         - (options.HasPeerPort ? PeerListener.ConnectionsMax : 0)
-                        - (options.GossipListen is null ? 0 : GossipStreams)
+                        - (options.GossipListen is null ? 0 : GossipStreams),
+                    options.ListenClientUrls.Any(static url => url.Scheme == Uri.UriSchemeHttps)
                 );
         var log = new ConnectionsLog(logging.CreateLogger<ConnectionLimit>());
-        var limit = new ConnectionLimit(most, TimeProvider.System, log);
+
+        // With the reserve, an operator can connect while services hold all other connections.
+        var limit = new ConnectionLimit(most, TimeProvider.System, log) { Reserve = Math.Min(OperatorsMax, most / 64) };
         var operators = new ConnectionLimit(OperatorsMax, TimeProvider.System, log);
         var ports = options
             .ListenMetricsUrls.Select(static url => url.Port)

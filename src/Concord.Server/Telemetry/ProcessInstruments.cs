@@ -12,7 +12,8 @@ namespace Concord.Server.Telemetry;
 /// </summary>
 internal static class ProcessInstruments
 {
-    private const string DescriptorDirectory = "/proc/self/fd";
+    /// <summary>The directory "fd" has links, and .NET would make two system calls for each connection.</summary>
+    private const string DescriptorDirectory = "/proc/self/fdinfo";
     private const string TaskDirectory = "/proc/self/task";
 
     public static void Add(Meter meter, ConnectionLimit connections, MemoryBudget calls)

@@ -32,7 +32,11 @@ public sealed class AdmissionControl(TimeProvider time, Func<string, Exception> 
 
     /// <summary>The budget of a pool. The first call with a name creates it.</summary>
     public MemoryBudget Budget(MemoryPool pool) =>
-        _budgets.GetOrAdd(pool.Name, static (name, limit) => new(name, limit), pool.Limit);
+        _budgets.GetOrAdd(
+            pool.Name,
+            static (name, pool) => new(name, pool.Limit) { ShareRatio = pool.ShareRatio },
+            pool
+        );
 
     /// <summary>Ends running work that has a work limit, at its next <see cref="WorkDeadline.Check"/>.</summary>
     public void ReportHeapShortage() => Interlocked.Increment(ref _heapShortages);

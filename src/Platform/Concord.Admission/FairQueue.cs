@@ -14,18 +14,20 @@ internal sealed class FairQueue
 
     public Waiter? OldestOf(string client) => _clients.GetValueOrDefault(client)?.Value.First!.Value;
 
-    public void Enqueue(Waiter waiter)
+    /// <param name="atFront">The waiter overtakes those of its client, and a new client overtakes all others.</param>
+    public void Enqueue(Waiter waiter, bool atFront)
     {
         if (!_clients.TryGetValue(waiter.Client, out var own))
         {
-            _clients.Add(waiter.Client, own = _rotation.AddLast(new LinkedList<Waiter>()));
+            LinkedList<Waiter> waiters = [];
+            _clients.Add(waiter.Client, own = atFront ? _rotation.AddFirst(waiters) : _rotation.AddLast(waiters));
         }
 
-        waiter.Node = own.Value.AddLast(waiter);
+        waiter.Node = atFront ? own.Value.AddFirst(waiter) : own.Value.AddLast(waiter);
         Count++;
     }
 
-    /// <summary>Takes the oldest waiter of the next eligible client. Null if there is none.</summary>
+    /// <summary>Takes the first waiter of the next eligible client. Null if there is none.</summary>
     public Waiter? Dequeue(Func<string, bool> isEligible)
     {
         for (var own = _rotation.First; own is not null; own = own.Next)

@@ -78,7 +78,7 @@ public sealed class FairScheduler
                 return ValueTask.FromException<Permit>(Refuse(Class.BusyMessage));
             }
 
-            queue.Enqueue(waiter = new(client, Time.GetTimestamp()));
+            queue.Enqueue(waiter = new(client, Time.GetTimestamp()), atFront: Class.IsArrival);
         }
 
         var waiting = WaitAsync(queue, waiter, cancellation);
@@ -224,7 +224,9 @@ public sealed class FairScheduler
     private void Dispatch()
     {
         var began = Time.GetTimestamp();
-        var slice = SlicePerBacklogItem * Admission.Workers.Backlog / Class.Concurrency;
+        var slice = Class.IsArrival
+            ? TimeSpan.Zero
+            : SlicePerBacklogItem * Admission.Workers.Backlog / Class.Concurrency;
         Waiter? next;
         lock (_lock)
         {

@@ -30,6 +30,9 @@ public sealed class MemoryBudget(string name, long limit)
 
     public long Limit => limit;
 
+    /// <inheritdoc cref="MemoryPool.ShareRatio"/>
+    public int ShareRatio { get; init; } = 1;
+
     public long Used => Interlocked.Read(ref _used);
 
     public long Refusals => Interlocked.Read(ref _refusals);
@@ -53,7 +56,7 @@ public sealed class MemoryBudget(string name, long limit)
     {
         lock (_lock)
         {
-            if (_usedByClient.GetValueOrDefault(client) + bytes > limit + overdraft - _used)
+            if ((_usedByClient.GetValueOrDefault(client) / ShareRatio) + bytes > limit + overdraft - _used)
             {
                 _refusals++;
                 return false;

@@ -14,6 +14,16 @@ public sealed record MemoryPool(string Name, long Limit)
     /// <summary>The entry of a followed instance list. Its instances are charged to <see cref="Requests"/>.</summary>
     public const int ViewEntryBytes = 1 << 10;
 
+    /// <summary>A client can grow while it holds at most this many times what stays free.</summary>
+    public int ShareRatio { get; init; } = 1;
+
+    /// <summary>
+    /// The streams that services keep open. A whole fleet may come from one address, and a fleet that is too large must
+    /// leave <see cref="Requests"/> to the operator.
+    /// </summary>
+    public static MemoryPool Subscriptions { get; } =
+        new("subscriptions", ResourceLimits.SubscriptionBytes(ProcessLimits.MemoryBytes)) { ShareRatio = 31 };
+
     /// <summary>Open requests with their messages, lists, watches and followed views.</summary>
     public static MemoryPool Requests { get; } = new("requests", ResourceLimits.CallBytes(ProcessLimits.MemoryBytes));
 
@@ -21,7 +31,7 @@ public sealed record MemoryPool(string Name, long Limit)
     /// HTTP/2 streams, also those without a request. A stream counts half as much as a request, so a client's requests
     /// are refused long before it loses its connection.
     /// </summary>
-    public static MemoryPool Streams { get; } = new("streams", Requests.Limit);
+    public static MemoryPool Streams { get; } = new("streams", Subscriptions.Limit);
 
     /// <summary>Cached views of configuration that have no subscribers. When it is full, the oldest go.</summary>
     public static MemoryPool ConfigViews { get; } =

@@ -12,6 +12,9 @@ public static class ResourceLimits
     /// <summary>The memory of the program with an empty key space.</summary>
     private const long ProgramBytes = 48 << 20;
 
+    /// <summary>Of this much memory, clients get a quarter. The rest is for the data and for single requests.</summary>
+    private const long SmallServerBytes = 256 << 20;
+
     /// <summary>The memory of an idle connection with TLS and its buffers.</summary>
     public const long ConnectionBytes = 64 << 10;
 
@@ -19,6 +22,12 @@ public static class ResourceLimits
     /// The memory of a watch without events, as measured. The first watch of a range takes about twice as much.
     /// </summary>
     public const long WatchBytes = 512;
+
+    /// <summary>A connection with a subscription and a registration. TLS adds memory outside of the heap.</summary>
+    private const long ServiceBytes = 50 << 10;
+
+    /// <inheritdoc cref="ServiceBytes"/>
+    private const long TlsServiceBytes = 80 << 10;
 
     /// <summary>The message and the answer of a short call.</summary>
     private const long HotCallBytes = 32 << 10;
@@ -59,13 +68,20 @@ public static class ResourceLimits
     public static long TransferLogBytes(long memoryBytes) => memoryBytes / 8;
 
     /// <summary>
-    /// The number of client connections: a quarter of the memory, and all file descriptors that the server does not
-    /// need itself.
+    /// The number of client connections: one for each service that fits, with its two subscriptions, and all file
+    /// descriptors that the server does not need itself.
     /// </summary>
-    public static int Connections(long memoryBytes, long? descriptors) =>
+    public static int Connections(long memoryBytes, long? descriptors, bool hasTls = false) =>
         (int)
             Math.Clamp(
-                Math.Min(memoryBytes / 4 / ConnectionBytes, (descriptors ?? long.MaxValue) - OwnDescriptors),
+                Math.Min(
+                    Math.Max(
+                        memoryBytes / 4 / ConnectionBytes,
+                        Math.Min(memoryBytes - SmallServerBytes, memoryBytes / 3 * 2)
+                            / (hasTls ? TlsServiceBytes : ServiceBytes)
+                    ),
+                    (descriptors ?? long.MaxValue) - OwnDescriptors
+                ),
                 ConnectionsMin,
                 1_000_000
             );
@@ -75,6 +91,10 @@ public static class ResourceLimits
     /// 16,000 watches.
     /// </summary>
     public static long CallBytes(long memoryBytes) => Math.Max(memoryBytes / 4, 32 << 20);
+
+    /// <summary>The streams that services keep open: a quarter of a small server, and half of a larger one.</summary>
+    public static long SubscriptionBytes(long memoryBytes) =>
+        Math.Max(CallBytes(memoryBytes), Math.Min(memoryBytes / 2, memoryBytes - SmallServerBytes));
 
     /// <summary>Users and roles: an eighth of the memory. With 1 GiB, these are about 200,000 users.</summary>
     public static long AuthBytes(long memoryBytes) => Math.Max(memoryBytes / 8, 16 << 20);

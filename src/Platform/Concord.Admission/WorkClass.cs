@@ -29,6 +29,13 @@ public sealed partial record WorkClass(string Name, int Concurrency, Fairness Fa
     /// </summary>
     public bool KeepsHeadroom { get; init; }
 
+    /// <summary>
+    /// The work starts further work that no permit covers. So each permit is granted only once for each pass through
+    /// the thread pool's queue, and what has begun comes first. The newest waiter is served next, because in a long
+    /// queue the oldest one is about to give up.
+    /// </summary>
+    public bool IsArrival { get; init; }
+
     /// <summary>The longest wait for a permit. Null: as long as the caller stays.</summary>
     public TimeSpan? QueueTimeout { get; init; }
 

@@ -49,6 +49,11 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
     /// <summary>All clients are local. They can choose any loopback address, so addresses mean nothing.</summary>
     public bool IsOneHost { get; init; }
 
+    /// <summary>
+    /// Further connections beyond <see cref="Most"/>. The program must serve only short requests on them.
+    /// </summary>
+    public int Reserve { get; init; }
+
     public int Open => Volatile.Read(ref _open);
 
     /// <summary>The number of connections that were refused, or closed to make room, since the start.</summary>
@@ -77,7 +82,7 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
                 return false;
             }
 
-            if (_open >= Most)
+            if (_open >= Most + Reserve)
             {
                 displaced = LongestOf(_silent, SilenceMax) ?? LongestOf(_idle, IdleMin) ?? NewestOfCrowd(address);
                 if (displaced is null)
@@ -90,7 +95,10 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
                 Unlist(displaced);
             }
 
-            var place = new ConnectionSlot(this, connection, address, time.GetTimestamp());
+            var place = new ConnectionSlot(this, connection, address, time.GetTimestamp())
+            {
+                IsReserve = Reserve > 0 && (displaced?.IsReserve ?? _open >= Most),
+            };
             if (!_ofAddress.TryGetValue(address, out var own))
             {
                 _ofAddress.Add(address, own = []);
@@ -307,9 +315,14 @@ public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext conn
             }
         };
 
+    public ConnectionLimit Limit => limit;
+
     public ConnectionContext Connection { get; } = connection;
 
     public string Address { get; } = address;
+
+    /// <summary>It uses <see cref="ConnectionLimit.Reserve"/>.</summary>
+    public bool IsReserve { get; init; }
 
     internal long MadeAt { get; } = since;
 

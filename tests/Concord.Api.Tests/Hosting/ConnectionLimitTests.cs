@@ -225,7 +225,8 @@ public sealed class ConnectionLimitTests
     [InlineData(16L << 30, 1024L, 464)]
     [InlineData(16L << 30, 100L, 64)]
     [InlineData(192L << 20, 1_048_576L, 768)]
-    [InlineData(64L << 30, null, 262_144)]
+    [InlineData(64L << 30, null, 894_784)]
+    [InlineData(768L << 20, null, 10_485)]
     public void The_limit_leaves_descriptors_and_memory_for_the_servers_own_work(
         long memoryBytes,
         long? descriptors,

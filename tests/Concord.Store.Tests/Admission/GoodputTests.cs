@@ -31,6 +31,72 @@ public sealed class GoodputTests
         }
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100_000)]
+    public async Task More_new_connections_lower_neither_the_completed_handshakes_nor_delay_heartbeats(int addresses)
+    {
+        const int capacity = 225;
+        foreach (var perSecond in new[] { 100, 300, 1_000, 3_000 })
+        {
+            var (completed, longestWait) = await Task.Run(() =>
+                Handshakes(WorkClass.NewConnection, perSecond, addresses)
+            );
+
+            Assert.InRange(completed, 0.98 * Math.Min(capacity, perSecond), perSecond);
+            Assert.InRange(longestWait.TotalMilliseconds, 0, 10);
+        }
+
+        var inOrder = WorkClass.NewConnection with { IsArrival = false };
+        Assert.InRange((await Task.Run(() => Handshakes(inOrder, 3_000, addresses))).PerSecond, 0, capacity / 4);
+    }
+
+    /// <summary>A handshake is four work items of a millisecond, and its client gives up after two seconds.</summary>
+    private static (double PerSecond, TimeSpan LongestWait) Handshakes(WorkClass work, int perSecond, int addresses)
+    {
+        var (clock, workers, completed, longestWait) = (new Clock(), new ManualWorkers(), 0, TimeSpan.Zero);
+        var admission = new AdmissionControl(clock, StoreException.Overloaded) { Workers = workers };
+        var scheduler = admission.Scheduler(work with { Concurrency = 1 });
+        Heartbeat(clock.Now);
+        for (var sent = 0; clock.Now < Duration / 2; workers.RunNext())
+        {
+            for (; sent < perSecond * clock.Now.TotalSeconds; sent++)
+            {
+                _ = ConnectAsync($"{sent % addresses}", clock.Now + TimeSpan.FromSeconds(2));
+            }
+        }
+
+        return (completed / clock.Now.TotalSeconds, longestWait);
+
+        void Heartbeat(TimeSpan queuedAt)
+        {
+            longestWait = clock.Now - queuedAt > longestWait ? clock.Now - queuedAt : longestWait;
+            var now = clock.Now += TrafficCost;
+            workers.Post(() => Heartbeat(now));
+        }
+
+        async Task ConnectAsync(string address, TimeSpan givesUpAt)
+        {
+            await scheduler.YieldAsync(address, default);
+            Step(4, givesUpAt);
+        }
+
+        void Step(int left, TimeSpan givesUpAt)
+        {
+            if (clock.Now > givesUpAt)
+            {
+                return;
+            }
+
+            clock.Now += TimeSpan.FromMilliseconds(1);
+            completed += left == 1 ? 1 : 0;
+            if (left > 1)
+            {
+                workers.Post(() => Step(left - 1, givesUpAt));
+            }
+        }
+    }
+
     private static int ReadsInTime(int instances, int addresses)
     {
         var (clock, workers, completed) = (new Clock(), new ManualWorkers(), 0);

@@ -47,7 +47,7 @@ public static class ConfigsSlice
                     "ListReleases" or "GetRelease" or "Diff" => read,
                     "Search" => read with { Work = WorkClass.ConfigSearch },
                     "PutDraft" or "EditDraft" or "DiscardDraft" or "Publish" or "Rollback" => edit,
-                    "Watch" => EndpointPolicy.User with { HandlesRevocation = true },
+                    "Watch" => EndpointPolicy.User with { HandlesRevocation = true, IsSubscription = true },
                     _ => null,
                 },
             unknown: edit

@@ -48,7 +48,14 @@ public static class RegistrySlice
         services.AddSingleton<RegistrySignals>();
         services.AddHostedService<RegistryFollower>();
         services.AddHostedService<ExpirySweeper>();
-        services.AddSingleton<LeaseGrace>();
+        services.AddSingleton(static provider => new LeaseGrace(
+            provider.GetRequiredService<IStore>(),
+            provider.GetRequiredService<TimeProvider>(),
+            provider.GetRequiredService<ILogger<LeaseGrace>>()
+        )
+        {
+            Arrivals = provider.GetRequiredService<AdmissionControl>().Scheduler(WorkClass.NewConnection),
+        });
         services.AddHostedService(static provider => provider.GetRequiredService<LeaseGrace>());
         services.AddSingleton<StreamServices>();
         services.AddSingleton<RegistrationSessions>();
@@ -76,7 +83,11 @@ public static class RegistrySlice
                 method switch
                 {
                     "ListServices" or "ListServiceInstances" => EndpointPolicy.User with { IsReadOnly = true },
-                    "Register" or "Watch" => EndpointPolicy.User with { HandlesRevocation = true },
+                    "Register" or "Watch" => EndpointPolicy.User with
+                    {
+                        HandlesRevocation = true,
+                        IsSubscription = true,
+                    },
                     "RegisterInstance" or "Renew" or "SetState" or "Deregister" => EndpointPolicy.User,
                     "SetMaintenance" or "ConfigureService" or "WatchChecks" or "ReportCheck" => EndpointPolicy.User,
                     _ => null,

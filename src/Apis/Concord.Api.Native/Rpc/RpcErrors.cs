@@ -21,10 +21,13 @@ public static class RpcErrors
         detail.Message = Problems.Shorten(detail.Message);
         detail.Field = Problems.Shorten(detail.Field);
         detail.Remedy = Problems.Shorten(detail.Remedy);
-        return new(
-            new Status(ErrorStatus.Of(error.Kind).Grpc, detail.Message),
-            new Metadata { { ConcordHeaders.Error, detail.ToByteArray() } }
-        );
+        var trailers = new Metadata { { ConcordHeaders.Error, detail.ToByteArray() } };
+        if (error.Kind == ErrorKind.Overloaded)
+        {
+            trailers.Add(RetryHint.GrpcTrailer, RetryHint.Milliseconds);
+        }
+
+        return new(new Status(ErrorStatus.Of(error.Kind).Grpc, detail.Message), trailers);
     }
 
     public static ErrorDetail Detail(RequestError error) =>

@@ -77,5 +77,9 @@ public class StandardErrorFormat : ErrorFormat
         // These texts are plain ASCII and need no percent-encoding. Some clients decode only the necessary minimum.
         headers["grpc-message"] = status.Detail;
         headers[ConcordHeaders.Error] = Convert.ToBase64String(detail.ToByteArray());
+        if (error.Kind == ErrorKind.Overloaded)
+        {
+            headers[RetryHint.GrpcTrailer] = RetryHint.Milliseconds;
+        }
     }
 }

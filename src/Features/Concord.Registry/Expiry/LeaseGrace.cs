@@ -9,6 +9,9 @@ namespace Concord.Registry.Expiry;
 /// </summary>
 public sealed partial class LeaseGrace(IStore store, TimeProvider time, ILogger<LeaseGrace> logger) : BackgroundService
 {
+    /// <summary>So many connections may wait by chance.</summary>
+    private const int UsualArrivals = 16;
+
     /// <summary>A thread pool that does not start a work item within this time is overloaded.</summary>
     internal static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(500);
 
@@ -39,11 +42,16 @@ public sealed partial class LeaseGrace(IStore store, TimeProvider time, ILogger<
         }
     }
 
+    /// <summary>
+    /// The queue of new connections. The thread pool looks healthy while returning clients wait there.
+    /// </summary>
+    public FairScheduler? Arrivals { get; init; }
+
     private TimeSpan Now => time.GetElapsedTime(_origin);
 
     /// <summary>
     /// A live client was served late or refused, so others probably still wait. This also covers the queues that the
-    /// probe does not see: those for connections, handshakes and sign-ins.
+    /// probe does not see: those for handshakes and sign-ins.
     /// </summary>
     public void ReportLateClient()
     {
@@ -118,7 +126,7 @@ public sealed partial class LeaseGrace(IStore store, TimeProvider time, ILogger<
                 break;
             }
 
-            _ = ObserveAsync(probe.IsCompleted);
+            _ = ObserveAsync(probe.IsCompleted && Arrivals is not { QueueLength: > UsualArrivals });
         }
 
         lock (_lock)

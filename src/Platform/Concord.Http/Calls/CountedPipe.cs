@@ -20,6 +20,10 @@ internal sealed class CountedPipe(PipeReader inner, RequestMemory memory, bool i
     private bool _hasWaitedForEnd;
     private Permit? _permit;
     private bool _isOver;
+    private volatile bool _isWaiting;
+
+    /// <summary>A read waits for the first byte of the next message.</summary>
+    public bool IsWaitingForMessage => _isWaiting;
 
     /// <summary>The bytes that the next read shows again.</summary>
     public long LeftBytes { get; private set; }
@@ -100,7 +104,9 @@ internal sealed class CountedPipe(PipeReader inner, RequestMemory memory, bool i
 
     private async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read, CancellationToken cancellation)
     {
+        _isWaiting = !read.IsCompleted && LeftBytes == 0;
         var result = await read.ConfigureAwait(false);
+        _isWaiting = false;
         Hold(result);
         while (LacksEnd(result))
         {

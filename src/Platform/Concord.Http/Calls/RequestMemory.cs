@@ -52,6 +52,12 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
     /// <summary>The address of the client.</summary>
     public string Address => address;
 
+    /// <summary>Zero if another budget has the memory of the request itself.</summary>
+    public long BaseBytes { get; init; } = MemoryBudget.BytesPerCall;
+
+    /// <inheritdoc cref="CountedPipe.IsWaitingForMessage"/>
+    internal bool IsWaitingForMessage => _pipe is { IsWaitingForMessage: true };
+
     /// <summary>The body of a request from within the process did not fit.</summary>
     internal bool HasLostBody => _ahead is { HasNoRoom: true };
 
@@ -252,7 +258,7 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
 
     private bool TrySet(ref long part, long wanted, long begunBytes = 0)
     {
-        if (wanted == Volatile.Read(ref part) && Volatile.Read(ref _taken) > 0)
+        if (wanted == Volatile.Read(ref part) && Volatile.Read(ref _taken) >= BaseBytes)
         {
             return true;
         }
@@ -265,7 +271,7 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
             }
 
             var parts = _headers + _unread + _request + _answer + _watches;
-            var bytes = MemoryBudget.BytesPerCall + parts - part + wanted;
+            var bytes = BaseBytes + parts - part + wanted;
 
             if (bytes > _taken && !memory.TryTake(address, bytes - _taken, begunBytes))
             {

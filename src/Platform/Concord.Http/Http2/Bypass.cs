@@ -73,7 +73,8 @@ public sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider t
 
     /// <summary>
     /// gRPC libraries send a ping after an answer, to measure the bandwidth. Kestrel would wake two threads for it. It
-    /// still gets all pings beyond one for each bypassed call, so its limits and its timers apply to them.
+    /// still gets all pings beyond one for each bypassed call, so its limits and its timers apply to them. Only
+    /// connections with direct bodies get all lone pings answered here, because each heartbeat causes one.
     /// </summary>
     private bool _mayAnswerPing;
     private bool _isInHeaderBlock;
@@ -306,7 +307,8 @@ public sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider t
                 }
 
                 return true;
-            case { Type: FrameType.Ping, Stream: 0, Flags: FrameOptions.None, Length: PingBytes } when _mayAnswerPing:
+            case { Type: FrameType.Ping, Stream: 0, Flags: FrameOptions.None, Length: PingBytes }
+                when _mayAnswerPing || (Bodies.Count > 0 && _passed.IsEmpty):
                 _mayAnswerPing = false;
                 return output.TryAnswerPing(payload);
             case { Stream: 0 }:
@@ -326,6 +328,9 @@ public sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider t
 
         switch (frame)
         {
+            case { Type: FrameType.Data, Flags: FrameOptions.None } when Bodies.TryHandleInline(frame.Stream, payload):
+                ReturnWindow(frame.Length);
+                return true;
             case { Type: FrameType.Reset, Length: sizeof(int) }:
                 output.Cancel(frame.Stream);
                 break;
@@ -428,15 +433,19 @@ public sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider t
             output.TryGrowWindow(call.Stream, call.Increment);
         }
 
-        // Kestrel does not see these bytes, so it does not give their part of the connection's window back.
-        _received += data.Length;
+        ReturnWindow(data.Length);
+        return true;
+    }
+
+    /// <summary>Kestrel does not see these bytes, so it does not return them to the connection's window.</summary>
+    private void ReturnWindow(int bytes)
+    {
+        _received += bytes;
         if (_received >= Frame.LengthMax)
         {
             output.AllowMore(_received);
             _received = 0;
         }
-
-        return true;
     }
 
     /// <summary>

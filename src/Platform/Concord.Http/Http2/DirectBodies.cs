@@ -14,11 +14,58 @@ namespace Concord.Http.Http2;
 /// <param name="gate">The lock of the connection's output. It guards this class and the state of its bodies.</param>
 public sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows windows, HeldStreams streams)
 {
+    /// <summary>The settings, the registration and the discovery of one service seldom change together.</summary>
+    private const int UnbatchedMax = 3;
+
     private readonly Dictionary<int, State> _bodies = [];
 
     /// <summary>The bodies that lack only the window of the connection or room in the output.</summary>
     private readonly LinkedList<State> _turns = [];
     private bool _isOver;
+
+    /// <summary>Without the lock, this is only a hint.</summary>
+    public int Count => _bodies.Count;
+
+    /// <summary>Offers the messages of a stream to a handler, until its body is closed.</summary>
+    public void SetInlineHandler(int stream, Func<ReadOnlySpan<byte>, bool> tryHandle)
+    {
+        lock (gate)
+        {
+            _bodies.GetValueOrDefault(stream)?.InlineHandler = tryHandle;
+        }
+    }
+
+    /// <summary>Takes a data frame with exactly one message. False if Kestrel must get it.</summary>
+    public bool TryHandleInline(int stream, ReadOnlySpan<byte> data)
+    {
+        State? body;
+        lock (gate)
+        {
+            // Kestrel stops reading from a client that does not read.
+            body = sender.IsBehind ? null : _bodies.GetValueOrDefault(stream);
+        }
+
+        if (
+            body?.InlineHandler is not { } tryHandle
+            || !GrpcFrames.TryReadMessage(data, out var message)
+            || !streams.IsDrained(stream)
+            || !tryHandle(message)
+        )
+        {
+            return false;
+        }
+
+        lock (gate)
+        {
+            if ((body.InlineBytes += data.Length) >= Frame.LengthMax && !body.IsClosed)
+            {
+                Frame.Write(sender.Outgoing, FrameType.WindowUpdate, stream, body.InlineBytes);
+                body.InlineBytes = 0;
+            }
+        }
+
+        return true;
+    }
 
     /// <summary>Call it before Kestrel has written anything for the stream.</summary>
     public State Add(int stream)
@@ -101,7 +148,7 @@ public sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows wi
             WriteWaiting();
 
             // Messages of other streams may follow, and can share a write. That does not help a stream that waits.
-            sendsNow = _bodies.Count == 1 || _turns.Count > 0;
+            sendsNow = _bodies.Count <= UnbatchedMax || _turns.Count > 0;
         }
 
         if (sendsNow)
@@ -234,6 +281,11 @@ public sealed class DirectBodies(Lock gate, BatchSender sender, ClientWindows wi
         public bool HasHeaders { get; set; }
 
         public bool IsClosed { get; set; }
+
+        public Func<ReadOnlySpan<byte>, bool>? InlineHandler { get; set; }
+
+        /// <summary>Bytes that Kestrel has not seen, and that were not yet returned to the client's window.</summary>
+        public int InlineBytes { get; set; }
 
         public LinkedListNode<State>? Turn { get; set; }
     }

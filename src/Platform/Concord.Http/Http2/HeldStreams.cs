@@ -58,6 +58,7 @@ public sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
     /// <summary>The bytes of streams that the client has reset and that may still wait for a thread.</summary>
     private long _resetBytes;
     private bool _isOver;
+    private bool _hasTraffic;
 
     /// <summary>The connection must give its thread back before it reads more. Only for its reader.</summary>
     public bool IsTurnOver => _begunInTurn >= StreamsPerTurn || _resetBytes >= StepBytes;
@@ -65,9 +66,24 @@ public sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
     /// <summary>There was no room, so the connection must end.</summary>
     public bool IsRefused { get; private set; }
 
+    /// <summary>True if Kestrel had no frame since the last call, and all its streams write their own data.</summary>
+    public bool TakeQuiet(int directBodies) =>
+        !Interlocked.Exchange(ref _hasTraffic, false) && directBodies > 0 && _streams.Count == directBodies;
+
+    /// <summary>True if the client may send more on a stream, and its call has read everything before.</summary>
+    public bool IsDrained(int stream)
+    {
+        lock (_lock)
+        {
+            return _streams.TryGetValue(stream, out var held)
+                && held is { UnreadBytes: 0, IsAsked: false, IsAnswered: false };
+        }
+    }
+
     /// <summary>A frame of the client goes to Kestrel.</summary>
     public void Received(Frame frame)
     {
+        _hasTraffic = true;
         lock (_lock)
         {
             if (frame.Type == FrameType.Headers && frame.Stream > _lastStream)
@@ -110,6 +126,7 @@ public sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
     /// <summary>A frame of Kestrel goes to the client.</summary>
     public void Sent(Frame frame)
     {
+        _hasTraffic = true;
         if (frame.Type != FrameType.Data && !frame.EndsStream)
         {
             return;
@@ -239,7 +256,7 @@ public sealed class HeldStreams(Func<long, bool> hold, TimeProvider time)
         }
     }
 
-    /// <summary>Forgets the streams that Kestrel no longer waits for. It runs at least once a second.</summary>
+    /// <summary>Forgets the streams that Kestrel no longer waits for. It runs with each tick.</summary>
     public void Expire()
     {
         lock (_lock)

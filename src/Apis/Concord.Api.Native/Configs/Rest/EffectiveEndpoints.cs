@@ -30,7 +30,7 @@ internal static class EffectiveEndpoints
             .Produces(StatusCodes.Status304NotModified);
         app.MapGet("/effective/watch", WatchAsync)
             .WithName("WatchEffective")
-            .WithMetadata(NativeApi.Rest)
+            .WithMetadata(NativeApi.Rest with { IsSubscription = true })
             .WithTags("Views")
             .WithSummary("Follows the effective configuration as server-sent events")
             .WithDescription(

@@ -328,8 +328,10 @@ public sealed class ConfigsService(
             time,
             DirectBody.For(http)
         );
+        using var requests = new RequestStream<WatchConfigRequest>(http, requestStream, ending.Token);
+        requests.HandleInline(connection.TryTakeShortReport);
         hub.Add(connection);
-        var reading = ReadAsync(requestStream, connection, ending.Token);
+        var reading = ReadAsync(requests, connection, ending.Token);
         try
         {
             if (await Task.WhenAny(reading, connection.Completion) == reading)
@@ -361,9 +363,9 @@ public sealed class ConfigsService(
         if (!context.CancellationToken.IsCancellationRequested)
         {
             await connection.Completion;
-            throw connection.LacksMemory
-                ? StoreException.Overloaded(GivenUp)
-                : new RpcException(new Status(StatusCode.Unavailable, "The server is stopping; use another member."));
+            context.Status = connection.LacksMemory
+                ? throw StoreException.Overloaded(GivenUp)
+                : new Status(StatusCode.Unavailable, "The server is stopping; use another member.");
         }
     }
 
@@ -378,14 +380,14 @@ public sealed class ConfigsService(
     }
 
     private static async Task ReadAsync(
-        IAsyncStreamReader<WatchConfigRequest> requests,
+        RequestStream<WatchConfigRequest> requests,
         GrpcWatchConnection connection,
         CancellationToken cancellation
     )
     {
-        while (await requests.MoveNext(cancellation))
+        while (await requests.ReadAsync() is { } request)
         {
-            await connection.TakeAsync(requests.Current, cancellation);
+            await connection.TakeAsync(request, cancellation);
         }
     }
 }

@@ -67,6 +67,18 @@ internal sealed class GrpcWatchConnection(
         }
     }
 
+    /// <summary>All instances confirm a release at once. A report without a reason needs no further memory.</summary>
+    public bool TryTakeShortReport(WatchConfigRequest request)
+    {
+        if (request.Report is not { Reason.Length: 0 } report)
+        {
+            return false;
+        }
+
+        Find(report.Subscription)?.Take(Report(report));
+        return true;
+    }
+
     protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {
         var message = next.Proto;

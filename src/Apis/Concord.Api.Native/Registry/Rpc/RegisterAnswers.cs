@@ -13,6 +13,9 @@ namespace Concord.Api.Native.Registry.Rpc;
 /// <summary>Executes the requests of a registration stream. A refusal is an answer, and the stream goes on.</summary>
 internal static class RegisterAnswers
 {
+    public static RegisterResponse Heartbeat(RegistryStore store) =>
+        new() { Heartbeat = new() { Revision = store.View().Revision } };
+
     public static RegisterResponse Of(InstanceLoss loss) =>
         new()
         {
@@ -32,7 +35,7 @@ internal static class RegisterAnswers
     {
         if (request.Heartbeat is not null)
         {
-            return new() { Heartbeat = new() { Revision = store.View().Revision } };
+            return Heartbeat(store);
         }
 
         if (store.IsStalled())

@@ -116,6 +116,22 @@ internal sealed class RegistrationSession(
         return hasLeft;
     }
 
+    /// <summary>Answers a heartbeat without waiting. False for other requests, and while the client is slow.</summary>
+    public bool TryAnswerHeartbeat(RegisterRequest request)
+    {
+        lock (_lock)
+        {
+            if (request.Heartbeat is null || _isOver || !_notifying.IsCompleted)
+            {
+                return false;
+            }
+
+            NoteAnswer();
+            _notifying = NotifyAsync(_notifying, RegisterAnswers.Heartbeat(Server.Store));
+            return true;
+        }
+    }
+
     /// <summary>The client has ended the stream, so its instances are removed.</summary>
     public async Task LeaveAsync()
     {
@@ -291,7 +307,7 @@ internal sealed class RegistrationSession(
         {
             lock (_lock)
             {
-                _notifying = NotifyAsync(_notifying, loss);
+                _notifying = NotifyAsync(_notifying, RegisterAnswers.Of(loss));
             }
         }
     }
@@ -311,12 +327,12 @@ internal sealed class RegistrationSession(
         }
     }
 
-    private async Task NotifyAsync(Task earlier, InstanceLoss loss)
+    private async Task NotifyAsync(Task earlier, RegisterResponse notice)
     {
         try
         {
             await earlier;
-            await WriteAsync(RegisterAnswers.Of(loss));
+            await WriteAsync(notice);
         }
         catch (Exception e)
         {

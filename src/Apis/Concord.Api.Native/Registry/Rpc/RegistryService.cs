@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Concord.Http.Calls;
+using Concord.Http.Grpc;
 using Concord.Http.Http2;
 using Concord.Protocol.V1;
 using Concord.Registry;
@@ -33,8 +34,10 @@ internal sealed class RegistryService(
     {
         var (http, stopping) = (context.GetHttpContext(), lifetime.ApplicationStopping);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
-        using var call = new RegisterCall(http, requestStream, ending.Token);
+        using var requests = new RequestStream<RegisterRequest>(http, requestStream, ending.Token);
+        var call = new RegisterCall(http, requests, ending.Token);
         using var session = new RegistrationSession(access.Writer(http), sessions, call, ending, Call(context));
+        requests.HandleInline(session.TryAnswerHeartbeat);
 
         // An agent resets the stream of a process that has died, and keeps its own connection.
         var closed = http.Request.Headers.ContainsKey(ConcordHeaders.Node)
