@@ -28,6 +28,9 @@ internal sealed class FrameBuffer(string scheme)
     /// </summary>
     public string? Token { get; set; }
 
+    /// <summary>False for calls with a token that stay open. They require a leader instead.</summary>
+    public bool HasDeadlines { get; set; } = true;
+
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <summary>Returns the written frames and empties the buffer. The memory is valid until the next call.</summary>
@@ -67,7 +70,7 @@ internal sealed class FrameBuffer(string scheme)
             ("content-type", "application/grpc"),
             ("te", "trailers"),
             ("user-agent", Token is null ? "concord-bench" : "concord-bench like grpc-go/1"),
-            ("grpc-timeout", Deadlines[streamId / 2 % Deadlines.Length]),
+            HasDeadlines ? ("grpc-timeout", Deadlines[streamId / 2 % Deadlines.Length]) : ("hasleader", "true"),
             ("token", Token ?? ""),
         ];
         var length = _headers.Write(Token is null ? headers[..^2] : headers, block);

@@ -83,12 +83,12 @@ internal sealed class Http2Connection : IAsyncDisposable
         }
     }
 
-    /// <summary>All later calls have this token and a deadline.</summary>
-    public void UseToken(string token)
+    /// <summary>All later calls have this token.</summary>
+    public void UseToken(string token, bool hasDeadlines = true)
     {
         lock (_sync)
         {
-            _output.Token = token;
+            (_output.Token, _output.HasDeadlines) = (token, hasDeadlines);
         }
     }
 
