@@ -63,6 +63,10 @@ internal static class AgentCommand
             "The directory for saved answers, which are served while the servers cannot be reached [default: "
                 + "NAME.concord-agent]"
         );
+        var saveSecrets = new Option<bool>("--save-secrets")
+        {
+            Description = "Save secrets in clear text, so that a restarted agent has them while no server answers",
+        };
         var zone = Text("--zone", "ZONE", "The zone of this host, shown to others");
         var user = Text(
             "--user",
@@ -107,6 +111,7 @@ internal static class AgentCommand
             keys,
             profile,
             data,
+            saveSecrets,
             zone,
             user,
             privateTargets,
@@ -147,6 +152,7 @@ internal static class AgentCommand
                                 $"--gossip-profile: '{parsed.GetValue(profile)}' is not a profile; write lan or fast."
                             ),
                         DataDir = parsed.GetValue(data) ?? $"{called}.concord-agent",
+                        SaveSecrets = parsed.GetValue(saveSecrets),
                         Zone = parsed.GetValue(zone) ?? "",
                         Credentials = parsed.GetValue(user) is { } named
                             ? ConcordCredentials.Parse(named, Variable(ConcordCredentials.PasswordVariable))

@@ -33,6 +33,9 @@ internal sealed record AgentOptions
     /// <summary>The directory for saved answers and for the addresses of the other members.</summary>
     public required string DataDir { get; init; }
 
+    /// <summary>Saved answers may have secrets in clear text, so that they outlast a restart.</summary>
+    public bool SaveSecrets { get; init; }
+
     public string Zone { get; init; } = "";
 
     /// <summary>The user for all calls, including those of local processes. Null: no user.</summary>

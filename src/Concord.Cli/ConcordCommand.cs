@@ -12,6 +12,7 @@ using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Regions;
 using Concord.Cli.Schemas;
+using Concord.Cli.Secrets;
 using Concord.Cli.Services;
 using Concord.Cli.Snapshot;
 using Concord.Cli.Status;
@@ -36,6 +37,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(Global.NoColor);
         Add(ConfigCommands.Create());
         Add(SchemaCommands.Create());
+        Add(SecretsCommands.Create());
         Add(ServiceCommands.Create());
         Add(MirrorCommands.Create());
         Add(KvCommands.Create());

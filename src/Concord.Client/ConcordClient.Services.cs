@@ -7,6 +7,7 @@ using Concord.Client.Leases;
 using Concord.Client.Registry;
 using Concord.Client.Routing;
 using Concord.Client.Schemas;
+using Concord.Client.Secrets;
 using Concord.Client.Users;
 
 namespace Concord.Client;
@@ -38,6 +39,7 @@ public sealed partial class ConcordClient
 
     /// <summary>Pruning and pinning releases.</summary>
     public HistoryClient History => field ??= new HistoryClient(Invoker);
+
     /// <summary>The schemas that releases are checked against.</summary>
     public SchemasClient Schemas => field ??= new SchemasClient(Invoker);
 
@@ -72,4 +74,7 @@ public sealed partial class ConcordClient
 
     /// <summary>Values that several clusters share.</summary>
     public RegionsClient Regions => field ??= new RegionsClient(Invoker);
+
+    /// <summary>The keys that encrypt secrets.</summary>
+    public SecretsClient Secrets => field ??= new SecretsClient(Invoker);
 }

@@ -13,6 +13,11 @@ public sealed class ConcordCacheOptions
     /// <summary>Default: <see cref="ConfigCacheFile.DefaultDirectory"/>. A shared one gets a subdirectory.</summary>
     public string? Directory { get; set; }
 
+    /// <summary>
+    /// Saves secrets even without <see cref="ProtectWith"/>. Otherwise settings with secrets have no file.
+    /// </summary>
+    public bool AllowClearSecrets { get; set; }
+
     internal ConfigCacheProtector? Protector { get; private set; }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.CommandLine.Invocation;
 using System.Net.Sockets;
+using Concord.Configuration.Encryption;
 using Concord.Http.Tls;
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
@@ -92,7 +93,7 @@ static (string Text, int ExitCode)? Explain(Exception error, ServerOptions optio
         FoundingException => (error.Message, ExitCode.Settings),
         SocketException => ($"--listen-peer-urls: {error.Message}. {BindRemedy(error)}", ExitCode.Settings),
         GossipPortException => (error.Message, ExitCode.Settings),
-        TlsFilesException or ExposureException => (error.Message, ExitCode.Settings),
+        TlsFilesException or ExposureException or MasterKeyException => (error.Message, ExitCode.Settings),
         DiskException or StorageFailedException => ($"--data-dir '{options.DataDir}': {error.Message}", ExitCode.Data),
         IOException => (
             $"--listen-client-urls{(options.ListenRedisUrls.Count > 0 ? " or --listen-redis-urls" : "")}"

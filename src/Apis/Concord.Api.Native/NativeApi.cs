@@ -4,6 +4,7 @@ using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Registry.Rest;
 using Concord.Api.Native.Rest;
 using Concord.Api.Native.Rpc;
+using Concord.Api.Native.Secrets;
 using Scalar.AspNetCore;
 
 namespace Concord.Api.Native;
@@ -52,6 +53,7 @@ public static class NativeApi
         AuditRest.Map(v1);
         RegistryRest.Map(v1);
         ConfigsRest.Map(v1);
+        SecretsRest.Map(v1);
     }
 
     /// <summary>

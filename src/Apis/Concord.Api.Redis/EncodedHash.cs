@@ -27,7 +27,7 @@ internal sealed class EncodedHash
     /// <param name="separator">The text between the parts of a field.</param>
     public EncodedHash(ResolvedView view, string separator)
     {
-        Access = view.Layers.Access;
+        Access = view.Access;
         Version = view.TextVersion;
         var output = new ArrayBufferWriter<byte>();
         var writer = new ReplyWriter(output, isVersion3: true);

@@ -272,7 +272,7 @@ internal sealed class RedisSession(
             reply.Error("ERR What is stored for this key cannot be read. Publish its settings again.");
             return false;
         }
-        catch (StoreException e)
+        catch (Exception e) when (e is StoreException or Documents.Model.ConfigException)
         {
             hash = null;
             reply.Error($"ERR {e.Message}");
@@ -284,7 +284,7 @@ internal sealed class RedisSession(
             reply.Error(
                 $"NOPERM The user '{caller.Current?.User}' may not read '{Encoding.UTF8.GetString(key)}'. "
                     + $"It needs a role with this permission ('concord role grant-config ROLE read APP/ENV'), "
-                    + $"also for what the application imports."
+                    + $"also for what the application imports. Secrets need 'read-secrets'."
             );
         }
 

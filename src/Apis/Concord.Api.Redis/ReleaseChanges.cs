@@ -2,6 +2,7 @@ using System.Text;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
 
 namespace Concord.Api.Redis;
 
@@ -65,6 +66,10 @@ internal sealed class ReleaseChanges
             {
                 // The stored data of this key cannot be read. Clients keep their copy, and are notified of all other
                 // keys.
+            }
+            catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.SecretsUnavailable)
+            {
+                // The same holds at a member without the master key.
             }
 
             _byKey.Add(name, change);

@@ -11,6 +11,7 @@ using Concord.WebConsole.Pages.Members;
 using Concord.WebConsole.Pages.Releases;
 using Concord.WebConsole.Pages.Schemas;
 using Concord.WebConsole.Pages.Searching;
+using Concord.WebConsole.Pages.Secrets;
 using Concord.WebConsole.Pages.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -56,6 +57,7 @@ public static class ConsoleMap
         KeysPage.Map(pages);
         PairPage.Map(pages);
         MembersPage.Map(pages);
+        SecretsPage.Map(pages);
         AccessPage.Map(pages);
         AuditPage.Map(pages);
         SearchPage.Map(pages);

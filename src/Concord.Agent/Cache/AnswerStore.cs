@@ -27,6 +27,7 @@ internal sealed class AnswerStore
     private readonly FairScheduler _reading;
     private readonly FairScheduler _readingLong;
     private readonly string _folder;
+    private readonly AnswerEncoding _encoding;
     private readonly AgentLog _log;
     private readonly LongAnswers? _longAnswers;
     private readonly DiskWriter _disk;
@@ -85,6 +86,7 @@ internal sealed class AnswerStore
         _readingLong = admission.Scheduler(WorkClass.AgentCacheLongRead);
         Parsing = admission.Scheduler(WorkClass.AgentCacheParse);
         _longAnswers = longAnswers;
+        _encoding = new(options.SaveSecrets);
         _folder = Path.GetFullPath(Path.Combine(options.DataDir, "answers"));
         _log = log;
         CreateFolder();
@@ -137,7 +139,7 @@ internal sealed class AnswerStore
     )
     {
         var path = PathOf(kind, question);
-        var bytes = answer.ToByteArray();
+        var bytes = _encoding.Encode(answer);
         lock (_lock)
         {
             if ((era ?? _era) == _era && (isNewest?.Invoke() ?? true))
@@ -250,7 +252,7 @@ internal sealed class AnswerStore
             found = Find(path);
             if (found.Waiting is not null)
             {
-                return parser.ParseFrom(found.Waiting);
+                return _encoding.Decode(found.Waiting, parser);
             }
         }
 
@@ -361,7 +363,7 @@ internal sealed class AnswerStore
             {
                 if (_waiting.TryGetValue(path, out var waiting) || _hasForbiddenFiles)
                 {
-                    return waiting is null ? null : parser.ParseFrom(waiting);
+                    return waiting is null ? null : _encoding.Decode(waiting, parser);
                 }
             }
 
@@ -381,10 +383,15 @@ internal sealed class AnswerStore
             }
 
             using var places = EnterAsync(content.Length, CancellationToken.None).GetAwaiter().GetResult();
-            return parser.ParseFrom(content);
+            return _encoding.Decode(content, parser);
         }
         catch (Exception error)
-            when (error is IOException or UnauthorizedAccessException or InvalidProtocolBufferException)
+            when (error
+                    is IOException
+                        or UnauthorizedAccessException
+                        or InvalidProtocolBufferException
+                        or CryptographicException
+            )
         {
             return null;
         }

@@ -119,6 +119,12 @@ internal sealed class AgentConfigsService(
     public override Task<Draft> EditDraft(EditDraftRequest request, ServerCallContext context) =>
         upstream.PassInTurnAsync(options => _servers.EditDraftAsync(request, options), context);
 
+    public override Task<Draft> PutSecretDraft(PutDraftRequest request, ServerCallContext context) =>
+        upstream.PassInTurnAsync(options => _servers.PutSecretDraftAsync(request, options), context);
+
+    public override Task<Draft> EditSecretDraft(EditDraftRequest request, ServerCallContext context) =>
+        upstream.PassInTurnAsync(options => _servers.EditSecretDraftAsync(request, options), context);
+
     public override Task<DiscardDraftResponse> DiscardDraft(DiscardDraftRequest request, ServerCallContext context) =>
         upstream.PassInTurnAsync(options => _servers.DiscardDraftAsync(request, options), context);
 

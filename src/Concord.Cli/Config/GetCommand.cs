@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Config;
 
@@ -30,6 +31,11 @@ internal sealed class GetCommand : CliCommand
             + "value for the bare value of KEY",
     };
 
+    private readonly Option<bool> _reveal = new("--reveal")
+    {
+        Description = "Show secrets instead of their masks. It needs the right read-secrets, and is audited",
+    };
+
     public GetCommand()
         : base("get", "Show the effective configuration: all layers merged, as an instance gets it.")
     {
@@ -37,6 +43,7 @@ internal sealed class GetCommand : CliCommand
         Add(_key);
         Add(_labels);
         Add(_release);
+        Add(_reveal);
         Add(_output);
         Validators.Add(result =>
         {
@@ -66,8 +73,18 @@ internal sealed class GetCommand : CliCommand
     {
         var view = call.Get(_view).With(call.Get(_labels)) with { Release = call.Get(_release) ?? 0 };
         var format = call.Get(_output);
-        var snapshot = await call.Client.Configs.GetEffectiveAsync(view, RenderOf(format), stop);
+        var snapshot = call.Get(_reveal)
+            ? await call.Client.Configs.RevealAsync(view, RenderOf(format), stop)
+            : await call.Client.Configs.GetMaskedAsync(view, RenderOf(format), stop);
         var settings = Settings.Below(snapshot.Settings, call.GetOptional(_key));
+        if (
+            format is not (OutputFormat.Table or OutputFormat.Value)
+            && settings.Pairs.Any(static one => SecretMask.IsIn(one.Value))
+        )
+        {
+            PublishReport.Warn(call, ["The document has masks for its secrets. For a service, add --reveal."]);
+        }
+
         switch (format)
         {
             case OutputFormat.Value:
@@ -132,6 +149,12 @@ internal sealed class GetCommand : CliCommand
                 $"'{settings.Key}' has no value of its own, only keys below it.",
                 $"Name one of them, such as {settings.Pairs[0].Key}, or leave -o value out."
             );
+        }
+
+        if (SecretMask.IsIn(exact[0].Value))
+        {
+            // A script would use the mask as the value.
+            throw new CommandException(ExitCode.Usage, $"'{settings.Key}' is secret.", "Add --reveal.");
         }
 
         call.Host.Out.Write(call.Host.OutIsTerminal ? Visible.Lines(exact[0].Value) : exact[0].Value);

@@ -75,6 +75,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
         Add(_encoding);
         Add(_references);
         Add(_springCloud);
+        Add(SecretKeysOption.Create());
         Add(_store.Key);
         Add(_store.Separator);
         Add(_store.DryRun);
@@ -141,6 +142,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
             ? await SpringCloudFolder.LinkAsync(call, source, scope, parts, stop)
             : await SpringCloudFolder.RecogniseAsync(call, source, scope, parts, stop);
         parts = [.. parts.Select(part => part.WithNotes(SpringDocument.RelaxedSpellings(part, parts)))];
+        parts = await SecretKeysOption.MarkAsync(call, parts, stop);
         var imported = new List<ImportedFile>();
         var taken = new Dictionary<string, string>(StringComparer.Ordinal);
 

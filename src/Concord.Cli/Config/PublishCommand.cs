@@ -149,7 +149,9 @@ internal sealed class PublishCommand : CliCommand
                     error is ConcordServerException refused ? ServerErrors.ExitCodeOf(refused) : ExitCode.Unavailable,
                     $"{before} {target.Application}/{target.Environment} is not the release of all regions: "
                         + $"{error.Message}",
-                    "Repeat the command when the other regions answer."
+                    error is ConcordServerException { Code: "invalid_request" }
+                        ? "Leave out --all-regions."
+                        : "Repeat the command when the other regions answer."
                 );
             }
         }

@@ -22,8 +22,17 @@ internal sealed record PublishedRelease
 /// <summary>Prints the result of publish and rollback: exactly what changed.</summary>
 internal static class PublishReport
 {
+    public static void Warn(Invocation call, IEnumerable<string> warnings)
+    {
+        foreach (var warning in warnings)
+        {
+            call.ErrorScreen.Line(new Ink("warning: ", Palette.Warning), Visible.Of(warning));
+        }
+    }
+
     public static void Write(Invocation call, PublishResult result, string done)
     {
+        Warn(call, result.Warnings);
         if (call.WantsJson)
         {
             call.WriteJson(Document(result), OutputJson.Pretty.PublishedRelease);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 
@@ -40,11 +41,21 @@ internal sealed class PutCommand : CliCommand
         Description = "Overwrite everything, including drafts by others",
     };
 
+    private readonly Option<bool> _secret = new("--secret")
+    {
+        Description = "Encrypt the values, or all values of the file. KEY=- then reads standard input",
+    };
+
+    private readonly Option<bool> _plain = new("--plain") { Description = "The keys are no longer secret" };
+
     public PutCommand()
         : base("put", "Edit a draft. Services see it after 'concord config publish'.")
     {
         Add(_path);
         Add(_settings);
+        Add(_secret);
+        Add(SecretKeysOption.Create());
+        Add(_plain);
         Add(_file);
         Add(_format);
         Add(_encoding);
@@ -67,6 +78,11 @@ internal sealed class PutCommand : CliCommand
                 result.AddError("give either --base or --force, not both");
             }
 
+            if (result.GetResult(_plain) is not null && (hasFile || result.GetResult(_secret) is not null))
+            {
+                result.AddError("--plain is for KEY=VALUE without --secret");
+            }
+
             if (!hasSettings && !hasFile)
             {
                 result.AddError("give what to write: KEY=VALUE … or --file FILE");
@@ -83,6 +99,7 @@ internal sealed class PutCommand : CliCommand
     [
         "concord config put orders/prod pricing:discount=10 features:fast-checkout=true",
         "concord config put orders/prod@zone=eu-1 pricing:currency=EUR",
+        "cat password.txt | concord config put orders/prod Db:Password=- --secret",
         "concord config put orders/default --file appsettings.json",
         "concord config put orders/prod/nlog --file nlog.json --references keep",
         "concord config put orders/prod --file edited.yaml --base 12",
@@ -101,7 +118,19 @@ internal sealed class PutCommand : CliCommand
         };
         if (call.Get(_file) is not { } file)
         {
-            var edit = new DraftEdit { Set = call.Get(_settings), Format = call.Get(_format) };
+            var (set, isSecret) = (call.Get(_settings), call.Get(_secret));
+            if (isSecret || SecretKeysOption.Of(call).Length > 0)
+            {
+                await ReadInputAsync(call, set, stop);
+            }
+
+            var edit = new DraftEdit
+            {
+                Set = set,
+                Format = call.Get(_format),
+                SecretKeys = [.. set.Keys.Where(_ => isSecret), .. SecretKeysOption.Of(call)],
+                PlainKeys = call.Get(_plain) ? [.. set.Keys] : [],
+            };
             return await DraftReport.WriteAsync(
                 call,
                 await call.Client.Configs.EditDraftAsync(path, edit, condition, stop),
@@ -115,16 +144,52 @@ internal sealed class PutCommand : CliCommand
             new(call.Get(_format), call.Get(_encoding), call.Get(_references)),
             stop
         );
+        document = document with { SecretKeys = call.Get(_secret) ? ["*"] : SecretKeysOption.Of(call) };
         if (!call.Get(_force) && file != DocumentFiles.StandardInput)
         {
             await ReplacedDocument.ConfirmAsync(call, path, document.Format, stop);
         }
 
-        call.Source = new(file == DocumentFiles.StandardInput ? "standard input" : file, document.Content);
+        // An error must not print a line with a secret into the log of a pipeline.
+        call.Source =
+            document.SecretKeys.Count > 0
+                ? null
+                : new(file == DocumentFiles.StandardInput ? "standard input" : file, document.Content);
         return await DraftReport.WriteAsync(
             call,
             await call.Client.Configs.PutDraftAsync(path, document, condition, stop),
             stop
         );
+    }
+
+    private static async Task ReadInputAsync(Invocation call, Dictionary<string, string> set, CancellationToken stop)
+    {
+        var keys = set.Keys.Where(key => set[key] == DocumentFiles.StandardInput).ToList();
+        if (keys.Count > 1)
+        {
+            throw new CommandException(ExitCode.Usage, "Only one value can come from standard input.");
+        }
+
+        foreach (var key in keys)
+        {
+            if (call.Host.IsTyped())
+            {
+                call.ErrorScreen.Line($"Type the value of {Visible.Of(key)}, then Enter and Ctrl-D.");
+            }
+
+            var input = await DocumentFiles.ReadAsync(call, set[key], new(DocumentFormat.Text, null, "keep"), stop);
+
+            // The line break of 'echo' is no part of a password, but that of a PEM file belongs to it.
+            var line = input.Content.TrimEnd('\r', '\n');
+            set[key] =
+                line.Length == 0
+                    ? throw new CommandException(
+                        ExitCode.Usage,
+                        "Standard input is empty.",
+                        $"For an empty secret, write {key}="
+                    )
+                : line.Contains('\n', StringComparison.Ordinal) ? input.Content
+                : line;
+        }
     }
 }

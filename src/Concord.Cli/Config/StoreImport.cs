@@ -154,9 +154,24 @@ internal sealed partial class StoreImport
             await ReplacedDocument.ConfirmAsync(call, path, document.Format, stop);
             return await DraftReport.WriteAsync(
                 call,
-                await call.Client.Configs.PutDraftAsync(path, document, call.Author, stop),
+                await call.Client.Configs.PutDraftAsync(
+                    path,
+                    document with
+                    {
+                        SecretKeys = SecretKeysOption.Of(call),
+                    },
+                    call.Author,
+                    stop
+                ),
                 stop
             );
+        }
+
+        if (SecretKeysOption.Of(call) is [_, ..] keys)
+        {
+            document = (
+                await call.Client.Configs.CheckDraftAsync(path, document with { SecretKeys = keys }, stop)
+            ).Document!;
         }
 
         foreach (var line in document.Content.Split('\n'))

@@ -99,7 +99,15 @@ internal sealed class WatchPrinter(Invocation call, ConfigurationView view)
                 old is null ? ChangeKind.Added
                 : current is null ? ChangeKind.Removed
                 : ChangeKind.Changed;
-            ChangeList.WriteKey(call.Screen, kind, key, old, current, width);
+            var becomesSecret = now.Masks.ContainsKey(key) && !before.Masks.ContainsKey(key);
+            ChangeList.WriteKey(
+                call.Screen,
+                kind,
+                key,
+                becomesSecret ? Protocol.V1.SecretMask.Hidden : old,
+                current,
+                width
+            );
         }
     }
 
@@ -113,8 +121,8 @@ internal sealed class WatchPrinter(Invocation call, ConfigurationView view)
                 Revision = now.Revision,
                 Version = now.Version,
                 Set = new SortedDictionary<string, string>(
-                    now.Settings.Where(setting => before is null || Value(before, setting.Key) != setting.Value)
-                        .ToDictionary(),
+                    now.Settings.Keys.Where(key => before is null || Value(before, key) != Value(now, key))
+                        .ToDictionary(key => key, key => Value(now, key)!),
                     StringComparer.Ordinal
                 ),
                 Removed = before is null
@@ -139,5 +147,6 @@ internal sealed class WatchPrinter(Invocation call, ConfigurationView view)
 
     private void Write(ConfigEvent one) => Json.Write(call.Host.Out, one, OutputJson.Lines.ConfigEvent);
 
-    private static string? Value(SettingsSnapshot snapshot, string key) => snapshot.Settings.GetValueOrDefault(key);
+    private static string? Value(SettingsSnapshot snapshot, string key) =>
+        snapshot.Masks.GetValueOrDefault(key) ?? snapshot.Settings.GetValueOrDefault(key);
 }

@@ -61,6 +61,11 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
         Description = "Replace settings there that Concord did not write. They are lost",
     };
 
+    private readonly Option<bool> _withSecrets = new("--with-secrets")
+    {
+        Description = "Write secrets there too, in clear text. Without it, a release with secrets stops the mirror",
+    };
+
     public MirrorAddCommand()
         : base("add", "Copy an application's settings to another store, and update them with every release.")
     {
@@ -72,6 +77,7 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
         Add(_separator);
         Add(_document);
         Add(_replace);
+        Add(_withSecrets);
     }
 
     public override IReadOnlyList<string> Examples { get; } =
@@ -106,7 +112,7 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
 
         // Report an unknown name now. Otherwise the mirror would be added and never work.
         var (application, environment) = (call.Get(_application)!, call.Get(_environment)!);
-        await call.Client.Configs.GetEffectiveAsync(new(application, environment), cancellationToken: stop);
+        await call.Client.Configs.GetMaskedAsync(new(application, environment), cancellationToken: stop);
         var name = call.Get(_name) ?? $"{application}-{environment}";
         var record = new MirrorRecord(
             url,
@@ -116,7 +122,10 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
             call.Get(_separator) ?? MirrorStores.SeparatorOf(url),
             call.Get(_replace),
             call.Get(_document)
-        );
+        )
+        {
+            WithSecrets = call.Get(_withSecrets),
+        };
         var there = await call.Client.Kv.GetAsync(MirrorCommands.KeyOf(name), cancellationToken: stop);
         if (
             there is not null

@@ -101,7 +101,7 @@ internal sealed class MirrorListCommand : CliCommand
         try
         {
             newest = (
-                await call.Client.Configs.GetEffectiveAsync(
+                await call.Client.Configs.GetMaskedAsync(
                     new ConfigurationView(record.Application, record.Environment),
                     cancellationToken: stop
                 )

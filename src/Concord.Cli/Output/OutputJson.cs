@@ -12,11 +12,13 @@ using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Regions;
 using Concord.Cli.Schemas;
+using Concord.Cli.Secrets;
 using Concord.Cli.Services;
 using Concord.Cli.Snapshot;
 using Concord.Cli.Status;
 using Concord.Client.Configs;
 using Concord.Client.Schemas;
+using Concord.Client.Secrets;
 
 namespace Concord.Cli.Output;
 
@@ -33,6 +35,8 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(DraftList))]
 [JsonSerializable(typeof(DiscardedDrafts))]
 [JsonSerializable(typeof(ImportResult))]
+[JsonSerializable(typeof(MarkedSecrets))]
+[JsonSerializable(typeof(SecretsStatus))]
 [JsonSerializable(typeof(ExportedConfigurations))]
 [JsonSerializable(typeof(InstanceList))]
 [JsonSerializable(typeof(ConfigurationDraft))]

@@ -38,6 +38,9 @@ public sealed class ConfigCacheFile
 
     public string Path => _file.Path;
 
+    /// <summary>Saves secrets even without a protector. Otherwise a view with secrets has no file.</summary>
+    public bool AllowClearSecrets { get; init; }
+
     /// <summary>Why the last <see cref="TryLoad"/> ignored the file. Null if it was valid or missing.</summary>
     public string? Problem => _file.Problem;
 
@@ -110,7 +113,18 @@ public sealed class ConfigCacheFile
     public void Save(SettingsSnapshot snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
-        _file.Write(Serialize(snapshot));
+        if (snapshot.Masks.Count == 0 || _file.IsEncrypted || AllowClearSecrets)
+        {
+            _file.Write(Serialize(snapshot));
+        }
+        else
+        {
+            // The old file may have these values from before they were secret, and would become outdated.
+            _file.Discard(
+                "the settings have secrets, so this service cannot start without a server. "
+                    + "Encrypt the file (Cache.ProtectWith), or set Concord:Cache:AllowClearSecrets"
+            );
+        }
     }
 
     private byte[] Serialize(SettingsSnapshot snapshot)

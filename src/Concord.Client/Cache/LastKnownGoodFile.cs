@@ -25,6 +25,8 @@ internal sealed class LastKnownGoodFile(
     /// <summary>Why the last read ignored the file. Null if it was valid or missing.</summary>
     public string? Problem { get; private set; }
 
+    public bool IsEncrypted => protector is not null;
+
     /// <summary>Reads the file. False if there is no valid one.</summary>
     public bool TryRead([NotNullWhen(true)] out byte[]? content)
     {
@@ -94,6 +96,13 @@ internal sealed class LastKnownGoodFile(
                 DeleteQuietly(temporary);
             }
         }
+    }
+
+    /// <summary>Deletes the file, and logs why it is not written.</summary>
+    public void Discard(string reason)
+    {
+        ClientLog.CacheNotWritten(log, Path, reason);
+        DeleteQuietly(Path);
     }
 
     /// <summary>Logs why the file is not used. Always returns false.</summary>

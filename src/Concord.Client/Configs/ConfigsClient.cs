@@ -114,13 +114,29 @@ public sealed class ConfigsClient
         {
             Id = path.ToMessage(),
             Document = document?.ToMessage(),
+            Secret = { document?.SecretKeys ?? [] },
             Author = condition.Author,
             IfMatch = condition.IfMatch ?? "",
         };
-        var draft = await _configs
-            .PutDraftAsync(request, cancellationToken: cancellationToken)
-            .ResponseAsync.ConfigureAwait(false);
-        return draft.ToRecord();
+        return await PutAsync(request, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The draft that a document would become, with its notes and errors. Nothing is written.</summary>
+    public Task<ConfigurationDraft> CheckDraftAsync(
+        ConfigurationPath path,
+        ConfigurationDocument document,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(document);
+        var request = new V1.PutDraftRequest
+        {
+            Id = path.ToMessage(),
+            Document = document.ToMessage(),
+            Secret = { document.SecretKeys ?? [] },
+            DryRun = true,
+        };
+        return PutAsync(request, cancellationToken);
     }
 
     /// <summary>Sets and removes single keys of a draft. Without a draft it starts from what is published.</summary>
@@ -152,15 +168,18 @@ public sealed class ConfigsClient
             IfMatch = condition.IfMatch ?? "",
         };
         request.Remove.Add(edit.Remove);
+        request.Secret.Add(edit.SecretKeys);
+        request.Plain.Add(edit.PlainKeys);
         foreach (var (key, value) in edit.Set)
         {
             request.Set[key] = value;
         }
 
-        var draft = await _configs
-            .EditDraftAsync(request, cancellationToken: cancellationToken)
-            .ResponseAsync.ConfigureAwait(false);
-        return draft.ToRecord();
+        var call =
+            request.Secret.Count > 0
+                ? _configs.EditSecretDraftAsync(request, cancellationToken: cancellationToken)
+                : _configs.EditDraftAsync(request, cancellationToken: cancellationToken);
+        return (await call.ResponseAsync.ConfigureAwait(false)).ToRecord();
     }
 
     /// <summary>Removes the draft. False if there was none.</summary>
@@ -299,13 +318,39 @@ public sealed class ConfigsClient
     /// <summary>
     /// The settings that an instance gets. With a format (JSON, YAML or properties) also as a document.
     /// </summary>
-    public async Task<ConfigurationSnapshot> GetEffectiveAsync(
+    public Task<ConfigurationSnapshot> GetEffectiveAsync(
         ConfigurationView view,
         DocumentFormat render = DocumentFormat.Unspecified,
         CancellationToken cancellationToken = default
+    ) => GetAsync(view, render, V1.SecretAccess.Deliver, cancellationToken);
+
+    /// <summary>As <see cref="GetEffectiveAsync"/>, with masks for secrets. It needs only the right to read.</summary>
+    public Task<ConfigurationSnapshot> GetMaskedAsync(
+        ConfigurationView view,
+        DocumentFormat render = DocumentFormat.Unspecified,
+        CancellationToken cancellationToken = default
+    ) => GetAsync(view, render, V1.SecretAccess.Mask, cancellationToken);
+
+    /// <summary>As <see cref="GetEffectiveAsync"/>, to show secrets to a person. The audit log records it.</summary>
+    public Task<ConfigurationSnapshot> RevealAsync(
+        ConfigurationView view,
+        DocumentFormat render = DocumentFormat.Unspecified,
+        CancellationToken cancellationToken = default
+    ) => GetAsync(view, render, V1.SecretAccess.Reveal, cancellationToken);
+
+    private async Task<ConfigurationSnapshot> GetAsync(
+        ConfigurationView view,
+        DocumentFormat render,
+        V1.SecretAccess secrets,
+        CancellationToken cancellationToken
     )
     {
-        var request = new V1.GetEffectiveRequest { View = view.ToMessage(), Render = (V1.Format)render };
+        var request = new V1.GetEffectiveRequest
+        {
+            View = view.ToMessage(),
+            Render = (V1.Format)render,
+            Secrets = secrets,
+        };
         var response = await _configs
             .GetEffectiveAsync(request, cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
@@ -370,5 +415,14 @@ public sealed class ConfigsClient
         {
             return null;
         }
+    }
+
+    private async Task<ConfigurationDraft> PutAsync(V1.PutDraftRequest request, CancellationToken cancellationToken)
+    {
+        var call =
+            request.Secret.Count > 0
+                ? _configs.PutSecretDraftAsync(request, cancellationToken: cancellationToken)
+                : _configs.PutDraftAsync(request, cancellationToken: cancellationToken);
+        return (await call.ResponseAsync.ConfigureAwait(false)).ToRecord();
     }
 }

@@ -146,6 +146,7 @@ internal static class ConfigsMapping
             DryRun = response.DryRun,
             Plan = response.Plan,
             Preview = ReleasePreview.From(response.Preview),
+            Warnings = response.Warnings,
             Diff = ToRecord(response.Changes, response.TextOnly),
             Others =
             [

@@ -28,4 +28,8 @@ public sealed record ConfigurationDocument(DocumentFormat Format, string Content
     /// decides by the content.
     /// </summary>
     public bool? KeepsReferences { get; init; }
+
+    /// <summary>For a write: keys or groups that become secret; '*' stands for any text. Each must match a value. A
+    /// document that is read has a <see cref="Protocol.V1.SecretMask"/> for each secret.</summary>
+    public IReadOnlyList<string>? SecretKeys { get; init; }
 }

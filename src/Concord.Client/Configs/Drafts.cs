@@ -74,6 +74,13 @@ public sealed record DraftEdit
 
     public IReadOnlyList<string> Remove { get; init; } = [];
 
+    /// <summary>Keys or groups that become secret; '*' stands for any text. Their values in <see cref="Set"/> are
+    /// literal, without references. Other keys keep their values.</summary>
+    public IReadOnlyList<string> SecretKeys { get; init; } = [];
+
+    /// <summary>Keys in <see cref="Set"/> that are no longer secret.</summary>
+    public IReadOnlyList<string> PlainKeys { get; init; } = [];
+
     /// <summary>The format for a configuration that does not exist yet. Unspecified: properties.</summary>
     public DocumentFormat Format { get; init; }
 }

@@ -75,6 +75,9 @@ public sealed record DraftedByOthers(ConfigurationPath Path, IReadOnlyList<strin
 /// <summary>The result of a publish or a rollback.</summary>
 public sealed record PublishResult
 {
+    /// <summary>Texts for the publisher, such as instances that may not read the secrets of the release.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>The number of the release. For a dry run, the number that it would probably get.</summary>
     public required long Release { get; init; }
 

@@ -48,6 +48,7 @@ internal static class RetryRules
         "/concord.v1.Configs/GetRelease",
         "/concord.v1.History/ListPins",
         "/concord.v1.Configs/GetEffective",
+        "/concord.v1.SecretKeys/GetStatus",
         "/concord.v1.Configs/Explain",
         "/concord.v1.Configs/ListInstances",
         "/concord.v1.Schemas/GetSchema",

@@ -142,6 +142,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(rejected);
         ArgumentNullException.ThrowIfNull(earlier);
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
+        reason = rejected.Redact(reason);
         SettingsSnapshot newest;
         ConfigSubscriptionState state;
         lock (_gate)
@@ -379,6 +380,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
         var verdict = Judge(snapshot);
         if (verdict.Reason is { } reason)
         {
+            reason = snapshot.Redact(reason);
             Reject(snapshot, reason);
             activity?.SetStatus(ActivityStatusCode.Error, reason);
             return;

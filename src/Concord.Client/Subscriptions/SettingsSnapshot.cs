@@ -35,6 +35,9 @@ public sealed class SettingsSnapshot
     /// </summary>
     public IReadOnlySet<string> Nulls { get; }
 
+    /// <summary>The keys whose values are secret, with the text to show instead.</summary>
+    public IReadOnlyDictionary<string, string> Masks { get; private init; } = ReadOnlyDictionary<string, string>.Empty;
+
     /// <summary>Identifies the content: equal versions have equal settings.</summary>
     public string Version { get; }
 
@@ -62,13 +65,16 @@ public sealed class SettingsSnapshot
             full.Revision,
             [.. full.Problems],
             NullsOf(full.Settings)
-        );
+        )
+        {
+            Masks = MasksOf(full.Settings).ToDictionary(),
+        };
     }
 
     /// <summary>The state after a delta. The caller has checked that the delta starts from this state.</summary>
     internal SettingsSnapshot With(V1.WatchConfigResponse.Types.Delta delta)
     {
-        var settings = Settings;
+        var (settings, masks) = (Settings, Masks);
         var nulls = Nulls.ToHashSet(StringComparer.Ordinal);
         if (delta.Set.Count > 0 || delta.Removed.Count > 0)
         {
@@ -86,12 +92,20 @@ public sealed class SettingsSnapshot
             }
 
             settings = new ReadOnlyDictionary<string, string>(changed);
+            masks = Masks.Where(mask => !replaced.Contains(mask.Key)).Concat(MasksOf(delta.Set)).ToDictionary();
             nulls = NullsOf(delta.Set);
             nulls.UnionWith(Nulls.Where(key => !replaced.Contains(key)));
         }
 
-        return new SettingsSnapshot(settings, delta.Version, delta.Release, delta.Revision, [.. delta.Problems], nulls);
+        return new SettingsSnapshot(settings, delta.Version, delta.Release, delta.Revision, [.. delta.Problems], nulls)
+        {
+            Masks = masks,
+        };
     }
+
+    /// <summary>A text without the secrets of these settings, for logs, traces and reports.</summary>
+    internal string Redact(string text) =>
+        Masks.Count == 0 ? text : V1.SecretRedaction.Of(text, Masks.Keys.Select(key => Settings[key]));
 
     internal V1.EffectiveConfiguration ToMessage()
     {
@@ -109,6 +123,7 @@ public sealed class SettingsSnapshot
                     Key = key,
                     Value = value,
                     IsNull = Nulls.Contains(key),
+                    Mask = Masks.GetValueOrDefault(key, ""),
                 }
             );
         }
@@ -119,4 +134,7 @@ public sealed class SettingsSnapshot
 
     private static HashSet<string> NullsOf(IEnumerable<V1.Setting> settings) =>
         settings.Where(setting => setting.IsNull).Select(setting => setting.Key).ToHashSet(StringComparer.Ordinal);
+
+    private static IEnumerable<KeyValuePair<string, string>> MasksOf(IEnumerable<V1.Setting> settings) =>
+        settings.Where(one => one.Mask.Length > 0).Select(one => KeyValuePair.Create(one.Key, one.Mask));
 }

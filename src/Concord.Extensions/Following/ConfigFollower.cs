@@ -50,7 +50,10 @@ internal sealed class ConfigFollower : IAsyncDisposable
         _confirmed = !settings.ConfirmedByHost;
         if (settings.CacheDirectory is { } directory)
         {
-            _file = new ConfigCacheFile(directory, settings.View, _log, settings.Protector);
+            _file = new ConfigCacheFile(directory, settings.View, _log, settings.Protector)
+            {
+                AllowClearSecrets = settings.AllowClearSecrets,
+            };
         }
 
         SettingsSnapshot? known = null;
@@ -228,7 +231,13 @@ internal sealed class ConfigFollower : IAsyncDisposable
             return false;
         }
 
-        ExtensionsLog.FellBack(_log, Settings.View, bad.Snapshot.Release, good.Snapshot!.Release, reason);
+        ExtensionsLog.FellBack(
+            _log,
+            Settings.View,
+            bad.Snapshot.Release,
+            good.Snapshot!.Release,
+            State.RejectedReason ?? ""
+        );
         _judged = null;
         Replace(good);
         return true;

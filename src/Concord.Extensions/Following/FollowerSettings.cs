@@ -36,6 +36,8 @@ internal sealed record FollowerSettings
 
     public ConfigCacheProtector? Protector { get; init; }
 
+    public bool AllowClearSecrets { get; init; }
+
     public Func<ConcordClientOptions, ConcordClientOptions>? ConfigureClient { get; init; }
 
     /// <summary>
@@ -63,7 +65,7 @@ internal sealed record FollowerSettings
         return ConfigureClient?.Invoke(options) ?? options;
     }
 
-    public FollowerKey Key => new(Client, View.Key, Mapping, References, CacheDirectory, Protector);
+    public FollowerKey Key => new(Client, View.Key, Mapping, References, CacheDirectory, Protector, AllowClearSecrets);
 
     public string EndpointNames =>
         string.Join(", ", Endpoints.Select(endpoint => endpoint.GetLeftPart(UriPartial.Authority)));
@@ -85,5 +87,6 @@ internal sealed record FollowerKey(
     KeyMapping Mapping,
     ReferenceSettings? References,
     string? CacheDirectory,
-    ConfigCacheProtector? Protector
+    ConfigCacheProtector? Protector,
+    bool AllowClearSecrets
 );

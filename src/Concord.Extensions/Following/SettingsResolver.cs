@@ -52,6 +52,9 @@ internal static class SettingsResolver
         var endpoints = Endpoints(options, configuration, connection.Endpoints, tls != new ConcordTlsOptions(), faults);
         var credentials = Credentials(options, section, connection, faults);
         var optional = options.Optional || Flag(section?["Optional"], false, "Optional", faults);
+        var clearSecrets =
+            options.Cache.AllowClearSecrets
+            || Flag(section?["Cache:AllowClearSecrets"], false, "Cache:AllowClearSecrets", faults);
         var cached = options.Cache.Enabled && Flag(section?["Cache:Enabled"], true, "Cache:Enabled", faults);
         var enabled = options.Enabled ?? Flag(section?["Enabled"], true, "Enabled", faults);
         var precedence = options.Precedence ?? PrecedenceOf(section?["Precedence"], faults);
@@ -99,6 +102,7 @@ internal static class SettingsResolver
                 ? options.Cache.Directory ?? section?["Cache:Directory"] ?? ConfigCacheFile.DefaultDirectory
                 : null,
             Protector = options.Cache.Protector,
+            AllowClearSecrets = clearSecrets,
             ConfigureClient = options.ConfigureClient,
         };
     }

@@ -165,6 +165,7 @@ internal static class ServerFlags
                 )
         ),
         .. OidcFlags.All,
+        .. SecretsFlags.All,
         new(
             "heartbeat-interval",
             "MS",

@@ -24,7 +24,7 @@ internal static class ServerOptionsReader
             ?? environment("ETCD_CONFIG_FILE");
         var file = string.IsNullOrEmpty(path) ? new Dictionary<string, string>() : ConfigFile.Read(path, problems);
 
-        var options = new ServerOptions();
+        var options = new ServerOptions { Secrets = SecretsFlags.FromVariables(environment) };
         var given = new HashSet<string>(StringComparer.Ordinal);
         foreach (var flag in ServerFlags.All)
         {
@@ -80,6 +80,7 @@ internal static class ServerOptionsReader
         var known = ServerFlags
             .All.Where(static flag => !flag.IsHidden)
             .Select(static flag => flag.EnvironmentVariable)
+            .Append(SecretsOptions.KeyVariable)
             .ToList();
         foreach (
             var variable in variables
@@ -176,6 +177,7 @@ internal static class ServerOptionsReader
                 .Concat(TlsCheck.Check(options))
                 .Concat(GossipFlags.Check(options))
                 .Concat(OidcFlags.Check(options))
+                .Concat(SecretsFlags.Check(options))
         )
         {
             yield return problem;

@@ -12,6 +12,7 @@ using Concord.Server.Administration;
 using Concord.Server.CommandLine;
 using Concord.Server.Hosting.Logging;
 using Concord.Server.Members;
+using Concord.Server.Secrets;
 using Concord.Server.Telemetry;
 using Concord.Settings;
 using Concord.Storage;
@@ -159,6 +160,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             engine = await EngineFounding.OpenAsync(options, logging, cancellation);
             gossip = GossipBinding.Of(options);
             var located = options with { DataDir = temporary ?? options.DataDir };
+            var keyring = MasterKeys.Open(located);
             var clientTls = ServerTls.ForClients(located, logging);
             var peerTls = ServerTls.ForPeers(located, logging);
 
@@ -172,6 +174,7 @@ internal sealed class ConcordServer : IAsyncDisposable
                 provider.GetRequiredService<LocalReplica>()
             );
             builder.Services.AddSingleton<ICluster>(static provider => provider.GetRequiredService<LocalReplica>());
+            builder.Services.AddSingleton(keyring);
             addServices?.Invoke(builder.Services);
             var app = builder.Build();
             Slices.Map(app);
@@ -190,6 +193,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             app.Lifetime.ApplicationStopping.Register(replica.Watches.Close);
             app.Lifetime.ApplicationStopping.Register(replica.BeginHandOver);
             await ReplayAsync(replica, cancellation);
+            await MasterKeys.RequireRightAsync(options, keyring, replica, cancellation);
             await ExposureCheck.RequireUsersAsync(options, replica, cancellation);
             if (options.ForceNewCluster)
             {

@@ -8,6 +8,7 @@ using Concord.Api.Native.Configs;
 using Concord.Api.Native.Identity;
 using Concord.Api.Native.Regions;
 using Concord.Api.Native.Registry;
+using Concord.Api.Native.Secrets;
 using Concord.Api.Redis;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
@@ -63,6 +64,7 @@ internal static class Slices
         services.AddGateway();
         services.AddNativeApi();
         services.AddConfigs();
+        services.AddSecrets();
         services.AddRedis(options);
         services.AddIdentities();
         services.AddHostedService<MirrorKeeper>();
@@ -99,6 +101,7 @@ internal static class Slices
         );
         routes.MapAdministration();
         routes.MapRegions();
+        routes.MapSecrets();
         routes.MapEtcdApi();
         routes.MapGateway();
         routes.MapAudit();

@@ -134,6 +134,16 @@ internal sealed class MirrorWriter(
             );
         }
 
+        if (view.Secrets.Count > 0 && !record.WithSecrets)
+        {
+            // Without its password, a service would be worse off than with the release before.
+            throw new MirrorException(
+                $"{record.Application}/{record.Environment} has secrets; the mirror is not changed.",
+                "Move them to a configuration with another name. "
+                    + "Or add the mirror again with --with-secrets, which writes them there in clear text."
+            );
+        }
+
         if (record.Document is { } format)
         {
             return new(

@@ -147,6 +147,18 @@ public sealed class SharedReleases(
             );
         }
 
+        if (documents.Exists(static one => SecretMask.IsIn(one.Content)))
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.InvalidRequest,
+                    $"{application}/{environment} has secrets, and secrets stay in their region.",
+                    "application",
+                    "Keep them in a second application that each region publishes itself, and import that."
+                )
+            );
+        }
+
         var release = new SharedRelease(regions.Here?.Name ?? "", last?.Author ?? "", last?.Message ?? "", documents)
         {
             Environment = environment,

@@ -17,7 +17,12 @@ public sealed record MirrorRecord(
     string Separator,
     bool Replaces,
     string? Document = null
-);
+)
+{
+    /// <summary>Somebody has asked to write secrets there, in clear text.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WithSecrets { get; init; }
+}
 
 /// <summary>The state of a mirror, as its writer has last seen it.</summary>
 /// <param name="Revision">The revision of the release that the store holds; 0 if it holds none yet.</param>

@@ -119,6 +119,8 @@ public sealed record ServerOptions
     /// <summary>Sign-in to the console with an external identity provider.</summary>
     public OidcOptions Oidc { get; init; } = new();
 
+    public SecretsOptions Secrets { get; init; } = new();
+
     /// <summary>One tick of the replica. 100 ms is suitable for round trips of up to 100 ms.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 

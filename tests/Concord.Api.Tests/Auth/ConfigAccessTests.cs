@@ -382,7 +382,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/default/");
         await GrantAsync(KeyAccess.ReadWrite, Heads + "shop/default/");
 
-        Assert.Equal(await AnswerAsync("missing"), await AnswerAsync("password"));
+        Assert.Equal(await AnswerAsync("other-password"), await AnswerAsync("password"));
 
         async Task<string> AnswerAsync(string key)
         {

@@ -36,6 +36,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         "concord.v1.Identities/ListRights",
         "concord.v1.Identities/RevokeRight",
         "concord.v1.Identities/WhoAmI",
+        "concord.v1.SecretKeys/ProtectHistory",
         "etcdserverpb.Auth/RoleGet",
         "etcdserverpb.Auth/UserGet",
         "etcdserverpb.Cluster/MemberList",

@@ -117,13 +117,13 @@ public sealed class ConfigReaderTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task People_see_and_search_only_revealed_values()
+    public async Task People_see_and_search_only_masks()
     {
-        _centre.Store.Revealer = new SealedValues();
-        await _centre.ReleaseAsync("orders/default", "a=sealed-1");
+        await _centre.PutSecretAsync("orders/default", "a", "sealed-1");
+        await _centre.PublishAsync("orders/default");
         var published = await _centre.ReleaseAsync("orders/prod", "a=sealed-2");
         await _centre.PutAsync("orders/prod", "a=sealed-3");
-        Assert.Equal("open-2", (await Reader.GetAsync(Orders, default)).Settings[0].Value);
+        Assert.Equal("sealed-2", (await Reader.GetAsync(Orders, default)).Settings[0].Value);
 
         var document = await Reader.GetDocumentAsync(ConfigCentre.Path("orders/prod"), 0, default);
         var (setting, source, hidden) = (await Reader.ExplainAsync(Orders, "", SettingsPage.All, default)).Settings[0];
@@ -140,10 +140,10 @@ public sealed class ConfigReaderTests : IAsyncDisposable
             drafted.New,
             published.Plan.Changes[0].New,
             (await _centre.History.GetAsync(2, default)).Changes[0].New,
-            (await Reader.SearchAsync("-2", 0, default)).Found[0].Value,
+            (await Reader.SearchAsync("prod secret", 0, default)).Found[0].Value,
         ];
 
-        Assert.All(shown, static value => Assert.Contains("masked", value, StringComparison.Ordinal));
+        Assert.All(shown, static value => Assert.Contains("(secret-", value, StringComparison.Ordinal));
         Assert.Empty((await Reader.SearchAsync("sealed", 0, default)).Found);
         Assert.Equal(0, (await Reader.ExplainAsync(Orders, "", SettingsPage.From("sealed", 0, 0), default)).Found);
     }

@@ -39,6 +39,22 @@ public abstract class AuthorizedReaderContract : ReaderContract
         Assert.Equal(Denied, await NextAsync(views));
     }
 
+    [Fact]
+    public async Task A_secret_needs_its_own_right_and_never_arrives_as_a_mask()
+    {
+        await PublishAsync("orders/prod", "a=1");
+        await GrantAsync("orders");
+        await using var views = FollowAsync("alice").GetAsyncEnumerator(Cancellation);
+        Assert.Equal("a=1", await NextAsync(views));
+
+        await PublishSecretAsync("2");
+
+        Assert.Equal((Denied, "a=2", Denied), (await NextAsync(views), await ReadAsync(), await ReadAsync("alice")));
+        var grant = new Protocol.V1.ConfigurationGrant(Protocol.V1.ConfigurationRight.ReadSecrets, "orders", "prod");
+        await Server.GrantAsync(Permission.Types.Type.Readwrite, grant.Key);
+        Assert.Equal("a=2", await ReadAsync("alice"));
+    }
+
     private Task GrantAsync(string application) =>
         Server.GrantAsync(
             Permission.Types.Type.Read,

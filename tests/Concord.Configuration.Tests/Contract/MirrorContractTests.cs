@@ -50,5 +50,8 @@ public sealed class MirrorContractTests : ReaderContract
     }
 
     private static MirrorRecord RecordFor(AuthServer target) =>
-        new($"etcd://{new Uri(target.Url).Authority}", "orders", "prod", "orders", ":", Replaces: false);
+        new($"etcd://{new Uri(target.Url).Authority}", "orders", "prod", "orders", ":", Replaces: false)
+        {
+            WithSecrets = true,
+        };
 }

@@ -1,10 +1,10 @@
 using Concord.Client;
 using Concord.Client.Configs;
+using Concord.Configuration.Encryption;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Tests.Auth;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Contract;
 
@@ -103,15 +103,14 @@ public abstract class ReaderContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Values_pass_the_revealer()
+    public async Task Secrets_are_delivered_as_their_values()
     {
-        Server.Server.Services.GetRequiredService<ConfigStore>().Revealer = new SealedValues();
-        await PublishAsync("orders/prod", "a=sealed-1");
+        await PublishSecretAsync("open-1");
         Assert.Equal("a=open-1", await ReadAsync());
 
         await using var views = FollowAsync().GetAsyncEnumerator(Cancellation);
         Assert.Equal("a=open-1", await NextAsync(views));
-        await PublishAsync("orders/prod", "a=sealed-2");
+        await PublishAsync("orders/prod", "a=open-2");
         Assert.Equal("a=open-2", await NextAsync(views));
     }
 
@@ -120,6 +119,7 @@ public abstract class ReaderContract : IAsyncLifetime
         Server = await AuthServer.EnabledAsync(static options =>
             options with
             {
+                Secrets = new() { Key = LocalMasterKey.Generate() },
                 ListenRedisUrls = [new("redis://127.0.0.1:0")],
             }
         );
@@ -145,6 +145,16 @@ public abstract class ReaderContract : IAsyncLifetime
     {
         Assert.True(await views.MoveNextAsync());
         return views.Current;
+    }
+
+    protected async Task PublishSecretAsync(string value)
+    {
+        await Root.Configs.PutDraftAsync(
+            new("orders", "prod"),
+            new(DocumentFormat.Properties, $"a={value}") { SecretKeys = ["a"] },
+            "ann"
+        );
+        await Root.Configs.PublishAsync([new("orders", "prod")], new() { Author = "ann", Message = "test" });
     }
 
     protected Task ImportSharedAsync() => PublishAsync("orders/default/imports", "shared", DocumentFormat.Text);

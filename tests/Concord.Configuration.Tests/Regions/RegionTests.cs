@@ -374,6 +374,18 @@ public sealed class RegionTests
         );
     }
 
+    [Fact]
+    public async Task Secrets_stay_in_their_region()
+    {
+        await using var world = await RegionWorld.StartAsync(2, configure: static (_, o) => o with { Dev = true });
+        await PublishAsync(world[0], "limit=1");
+        await world[0].Configs.EditDraftAsync(new("orders", "prod"), new() { SecretKeys = ["limit"] }, "ann");
+
+        var refusal = await Assert.ThrowsAsync<ConcordServerException>(() => ReleaseAsync(world[0], "limit=2"));
+
+        Assert.Contains("has secrets", refusal.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -68,7 +68,7 @@ public sealed partial class LayerTests
     [InlineData(
         "Concord.Configuration",
         "Concord.Configuration",
-        "Model Storage Resolution Drafts Releases Delivery Retention"
+        "Model Encryption Storage Resolution Drafts Releases Delivery Secrets Retention"
     )]
     [InlineData(
         "Concord.Server",

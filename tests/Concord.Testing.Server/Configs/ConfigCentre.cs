@@ -1,6 +1,7 @@
 using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
+using Concord.Configuration.Encryption;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
@@ -25,7 +26,7 @@ internal sealed class ConfigCentre : IAsyncDisposable
     {
         _store = new(Time);
         Admission = new(Time, StoreException.Overloaded);
-        Store = new(_store, Admission);
+        Store = new(_store, Admission, new(() => MasterKeys, Time));
         Drafts = new(Store, Time);
         Releases = new(Store, Time, NullLogger<ConfigReleases>.Instance);
         Hub = new(Store, Time);
@@ -35,6 +36,8 @@ internal sealed class ConfigCentre : IAsyncDisposable
     public FakeTimeProvider Time { get; } = new(DateTimeOffset.UnixEpoch.AddDays(20_000));
 
     public AdmissionControl Admission { get; }
+
+    public IReadOnlyList<IMasterKey> MasterKeys { get; set; } = LocalMasterKey.Parse(LocalMasterKey.Generate(), "");
 
     public ConfigStore Store { get; }
 
@@ -126,6 +129,9 @@ internal sealed class ConfigCentre : IAsyncDisposable
     public Task<StoredDraft> PutAsync(string path, string properties) =>
         PutAsync(path, ConfigFormat.Properties, properties);
 
+    public Task<StoredDraft> PutSecretAsync(string path, string key, string value) =>
+        Drafts.EditAsync(Path(path), [new(key, value)], [], null, "ann", default, marks: new([key], []));
+
     public Task<ReleaseOutcome> PublishAsync(params string[] targets) =>
         Releases.PublishAsync(targets.Select(target => Target(target)).ToList(), new("ann", ""), default);
 
@@ -171,7 +177,7 @@ internal sealed class ConfigCentre : IAsyncDisposable
     }
 
     /// <summary>Calls back in the middle of each resolution and search, with each value.</summary>
-    public void OnValue(Action<string> seen) => Store.Revealer = new Spy(seen);
+    public void OnValue(Action<string> seen) => Store.OnValueRead(seen);
 
     public async Task StartHubAsync()
     {
@@ -194,13 +200,4 @@ internal sealed class ConfigCentre : IAsyncDisposable
     /// <summary>Writes directly to the store, as any user can who may write keys.</summary>
     public async Task WriteAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) =>
         Assert.True((await _store.ProposeAsync(new WriteCommand(new PutOperation(key, value)), default)).IsOk);
-
-    private sealed class Spy(Action<string> seen) : IValueRevealer
-    {
-        public string Reveal(ConfigPath source, string? key, string value, ConfigRights? viewer)
-        {
-            seen(value);
-            return value;
-        }
-    }
 }

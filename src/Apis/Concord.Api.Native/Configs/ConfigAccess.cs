@@ -1,6 +1,7 @@
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Secrets;
 using Concord.Configuration.Storage;
 using Concord.Http;
 
@@ -14,6 +15,7 @@ public sealed class ConfigAccess(
     ConfigStore store,
     ConfigReader reader,
     FleetInstances fleet,
+    SecretWarnings secrets,
     TimeProvider time,
     ILogger<ConfigReleases> logger
 )
@@ -27,7 +29,7 @@ public sealed class ConfigAccess(
     public ConfigDrafts Drafts(HttpContext http) => new(Store(http), time);
 
     public ConfigReleases Releases(HttpContext http) =>
-        new(Store(http), time, logger) { TakeCensus = fleet.TakeCensusAsync };
+        new(Store(http), time, logger) { TakeCensus = fleet.TakeCensusAsync, WarnOfSecrets = secrets.OfAsync };
 
     public ConfigSchemas Schemas(HttpContext http) => new(Store(http));
 }

@@ -47,6 +47,7 @@ public static class ConfigsSlice
                     "ListReleases" or "GetRelease" or "Diff" => read,
                     "Search" => read with { Work = WorkClass.ConfigSearch },
                     "PutDraft" or "EditDraft" or "DiscardDraft" or "Publish" or "Rollback" => edit,
+                    "PutSecretDraft" or "EditSecretDraft" => edit,
                     "Watch" => EndpointPolicy.User with { HandlesRevocation = true, IsSubscription = true },
                     _ => null,
                 },

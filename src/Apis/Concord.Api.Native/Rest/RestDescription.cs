@@ -27,6 +27,8 @@ internal static class RestDescription
         ["references"] =
             "What '${…}' in the document means: keep leaves it as it is, for the program that reads the document; "
             + "fill puts the values of keys there.",
+        ["secret"] = "A key or group that becomes secret; * stands for any text. May be given several times.",
+        ["secrets"] = "For people: mask hides secrets; reveal shows them, and is recorded in the audit log.",
         ["key"] = "Only this key and the keys below it; write ':' or '.' between the parts.",
         ["release"] = "Return the state after this release. Default: the current state.",
         ["from"] = "The release to compare from; without it and 'to', what is published.",

@@ -3,6 +3,7 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
+using Concord.Protocol.V1;
 using Concord.Store;
 
 namespace Concord.Configuration.Delivery;
@@ -35,10 +36,41 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     public async Task<ResolvedView> GetAsync(ConfigQuery query, CancellationToken cancellation)
     {
         var isNewest = await store.TryCatchUpAsync(cancellation);
-        return Cached() ?? await ReadViewAsync(query, isNewest, static (_, view) => view.Delivered, cancellation);
+        return Cached()
+            ?? await ReadViewAsync(
+                query,
+                isNewest,
+                state => hub.Resolver.Get(state, query, "view").Delivered,
+                cancellation
+            );
 
         ResolvedView? Cached() =>
             hub.Resolver.TryGet(store.State(), query) is { HeldBytes: <= SmallViewBytes } hit ? hit.Delivered : null;
+    }
+
+    /// <summary>As <see cref="GetAsync(ConfigQuery, CancellationToken)"/>, for a caller that may be a person.</summary>
+    public async Task<ResolvedView> GetAsync(ConfigQuery query, SecretAccess secrets, CancellationToken cancellation)
+    {
+        if (secrets is not (SecretAccess.Deliver or SecretAccess.Reveal))
+        {
+            var isNewest = await store.TryCatchUpAsync(cancellation);
+            return await ReadViewAsync(query, isNewest, state => Inspect(state, query), cancellation);
+        }
+
+        var view = await GetAsync(query, cancellation);
+        if (secrets == SecretAccess.Reveal && view.Secrets.Count > 0)
+        {
+            var keys = view.Settings.Where(static one => one.Mask is not null).Select(static one => one.Key);
+            await store.RecordAsync(
+                new("secret.reveal", $"{query.Key.Application}/{query.Key.Environment}")
+                {
+                    Detail = $"release {view.Release}: {string.Join(", ", keys)}",
+                },
+                cancellation
+            );
+        }
+
+        return view;
     }
 
     /// <summary>One configuration as it is written: what is published, and its draft.</summary>
@@ -92,7 +124,7 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         return await ReadViewAsync(
             query,
             await store.TryCatchUpAsync(cancellation),
-            (state, view) => Explanation.Of(state, view.Stored, prefix, page),
+            state => Explanation.Of(state, Inspect(state, query), prefix, page),
             cancellation
         );
     }
@@ -205,20 +237,22 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         );
     }
 
+    private ResolvedView Inspect(ConfigState state, ConfigQuery query)
+    {
+        Known.RequireView(state, query.Key, "view");
+        return hub.Resolver.Inspect(state, new(state, query));
+    }
+
     private async ValueTask<T> ReadViewAsync<T>(
         ConfigQuery query,
         bool isNewest,
-        Func<ConfigState, CachedView, T> read,
+        Func<ConfigState, T> read,
         CancellationToken cancellation
     )
     {
         try
         {
-            return await store.RunAsync(
-                WorkClass.ConfigRead,
-                state => read(state, hub.Resolver.Get(state, query, "view")),
-                cancellation
-            );
+            return await store.RunAsync(WorkClass.ConfigRead, read, cancellation);
         }
         catch (ConfigException e) when (!isNewest && store.Context?.IsForPage != true && Known.IsMissing(e.Error))
         {
@@ -238,6 +272,11 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         {
             var mayBeWithdrawn = known.Version.Length > 0;
             return await hub.Resolver.GetSharedAsync(store, query, SubscribeField, mayBeWithdrawn, join, cancellation);
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.SecretsUnavailable)
+        {
+            // With this code, released clients and agents keep their settings and try another member.
+            throw new ConfigException(e.Error with { Code = ConfigErrorCode.NoLeader }, e);
         }
         catch (Exception reason) when (reason is not (ConfigException or StoreException or OperationCanceledException))
         {

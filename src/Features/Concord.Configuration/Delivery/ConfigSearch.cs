@@ -54,8 +54,8 @@ internal sealed class ConfigSearch(string[] words, int most)
                 // A long word that nearly matches everywhere takes seconds in one document.
                 state.Checkpoint();
 
-                // A match with the stored value would disclose what the caller is not shown.
-                var value = state.Reveal(head.Path, setting.Key, setting.Value.Text);
+                var value = setting.Value.Text;
+                state.ValueRead?.Invoke(value);
                 var isFound =
                     elsewhere.Count > 0
                         ? elsewhere.TrueForAll(word => Holds(setting.Key, word) || Holds(value, word))

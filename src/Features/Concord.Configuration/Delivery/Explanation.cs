@@ -27,10 +27,8 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
         }
     }
 
-    internal static Explanation Of(ConfigState state, ResolvedView stored, string prefix, SettingsPage page)
+    internal static Explanation Of(ConfigState state, ResolvedView view, string prefix, SettingsPage page)
     {
-        var view = stored.Revealed(state.Revealer, state.Rights);
-
         // ToList would collect the settings in pooled arrays, and each thread would keep megabytes of them.
         var found = new List<ResolvedSetting>();
         found.AddRange(
@@ -74,7 +72,7 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
                 }
                 else if (raw.Layer > number && values.TryGetValue(key, out var value))
                 {
-                    hidden[i].Add(Origin(key, asWritten(state.Reveal(layer.Head.Path, key, value))));
+                    hidden[i].Add(Origin(key, asWritten(value)));
                     hiddenCount++;
                     characters += value.Length;
                 }

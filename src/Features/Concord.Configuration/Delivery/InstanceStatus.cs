@@ -27,6 +27,9 @@ public sealed record InstanceStatus(
     private const string HiddenVersion = "hidden";
     private const string OtherHiddenVersion = "hidden-other";
 
+    /// <summary>The user that the instance has signed in as.</summary>
+    public string User { get; init; } = "";
+
     /// <param name="rights">The rights of the caller; null may see everything.</param>
     public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
@@ -46,7 +49,10 @@ public sealed record InstanceStatus(
             report is { Applied: false } ? report.Release : 0,
             report is { Applied: false } ? report.Reason : "",
             report?.TimeUnixMs ?? 0
-        );
+        )
+        {
+            User = subscription.User,
+        };
         return rights is null || current.Layers.Access.IsGrantedTo(rights) ? status : status.WithoutContent(rights);
     }
 

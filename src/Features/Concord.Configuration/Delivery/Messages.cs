@@ -72,6 +72,7 @@ public static class Messages
             DryRun = outcome.Revision == 0,
             Plan = outcome.Plan.Mark,
             Preview = outcome.Plan.Preview is { } preview ? PreviewMessages.Of(preview) : null,
+            Warnings = { outcome.Warnings },
             TextOnly = { outcome.Plan.TextOnly.Select(Id) },
             Others =
             {
@@ -118,6 +119,7 @@ public static class Messages
             Key = setting.Key,
             Value = setting.Value,
             IsNull = setting.IsNull,
+            Mask = setting.Mask ?? "",
         };
 
     public static EffectiveConfiguration Effective(ResolvedView view) =>
@@ -247,6 +249,7 @@ public static class Messages
             ReportedUnixMs = status.ReportedUnixMs,
             Server = instance.Server,
             Subscription = instance.Number,
+            User = status.User,
         };
     }
 
@@ -265,7 +268,10 @@ public static class Messages
                 entry.RejectedRelease,
                 entry.Reason,
                 entry.ReportedUnixMs
-            ),
+            )
+            {
+                User = entry.User,
+            },
             labels,
             entry.ConnectedUnixMs,
             entry.Subscription,

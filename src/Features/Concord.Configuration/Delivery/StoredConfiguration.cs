@@ -28,7 +28,12 @@ public sealed record StoredConfiguration(long Release, ConfigDocument? Document,
 
         if (release == 0)
         {
-            return Revealed(head?.Release ?? 0, head is null ? null : state.Document(head), ConfigETag.Of(head, draft));
+            return new(
+                head?.Release ?? 0,
+                head is null ? null : state.Document(head),
+                draft,
+                ConfigETag.Of(head, draft)
+            );
         }
 
         Known.RequireRelease(state, release, "release");
@@ -42,19 +47,6 @@ public sealed record StoredConfiguration(long Release, ConfigDocument? Document,
                     "Choose a later release (see the history)."
                 )
             )
-            : Revealed(touched, document, new(touched, 0));
-
-        StoredConfiguration Revealed(long number, ConfigDocument? published, ConfigETag mark) =>
-            new(
-                number,
-                published is null ? null : published with { Content = state.Reveal(path, null, published.Content) },
-                draft?.Record.Content is { } text
-                    ? draft with
-                    {
-                        Record = draft.Record with { Content = state.Reveal(path, null, text) },
-                    }
-                    : draft,
-                mark
-            );
+            : new(touched, document, draft, new(touched, 0));
     }
 }

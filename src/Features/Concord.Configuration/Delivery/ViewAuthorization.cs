@@ -17,6 +17,8 @@ public sealed class ViewAuthorization(ConfigStore store)
     /// <summary>It stands for the view, which must not stay in memory for a slow client.</summary>
     private object? _view;
 
+    public string User => store.User;
+
     /// <summary>The reason if the subscriber may not see the view; otherwise null.</summary>
     public ConfigError? Refusal(ResolvedView view)
     {
@@ -28,7 +30,7 @@ public sealed class ViewAuthorization(ConfigStore store)
 
         try
         {
-            view.Layers.Access.Require(store.Rights(state));
+            view.Access.Require(store.Rights(state));
         }
         catch (ConfigException refusal)
         {

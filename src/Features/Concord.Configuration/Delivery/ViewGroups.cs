@@ -230,7 +230,11 @@ internal sealed class ViewGroups(
     /// </summary>
     private void Fail(ViewGroup group, IEnumerable<ViewSubscription> part, Exception reason)
     {
-        if (reason is StoreException or ConfigException { Error.Code: ConfigErrorCode.TooLarge })
+        if (
+            reason
+            is StoreException
+                or ConfigException { Error.Code: ConfigErrorCode.TooLarge or ConfigErrorCode.SecretsUnavailable }
+        )
         {
             foreach (var subscription in part.Where(static one => !one.HasEnded))
             {

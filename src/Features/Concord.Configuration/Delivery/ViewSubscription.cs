@@ -32,10 +32,13 @@ public sealed class ViewSubscription(
     private volatile ApplyReport? _lastApplied;
     private volatile bool _isRefused;
     private volatile bool _hasEnded;
+    private volatile SentSecrets? _secrets;
 
     public WatchConnection Connection => connection;
 
     public int Number => number;
+
+    public string User => authorization.User;
 
     public ConfigQuery Query => query;
 
@@ -99,6 +102,7 @@ public sealed class ViewSubscription(
 
     public void Take(ApplyReport report)
     {
+        report = _secrets?.Redact(report) ?? report;
         _report = report;
         if (report.Applied)
         {
@@ -126,6 +130,11 @@ public sealed class ViewSubscription(
         if (_isAnswered && _sentVersion == published.Version)
         {
             return null;
+        }
+
+        if (_secrets is not null || published.View.Secrets.Count > 0)
+        {
+            (_secrets ??= new()).Add(published.View);
         }
 
         var next = published.From(_sentVersion);

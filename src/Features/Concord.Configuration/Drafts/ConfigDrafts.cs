@@ -30,7 +30,8 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         CancellationToken cancellation,
         string? match = null,
         ConflictResolution? settled = null,
-        bool isTried = false
+        bool isTried = false,
+        SecretMarks? marks = null
     )
     {
         var asked = document;
@@ -38,12 +39,13 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             path,
             author,
             asked?.KeepsReferences is not null,
-            (state, writer) =>
+            marks,
+            (state, writer, secrets) =>
             {
                 // Parsing takes memory. So it is done under the request's permit, and only for callers who may edit.
                 if (document is not null)
                 {
-                    Check(state, writer.Path, document, isNew: true);
+                    Check(state, writer.Path, document, secrets, isNew: true);
                 }
 
                 path = writer.Path;
@@ -58,7 +60,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 }
 
                 return writer.Put(
-                    asked is null ? null : DraftReferences.Decide(state, path, asked),
+                    asked is null ? null : secrets.Seal(DraftReferences.Decide(state, path, asked), isEdit: false),
                     match,
                     settled ?? ConflictResolution.None
                 );
@@ -79,10 +81,11 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         string author,
         CancellationToken cancellation,
         string? match = null,
-        bool keepsLists = false
+        bool keepsLists = false,
+        SecretMarks? marks = null
     )
     {
-        if (set.Count + remove.Count == 0)
+        if (set.Count + remove.Count + (marks?.Secret.Count ?? 0) == 0)
         {
             throw new ConfigException(
                 new ConfigError(
@@ -98,7 +101,8 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             path,
             author,
             wasAsked: true,
-            (state, writer) =>
+            marks,
+            (state, writer, secrets) =>
             {
                 path = writer.Path;
                 if (state.Draft(path) is not null)
@@ -120,11 +124,12 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                         var document = DocumentEditor.Edit(
                             start ?? new(format ?? ConfigFormat.Properties, ""),
                             path.Name,
-                            set,
+                            secrets.Seal(set, start?.KeepsReferences is true),
                             remove,
                             state.Checkpoint
                         );
-                        Check(state, path, document, isNew: false);
+                        document = secrets.Seal(document, isEdit: true);
+                        Check(state, path, document, secrets, isNew: false);
                         return document;
                     },
                     set.Select(static pair => pair.Key),
@@ -174,7 +179,13 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         };
     }
 
-    private static void Check(ConfigState state, ConfigPath path, ConfigDocument document, bool isNew)
+    private static void Check(
+        ConfigState state,
+        ConfigPath path,
+        ConfigDocument document,
+        DraftSecrets secrets,
+        bool isNew
+    )
     {
         if (path.IsImports)
         {
@@ -184,6 +195,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         {
             var tree = document.Parse(path.Name, isNew);
             CheckReferences(tree);
+            secrets.RequireOwnMasks(document, tree);
             TrafficCheck.Layer(path, tree);
             TrafficCheck.Overlaps(state, path, tree);
         }
@@ -281,7 +293,8 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         ConfigPath path,
         string author,
         bool wasAsked,
-        Func<ConfigState, DraftWriter, DraftRecord> make,
+        SecretMarks? marks,
+        Func<ConfigState, DraftWriter, DraftSecrets, DraftRecord> make,
         CancellationToken cancellation,
         bool isTried = false,
         IReadOnlyList<string>? keys = null
@@ -314,21 +327,29 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             }
 
             var writer = new DraftWriter(state, spelled, actor.Author);
-            var record = make(state, writer) with { TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
+            var secrets = new DraftSecrets(state, spelled, marks ?? SecretMarks.None);
+            var record = make(state, writer, secrets) with { TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
+            var ciphertexts = secrets.WritesFor(record);
+            if (ciphertexts is not null)
+            {
+                store.RequireNewFeatures("Secrets");
+            }
+
             var key = ConfigKeys.Draft(spelled);
             var transaction = new TransactionOperation(
                 [
                     Unchanged.Key(key, previous?.Revision ?? 0),
                     Unchanged.Key(ConfigKeys.Head(spelled), head?.Revision ?? 0),
                     .. TwinStaysMissing(state, spelled),
+                    .. ciphertexts?.Comparisons ?? [],
                 ],
-                [new PutOperation(key, Records.Encode(record))],
+                [new PutOperation(key, Records.Encode(record)), .. ciphertexts?.Success ?? []],
                 []
             );
             var planned = new StoredDraft(spelled, record, 0)
             {
                 Mark = ConfigETag.Of(head, null),
-                Notes = writer.Notes,
+                Notes = [.. writer.Notes, .. secrets.NotesFor(record)],
             };
             return new((state, planned), transaction, ConfigRights.ToEdit(spelled))
             {
@@ -338,6 +359,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                     Author = author,
                     Detail =
                         record.Document is null ? "deletion"
+                        : ciphertexts is not null ? "new secret values"
                         : keys is null ? "whole document"
                         : "single keys",
                 },

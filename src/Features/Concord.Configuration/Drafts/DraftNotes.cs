@@ -43,6 +43,7 @@ internal static class DraftNotes
         }
 
         var tree = document.Parse(path.Name);
+        notes.AddRange(CredentialNote.Of(path, tree, keys));
         notes.AddRange(DottedKeys.Notes(tree, keys, state.Checkpoint));
         if (IsConfigMap(tree))
         {

@@ -13,6 +13,7 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 {
     private readonly List<Comparison> _comparisons = [];
     private readonly List<Operation> _writes = [];
+    private readonly List<string> _warnings = [];
 
     public ChangeSet Change => change;
 
@@ -64,6 +65,11 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     public IReadOnlyList<Operation> Writes => _writes;
 
+    public IReadOnlyList<string> Warnings => _warnings;
+
+    /// <summary>An affected view has secrets.</summary>
+    internal bool ReachesSecrets { get; set; }
+
     /// <summary>
     /// The effective settings after the change, wherever it reaches: environments, importers and the defaults alone,
     /// each without labels and with each overlay. A view has all configurations of its application.
@@ -106,6 +112,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     /// <summary>Adds writes to the transaction of the release. The actor needs no permission for their keys.</summary>
     public void Write(params IEnumerable<Operation> writes) => _writes.AddRange(writes);
+
+    /// <summary>Tells the publisher something that does not prevent the change.</summary>
+    public void Warn(string text) => _warnings.Add(text);
 
     private List<KeyDifference> Compare()
     {

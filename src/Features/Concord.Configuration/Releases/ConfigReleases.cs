@@ -18,6 +18,15 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
     /// <summary>Without it, previews have no numbers of instances.</summary>
     public Func<Task<InstanceCensus>>? TakeCensus { get; init; }
 
+    /// <summary>Finds further warnings for a change that reaches secrets.</summary>
+    public Func<
+        ConfigStore,
+        ChangeSet,
+        ReleaseOutcome,
+        CancellationToken,
+        Task<IReadOnlyList<string>>
+    >? WarnOfSecrets { get; init; }
+
     public Task<ReleaseOutcome> PublishAsync(
         IReadOnlyList<ReleaseTarget> targets,
         ReleaseRequest request,
@@ -63,13 +72,21 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         RequestText.CheckLength(request.Message, ConfigLimits.MessageCharacters, "message");
         var isPreviewed = request is { DryRun: true, WithPreview: true };
         var census = isPreviewed && TakeCensus is not null ? await TakeCensus() : null;
+        IReadOnlyList<string> warnings = [];
+        ChangeSet? withSecrets = null;
         var (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);
         if (!request.DryRun)
         {
             _log.Released(plan.Number, actor.Author, plan.Paths.Count, plan.Changes.Count);
         }
 
-        return new(plan, revision);
+        var outcome = new ReleaseOutcome(plan, revision) { Warnings = warnings };
+        return withSecrets is null || WarnOfSecrets is null
+            ? outcome
+            : outcome with
+            {
+                Warnings = [.. warnings, .. await WarnOfSecrets(store, withSecrets, outcome, cancellation)],
+            };
 
         Update<ReleasePlan> Attempt(ConfigState state)
         {
@@ -81,6 +98,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
             var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow());
             var transaction = Pipeline.Run(context, spelled);
+            (warnings, withSecrets) = (context.Warnings, context.ReachesSecrets ? context.Change : null);
             if (!request.DryRun && store.HasNewFeatures())
             {
                 transaction = transaction with

@@ -30,7 +30,9 @@ public sealed class DocumentValidator : IChangeValidator
             }
             else
             {
-                TrafficCheck.Layer(change.Path, after.Tree(after.Head(change.Path)!));
+                var tree = after.Tree(after.Head(change.Path)!);
+                TrafficCheck.Layer(change.Path, tree);
+                DraftSecrets.RequireOwnMasks(before, change.Path, change.After!, tree, added: static _ => false);
             }
         }
         catch (ConfigException e) when (!visibility.MaySee(change.Path))

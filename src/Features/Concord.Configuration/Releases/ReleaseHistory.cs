@@ -163,7 +163,7 @@ public sealed class ReleaseHistory(ConfigStore store)
                 }
 
                 var count = changes.Count;
-                changes.AddRange(KeyDiff.Of(path, before, after).Select(state.Reveal));
+                changes.AddRange(KeyDiff.Of(path, before, after).Select(SecretDiffs.Masked));
                 characters += changes.Skip(count).Sum(static change => change.Characters);
 
                 if (changes.Count == count)
@@ -224,7 +224,7 @@ public sealed class ReleaseHistory(ConfigStore store)
     {
         var path = item.ConfigPath;
         var before = item.PreviousRelease == 0 ? null : state.Document(path, item.PreviousRelease);
-        return KeyDiff.Of(path, before, state.Document(path, record.Number)).Select(state.Reveal);
+        return KeyDiff.Of(path, before, state.Document(path, record.Number)).Select(SecretDiffs.Masked);
     }
 
     private static IEnumerable<(ConfigPath Path, ConfigDocument? Before, ConfigDocument? After)> Drafts(

@@ -8,7 +8,10 @@ namespace Concord.Configuration.Releases;
 public sealed record DraftedByOthers(ConfigPath Path, IReadOnlyList<string> Authors);
 
 /// <param name="Revision">0 for a dry run.</param>
-public sealed record ReleaseOutcome(ReleasePlan Plan, long Revision);
+public sealed record ReleaseOutcome(ReleasePlan Plan, long Revision)
+{
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+}
 
 /// <summary>What the publisher is told about a release or its preview.</summary>
 /// <param name="Mark">See <see cref="ChangeSet.Fingerprint"/>.</param>
@@ -38,7 +41,7 @@ public sealed record ReleasePlan(
             [
                 .. context
                     .Differences.Where(one => rights.MayRead(one.Path) && rights.MayReadDraft(one.Path))
-                    .Select(context.Before.Reveal),
+                    .Select(SecretDiffs.Masked),
             ],
             [.. change.Paths.Except(context.Differences.Select(static one => one.Path))],
             [.. context.Others.Where(one => rights.MayReadDraft(one.Path))],

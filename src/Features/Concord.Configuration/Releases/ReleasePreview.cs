@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Merging;
@@ -43,7 +44,7 @@ public sealed record ReleasePreview(
             }
             else if (
                 change.Changes.Count > 0
-                && !TryAdd(new(ReachedViews.NameOf(key), instances), [.. change.Changes.Select(context.Before.Reveal)])
+                && !TryAdd(new(ReachedViews.NameOf(key), instances), [.. change.Changes.Select(SecretDiffs.Masked)])
             )
             {
                 isTruncated = true;

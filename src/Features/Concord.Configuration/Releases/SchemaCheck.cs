@@ -40,7 +40,7 @@ internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> ma
         var unknown = view.Problems.Select(static problem => problem.Key).ToHashSet(KeyText.Identity);
         var settings = new List<FlatSetting>(view.Settings.Count);
         _ = mayOpen;
-        foreach (var (key, value, raw) in view.Revealed(state.Revealer, null).Settings)
+        foreach (var (key, value, raw) in view.Revealed(state).Settings)
         {
             settings.Add(new(key, raw with { Text = value }));
             if (SecretReference.Pattern.IsMatch(value))

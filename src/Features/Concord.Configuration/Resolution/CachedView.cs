@@ -9,7 +9,7 @@ internal sealed class CachedView(ViewSelection selection, ResolvedView stored, R
 
     public SourceVersion Version => selection.Version;
 
-    /// <summary>With the values as they are stored. They must be revealed before they leave.</summary>
+    /// <summary>With masks for secrets, as people see it.</summary>
     public ResolvedView Stored => stored;
 
     /// <summary>With the values that services get.</summary>

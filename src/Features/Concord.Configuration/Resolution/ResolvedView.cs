@@ -3,6 +3,7 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Protocol.V1;
 using Concord.Routing;
 
 namespace Concord.Configuration.Resolution;
@@ -14,6 +15,9 @@ public readonly record struct ResolvedSetting(string Key, string Value, ConfigVa
     /// True for null, which is not the same as an empty text. Programs without null get an empty text.
     /// </summary>
     public bool IsNull => Raw.IsNull;
+
+    /// <summary>What people see of a decrypted value. Null if it is not secret.</summary>
+    public string? Mask => Raw.IsMasked ? Raw.Text : null;
 }
 
 /// <summary>The effective configuration of one view. Immutable.</summary>
@@ -51,6 +55,16 @@ public sealed class ResolvedView
 
     public ViewLayers Layers { get; }
 
+    /// <summary>The rights that a reader needs. Decrypted secrets add to those of the layers.</summary>
+    public ViewAccess Access
+    {
+        get => field ?? Layers.Access;
+        private init;
+    }
+
+    /// <summary>The decrypted secrets in the settings.</summary>
+    public IReadOnlyCollection<string> Secrets { get; private init; } = [];
+
     /// <summary>The merged tree, before interpolation.</summary>
     internal ConfigNode Tree => _tree ?? _stack!.Tree();
 
@@ -76,7 +90,11 @@ public sealed class ResolvedView
     /// Equal versions have equal settings, and null is not equal to an empty text. It is the <see cref="TextVersion"/>
     /// and, if there are nulls, 8 more digits for their keys.
     /// </summary>
-    public string Version => field ??= Settings.Hash();
+    public string Version
+    {
+        get => field ??= Settings.Hash();
+        private init;
+    }
 
     /// <summary>
     /// The version for programs that see null as an empty text: 16 hexadecimal digits of the SHA-256. When servers
@@ -111,28 +129,36 @@ public sealed class ResolvedView
     internal static ResolvedView Of(ConfigState state, ViewSelection selection) =>
         Merge(state.After(selection.Key.Release), selection.Key, selection.Layers, null, null, withoutHidden: false);
 
-    /// <summary>The view with the values that leave the server. It is this object if none of them differs.</summary>
-    /// <param name="viewer">As in <see cref="IValueRevealer.Reveal"/>.</param>
-    internal ResolvedView Revealed(IValueRevealer revealer, ConfigRights? viewer)
+    /// <summary>The view with the values of its secrets; this object if it has none. It keeps the version of the masks,
+    /// because people could test guesses against a hash of the values.</summary>
+    /// <exception cref="ConfigException">This member lacks the master key.</exception>
+    internal ResolvedView Revealed(ConfigState state)
     {
-        var revealed = new List<ResolvedSetting>();
-        foreach (var (key, stored, raw) in Settings)
+        if (ViewSecrets.Of(this) is not { } secrets)
         {
-            var source = Layers.Layers[raw.Layer].Head.Path;
-            var value = revealer.Reveal(source, key, stored, viewer);
-            var written = raw.Text == stored ? value : revealer.Reveal(source, key, raw.Text, viewer);
-            if (value != stored || written != raw.Text)
-            {
-                revealed.Add(new(key, value, raw with { Text = written }));
-            }
+            return this;
         }
 
-        return revealed.Count == 0
-            ? this
-            : new(Key, Layers, _tree, _stack, Settings.With(revealed.ToArray()), [.. Problems])
-            {
-                ProblemsOfMerge = ProblemsOfMerge,
-            };
+        var values = secrets.Open(state);
+        var revealed = Settings.Where(static one => SecretMask.IsIn(one.Value)).Select(Reveal).ToArray();
+        return new(Key, Layers, _tree, _stack, Settings.With(revealed), [.. Problems])
+        {
+            ProblemsOfMerge = ProblemsOfMerge,
+            Version = Version,
+            Access = Layers.Access.WithSecrets(secrets.Sources),
+            Secrets = values.Values,
+        };
+
+        ResolvedSetting Reveal(ResolvedSetting setting) =>
+            new(
+                setting.Key,
+                SecretMask.Replace(setting.Value, mask => values.GetValueOrDefault(mask, mask)),
+                setting.Raw with
+                {
+                    Text = setting.Value,
+                    IsMasked = true,
+                }
+            );
     }
 
     private static ResolvedView Merge(

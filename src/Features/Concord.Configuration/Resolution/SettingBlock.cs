@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Concord.Documents.Formats;
+using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Resolution;
 
@@ -25,8 +26,11 @@ internal sealed class SettingBlock
         for (var i = 0; i < settings.Length; i++)
         {
             _totals[i + 1] = _totals[i] + SizeOf(settings[i]);
+            HasMasks |= SecretMask.IsIn(settings[i].Raw.Text);
         }
     }
+
+    public bool HasMasks { get; }
 
     public ResolvedSetting[] Settings { get; }
 

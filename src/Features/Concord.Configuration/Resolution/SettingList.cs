@@ -42,6 +42,9 @@ public sealed class SettingList : IReadOnlyList<ResolvedSetting>
 
     internal int SliceCount => _slices.Length;
 
+    /// <summary>A shared block is searched only once.</summary>
+    internal bool MayHaveSecrets => Array.Exists(_slices, static slice => slice.Block.HasMasks);
+
     public ResolvedSetting this[int index]
     {
         get
@@ -192,7 +195,7 @@ public sealed class SettingList : IReadOnlyList<ResolvedSetting>
             return equal;
 
             static bool AreEqual(in ResolvedSetting a, in ResolvedSetting b) =>
-                a.Key == b.Key && a.Value == b.Value && a.IsNull == b.IsNull;
+                a.Key == b.Key && a.Value == b.Value && a.IsNull == b.IsNull && a.Mask == b.Mask;
         }
     }
 

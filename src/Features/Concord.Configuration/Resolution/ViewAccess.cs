@@ -14,11 +14,26 @@ public sealed class ViewAccess
 
     internal ViewAccess(IEnumerable<ConfigPath> sources) => _sources = [.. sources];
 
-    public bool IsGrantedTo(ConfigRights rights) => Array.TrueForAll(_sources, rights.MayRead);
+    /// <summary>The layers whose secrets the view has in clear text.</summary>
+    private ConfigPath[] Secrets { get; init; } = [];
+
+    public bool IsGrantedTo(ConfigRights rights) =>
+        Array.TrueForAll(_sources, rights.MayRead)
+        && (Secrets.Length == 0 || Array.TrueForAll(Secrets, rights.MayReadSecrets));
 
     /// <summary>The rights for both views.</summary>
-    public ViewAccess And(ViewAccess? other) => other is null ? this : new(_sources.Union(other._sources));
+    public ViewAccess And(ViewAccess? other) =>
+        other is null ? this : new(_sources.Union(other._sources)) { Secrets = [.. Secrets.Union(other.Secrets)] };
+
+    internal ViewAccess WithSecrets(IEnumerable<ConfigPath> sources) => new(_sources) { Secrets = [.. sources] };
 
     /// <exception cref="ConfigException">A right is missing.</exception>
-    internal void Require(ConfigRights rights) => Array.ForEach(_sources, rights.RequireRead);
+    internal void Require(ConfigRights rights)
+    {
+        Array.ForEach(_sources, rights.RequireRead);
+        foreach (var source in Secrets)
+        {
+            rights.RequireReadSecrets(source);
+        }
+    }
 }

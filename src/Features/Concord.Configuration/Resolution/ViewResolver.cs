@@ -7,7 +7,7 @@ namespace Concord.Configuration.Resolution;
 
 /// <summary>
 /// Runs the stages of every read: select the release (<see cref="ViewSelection"/>), resolve and cache
-/// (<see cref="ViewCache"/>), authorize (<see cref="ViewAccess"/>), reveal (<see cref="IValueRevealer"/>). Thread-safe.
+/// (<see cref="ViewCache"/>), authorize (<see cref="ViewAccess"/>), reveal (<see cref="ViewSecrets"/>). Thread-safe.
 /// </summary>
 internal sealed class ViewResolver(ViewCache cache)
 {
@@ -44,12 +44,38 @@ internal sealed class ViewResolver(ViewCache cache)
     /// <exception cref="ConfigException">The view is too large, or the caller may not read it.</exception>
     public CachedView Resolve(ConfigState state, ViewSelection selection)
     {
+        var view = FindOrResolve(state, selection);
+        view.Delivered.Access.Require(state.Rights);
+        return view;
+    }
+
+    /// <summary>As <see cref="Resolve"/>, with masks. That needs no right for secrets, and no master key.</summary>
+    public ResolvedView Inspect(ConfigState state, ViewSelection selection)
+    {
+        try
+        {
+            return FindOrResolve(state, selection).Stored;
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.SecretsUnavailable)
+        {
+            return ResolvedView.Of(state, selection);
+        }
+    }
+
+    private CachedView FindOrResolve(ConfigState state, ViewSelection selection)
+    {
+        selection.Layers.Access.Require(state.Rights);
         var view = cache.Find(selection.Key, state.Store);
         if (view is null)
         {
             Interlocked.Increment(ref _resolutions);
             var stored = ResolvedView.Of(state, selection);
-            view = new(selection, stored, stored.Revealed(state.Revealer, viewer: null));
+            if (state.ValueRead is { } read)
+            {
+                stored.Settings.ToList().ForEach(setting => read(setting.Value));
+            }
+
+            view = new(selection, stored, stored.Revealed(state));
             cache.Add(view);
 
             // The hash is lazy, because validators do not need it. It must not be left to a thread that holds a lock.
@@ -59,7 +85,6 @@ internal sealed class ViewResolver(ViewCache cache)
             view = cache.Find(selection.Key, state.Store) ?? view;
         }
 
-        view.Stored.Layers.Access.Require(state.Rights);
         return view;
     }
 
@@ -129,7 +154,7 @@ internal sealed class ViewResolver(ViewCache cache)
             return null;
         }
 
-        view.Stored.Layers.Access.Require(rights);
+        view.Delivered.Access.Require(rights);
         return view;
     }
 }

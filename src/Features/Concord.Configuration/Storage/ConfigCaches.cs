@@ -1,3 +1,4 @@
+using Concord.Configuration.Encryption;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Storage;
@@ -11,8 +12,10 @@ public sealed class ConfigCaches
     /// <inheritdoc cref="ConfigLimits.MergedBytes"/>
     public long MergedBytes { get; init; } = ConfigLimits.MergedBytes;
 
-    /// <summary>Cached views contain its results, so it must be set before the first read.</summary>
-    public IValueRevealer Revealer { get; set; } = new PlainValues();
+    public Keyring Keyring { get; init; } = Keyring.Empty;
+
+    /// <summary>Lets a test act in the middle of a resolution or a search. It gets each value.</summary>
+    internal Action<string>? ValueRead { get; set; }
 
     public DocumentCache Documents { get; } = new();
 

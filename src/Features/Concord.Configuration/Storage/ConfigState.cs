@@ -1,6 +1,6 @@
+using Concord.Configuration.Encryption;
 using Concord.Configuration.Model;
 using Concord.Documents.Formats;
-using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 
@@ -98,18 +98,10 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <inheritdoc cref="ConfigLimits.MergedBytes"/>
     public long MergedBytes => caches.MergedBytes;
 
-    internal IValueRevealer Revealer => caches.Revealer;
+    internal Keyring Keyring => caches.Keyring;
 
-    /// <summary>A stored value as the caller may inspect it.</summary>
-    /// <param name="key">Null for the text of a whole document.</param>
-    internal string Reveal(ConfigPath source, string? key, string value) => Revealer.Reveal(source, key, value, rights);
-
-    internal KeyDifference Reveal(KeyDifference change) =>
-        change with
-        {
-            Old = change.Old is null ? null : Reveal(change.Path, change.Key, change.Old),
-            New = change.New is null ? null : Reveal(change.Path, change.Key, change.New),
-        };
+    /// <inheritdoc cref="ConfigCaches.ValueRead"/>
+    internal Action<string>? ValueRead => caches.ValueRead;
 
     /// <summary>This state with planned changes.</summary>
     public ConfigState With(IEnumerable<PlannedChange> changes)

@@ -1,4 +1,5 @@
 using Concord.Admission;
+using Concord.Configuration.Encryption;
 using Concord.Configuration.Model;
 using Concord.Documents.Model;
 using Concord.Mvcc;
@@ -13,8 +14,8 @@ public sealed class ConfigStore : CallerStore
     private readonly ConfigCaches _caches;
 
     /// <summary>For the server itself.</summary>
-    public ConfigStore(IStore store, AdmissionControl admission)
-        : this(store, admission, null, isServer: true, new()) { }
+    public ConfigStore(IStore store, AdmissionControl admission, Keyring? keyring = null)
+        : this(store, admission, null, isServer: true, new() { Keyring = keyring ?? Keyring.Empty }) { }
 
     private ConfigStore(IStore store, AdmissionControl admission, Caller? caller, bool isServer, ConfigCaches caches)
         : base(store, caller, isServer) => (Admission, _caches) = (admission, caches);
@@ -23,12 +24,10 @@ public sealed class ConfigStore : CallerStore
 
     public AdmissionControl Admission { get; }
 
-    /// <inheritdoc cref="ConfigCaches.Revealer"/>
-    internal IValueRevealer Revealer
-    {
-        get => _caches.Revealer;
-        set => _caches.Revealer = value;
-    }
+    internal Keyring Keyring => _caches.Keyring;
+
+    /// <inheritdoc cref="ConfigCaches.ValueRead"/>
+    internal void OnValueRead(Action<string> read) => _caches.ValueRead = read;
 
     /// <summary>The name of the user. Empty if there is none.</summary>
     public string User => Caller?.User ?? "";

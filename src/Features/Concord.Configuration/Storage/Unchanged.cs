@@ -5,6 +5,9 @@ namespace Concord.Configuration.Storage;
 /// <summary>Comparisons that make a transaction fail if what it was planned from has changed.</summary>
 public static class Unchanged
 {
+    public static Comparison In(KeySpaceView view, ReadOnlyMemory<byte> key) =>
+        Key(key, view.Get(key.Span)?.ModRevision ?? 0);
+
     /// <param name="revision">The revision that wrote the key; 0 if it did not exist.</param>
     public static Comparison Key(ReadOnlyMemory<byte> key, long revision) =>
         new(KeyRange.Single(key), ComparisonTarget.ModRevision, ComparisonResult.Equal) { Number = revision };

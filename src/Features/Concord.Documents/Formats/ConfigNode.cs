@@ -31,6 +31,9 @@ public readonly record struct ConfigValue(string Text, ScalarKind Kind, int Line
     /// Follows .NET's JSON provider: <c>null</c> and <c>{}</c> are null, and <c>[]</c> is an empty text.
     /// </summary>
     public bool IsNull => Kind is ScalarKind.Null or ScalarKind.EmptyObject;
+
+    /// <summary>The text has the masks of a value that was decrypted for delivery.</summary>
+    public bool IsMasked { get; init; }
 }
 
 /// <summary>

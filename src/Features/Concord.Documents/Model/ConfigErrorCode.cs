@@ -39,6 +39,12 @@ public enum ConfigErrorCode
     InvalidSchema,
     UnknownSchema,
     SchemaViolation,
+
+    /// <summary>The server was started without a master key.</summary>
+    NoMasterKey,
+
+    /// <summary>This member cannot decrypt secrets now. Another one may.</summary>
+    SecretsUnavailable,
 }
 
 public static class ConfigErrorCodes
@@ -76,6 +82,8 @@ public static class ConfigErrorCodes
             ConfigErrorCode.Unauthenticated => ("unauthenticated", ErrorKind.Unauthenticated),
             ConfigErrorCode.PermissionDenied => ("permission_denied", ErrorKind.PermissionDenied),
             ConfigErrorCode.NoLeader => ("no_leader", ErrorKind.Unavailable),
+            ConfigErrorCode.NoMasterKey => ("no_master_key", ErrorKind.WrongState),
+            ConfigErrorCode.SecretsUnavailable => ("secrets_unavailable", ErrorKind.Unavailable),
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 }

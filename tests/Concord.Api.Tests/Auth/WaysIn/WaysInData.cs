@@ -124,6 +124,17 @@ internal static class WaysInData
             Document = new() { Format = Format.Properties, Content = "a=1" },
         }),
         ["concord.v1.Configs/EditDraft"] = ("e", static _ => new EditDraftRequest { Id = Shop, Set = { ["a"] = "1" } }),
+        ["concord.v1.Configs/PutSecretDraft"] = ("e", static _ => new PutDraftRequest
+        {
+            Id = Shop,
+            Document = new() { Format = Format.Properties, Content = "a=1" },
+        }),
+        ["concord.v1.Configs/EditSecretDraft"] = ("e", static _ => new EditDraftRequest
+        {
+            Id = Shop,
+            Secret = { "a" },
+        }),
+        ["concord.v1.SecretKeys/ProtectHistory"] = ("p", static _ => new ProtectHistoryRequest { Id = Shop }),
         ["concord.v1.Configs/DiscardDraft"] = ("e", static _ => new DiscardDraftRequest { Id = Shop }),
         ["concord.v1.Configs/Diff"] = ("ep", static _ => new DiffRequest { Targets = { ShopTarget } }),
         ["concord.v1.Configs/Publish"] = ("p", static _ => new PublishRequest
@@ -222,6 +233,9 @@ internal static class WaysInData
         ["RemoveConfiguration"] = ("e", "", null),
         ["PutDraft"] = ("e", "?format=properties", "a=1"),
         ["EditDraft"] = ("e", "", """{"set":{"a":"1"}}"""),
+        ["ProtectHistory"] = ("p", "", """{"keys":["a"]}"""),
+        ["GetSecretsStatus"] = ("", "", null),
+        ["RotateSecrets"] = ("", "", "{}"),
         ["DiscardDraft"] = ("e", "", null),
         ["GetEffective"] = ("rep", "", null),
         ["WatchEffective"] = ("rep", "", null),

@@ -96,7 +96,10 @@ internal sealed record DraftEdit(
     IReadOnlyList<string>? Remove = null,
     string? Format = null,
     string? Author = null,
-    [property: Description("Setting an element of an inherited list copies the others.")] bool KeepLists = false
+    [property: Description("Setting an element of an inherited list copies the others.")] bool KeepLists = false,
+    [property: Description("Keys or groups that become secret; * stands for any text.")]
+        IReadOnlyList<string>? Secret = null,
+    [property: Description("Keys in 'set' that are no longer secret.")] IReadOnlyList<string>? Plain = null
 );
 
 internal sealed record DiscardBody(bool Discarded);
@@ -194,7 +197,8 @@ internal sealed record PublishedBody(
     IReadOnlyList<ConfigurationName> TextOnly,
     [property: Description("The parts of the release that other people had drafted.")]
         IReadOnlyList<DraftedBody>? Others,
-    PreviewBody? Preview
+    PreviewBody? Preview,
+    IReadOnlyList<string>? Warnings
 ) : IDryRunBody
 {
     public static PublishedBody Of(ReleaseOutcome outcome) =>
@@ -212,7 +216,8 @@ internal sealed record PublishedBody(
                         drafted.Authors
                     ))
                     .ToList(),
-            outcome.Plan.Preview is { } preview ? PreviewBody.Of(preview) : null
+            outcome.Plan.Preview is { } preview ? PreviewBody.Of(preview) : null,
+            outcome.Warnings.Count == 0 ? null : outcome.Warnings
         );
 }
 

@@ -3,6 +3,7 @@ using Concord.Configuration.Drafts;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Protocol.V1;
 
 namespace Concord.Api.Native.Configs.Rest;
 
@@ -104,6 +105,22 @@ internal static class ConfigRequests
             );
         }
     }
+
+    public static SecretAccess Secrets(string? word) =>
+        word switch
+        {
+            null or "" => SecretAccess.Deliver,
+            "mask" => SecretAccess.Mask,
+            "reveal" => SecretAccess.Reveal,
+            _ => throw new ConfigException(
+                new(
+                    ConfigErrorCode.InvalidRequest,
+                    $"'{ConfigNames.Shorten(word)}' does not say how to show secrets.",
+                    "secrets",
+                    "Write mask or reveal."
+                )
+            ),
+        };
 
     private static ConfigFormat OfContentType(string? contentType) =>
         (contentType ?? "").Split(';')[0].Trim().ToLowerInvariant() switch

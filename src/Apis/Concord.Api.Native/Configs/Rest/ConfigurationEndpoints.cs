@@ -3,6 +3,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Mvc;
 
 namespace Concord.Api.Native.Configs.Rest;
 
@@ -152,6 +153,7 @@ internal static class ConfigurationEndpoints
         string? selector,
         string? format,
         string? references,
+        [FromQuery] string[]? secret,
         ConfigAccess access,
         HttpRequest request,
         CancellationToken cancellation
@@ -163,7 +165,14 @@ internal static class ConfigurationEndpoints
             request,
             await access
                 .Drafts(request.HttpContext)
-                .PutAsync(path, document, RestRequests.Author(request), cancellation, ConfigRequests.Match(request))
+                .PutAsync(
+                    path,
+                    document,
+                    RestRequests.Author(request),
+                    cancellation,
+                    ConfigRequests.Match(request),
+                    marks: new(secret ?? [], [])
+                )
         );
     }
 
@@ -192,7 +201,8 @@ internal static class ConfigurationEndpoints
                     RestRequests.Author(request, edit.Author),
                     cancellation,
                     ConfigRequests.Match(request),
-                    edit.KeepLists
+                    edit.KeepLists,
+                    new(JsonBody.NotNull(edit.Secret, "secret"), JsonBody.NotNull(edit.Plain, "plain"))
                 )
         );
     }

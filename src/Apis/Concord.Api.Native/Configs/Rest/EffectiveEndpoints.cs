@@ -57,13 +57,14 @@ internal static class EffectiveEndpoints
         [FromQuery] string[]? label,
         long? release,
         string? format,
+        string? secrets,
         ConfigAccess access,
         HttpContext http
     )
     {
         ConfigFormat? render = format is null or "" or "keys" ? null : ConfigFormats.Parse(format, "format");
         var key = ConfigRequests.View(app, env, name, label, release);
-        var view = await access.Reader(http).GetAsync(new(key), http.RequestAborted);
+        var view = await access.Reader(http).GetAsync(new(key), ConfigRequests.Secrets(secrets), http.RequestAborted);
 
         var rendered = render is { } kind ? ViewRenderer.Render(view, kind) : null;
 
@@ -74,7 +75,7 @@ internal static class EffectiveEndpoints
             : $"{view.Version}-"
                 + $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(rendered)).AsSpan(0, 8))}";
         http.Response.Headers.ETag = $"W/\"{tag}\"";
-        http.Response.Headers.CacheControl = "no-cache";
+        http.Response.Headers.CacheControl = view.Secrets.Count > 0 ? "no-store" : "no-cache";
         if (RestRequests.Holds(http.Request.Headers.IfNoneMatch, tag))
         {
             return TypedResults.StatusCode(StatusCodes.Status304NotModified);

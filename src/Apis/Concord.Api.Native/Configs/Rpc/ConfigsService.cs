@@ -150,7 +150,8 @@ public sealed class ConfigsService(
                     context.CancellationToken,
                     Requests.Match(request.IfMatch),
                     new(request.Mine, request.Theirs),
-                    request.DryRun
+                    request.DryRun,
+                    new(request.Secret, [])
                 )
         );
 
@@ -166,9 +167,16 @@ public sealed class ConfigsService(
                     request.Author,
                     context.CancellationToken,
                     Requests.Match(request.IfMatch),
-                    request.KeepLists
+                    request.KeepLists,
+                    new(request.Secret, request.Plain)
                 )
         );
+
+    public override Task<Draft> PutSecretDraft(PutDraftRequest request, ServerCallContext context) =>
+        PutDraft(request, context);
+
+    public override Task<Draft> EditSecretDraft(EditDraftRequest request, ServerCallContext context) =>
+        EditDraft(request, context);
 
     public override async Task<DiscardDraftResponse> DiscardDraft(
         DiscardDraftRequest request,
@@ -257,7 +265,7 @@ public sealed class ConfigsService(
         var render = Requests.OptionalFormat(request.Render, "render");
         var view = await access
             .Reader(context.GetHttpContext())
-            .GetAsync(new(Requests.View(request.View, "view")), context.CancellationToken);
+            .GetAsync(new(Requests.View(request.View, "view")), request.Secrets, context.CancellationToken);
         var message = Messages.Effective(view);
         message.Rendered = render is { } format ? ViewRenderer.Render(view, format) : "";
         return message;

@@ -86,6 +86,7 @@ internal static class EditorPage
             Document = new() { Format = model.Format, Content = text },
             Author = Authors.Take(visit),
             IfMatch = model.Etag,
+            Secret = { SecretFields.Keys(visit) },
         };
         try
         {

@@ -26,6 +26,9 @@ public sealed record KeyModel(
     /// <summary>Nothing was saved, because the key has a value that the writer had not seen.</summary>
     public bool IsTaken { get; init; }
 
+    /// <summary>The published secret, if the visitor has asked for it.</summary>
+    public string? Revealed { get; init; }
+
     /// <summary>The key whose value the writer has seen, and the version of its document then.</summary>
     public (string Key, string Etag) Seen { get; init; } = (Key, Present.Etag);
 }
@@ -41,7 +44,39 @@ internal static class KeyPage
             var model = await ReadAsync(visit, Id(visit, visit.Query("name")), key);
             await visit.ShowAsync<KeyView>(model with { Value = model.Present.Newest ?? "" });
         });
-        pages.Post("apps/{app}/{env}/key", SaveAsync);
+        pages.Post("apps/{app}/{env}/key", static visit =>
+            visit.Form("do") == "reveal" ? RevealAsync(visit) : SaveAsync(visit)
+        );
+    }
+
+    private static async Task RevealAsync(Visit visit)
+    {
+        var id = Id(visit, visit.Query("name"));
+        var model = await ReadAsync(visit, id, visit.Query("key"));
+        model = model with { Value = model.Present.Newest ?? "" };
+        var view = new ViewId
+        {
+            Application = id.Application,
+            Environment = id.Environment,
+            Names = { id.Name },
+        };
+        try
+        {
+            var all = await visit.Configs.GetEffectiveAsync(
+                new() { View = view, Secrets = SecretAccess.Reveal },
+                cancellationToken: visit.Aborted
+            );
+            model = model with
+            {
+                Revealed = all.Settings.FirstOrDefault(one => one.Key == model.Present.Published?.Key)?.Value,
+            };
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.PermissionDenied)
+        {
+            model = model with { Problem = PageProblem.Of(e) };
+        }
+
+        await visit.ShowAsync<KeyView>(model, model.Problem?.Status ?? StatusCodes.Status200OK);
     }
 
     private static ConfigurationId Id(Visit visit, string name) =>

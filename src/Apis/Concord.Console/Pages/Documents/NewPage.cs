@@ -108,6 +108,7 @@ internal static class NewPage
             Document = new() { Format = model.Format, Content = model.Text },
             Author = author,
             IfMatch = EditorModel.Missing,
+            Secret = { SecretFields.Keys(visit) },
         };
         return await visit.Configs.PutDraftAsync(document, cancellationToken: visit.Aborted);
     }

@@ -84,6 +84,7 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
             );
         }
 
+        SecretFields.Take(visit, request, key, hasSeen);
         return await visit.Configs.EditDraftAsync(request, cancellationToken: visit.Aborted);
     }
 

@@ -1,0 +1,32 @@
+using Concord.Admission;
+using Concord.Api.Native.Rpc;
+using Concord.Configuration.Secrets;
+
+namespace Concord.Api.Native.Secrets;
+
+/// <summary>Registers the administration of secrets. Needs the configuration centre.</summary>
+public static class SecretsSlice
+{
+    public static IServiceCollection AddSecrets(this IServiceCollection services)
+    {
+        services.AddSingleton<SecretsKeeper>();
+        services.AddHostedService(static all => all.GetRequiredService<SecretsKeeper>());
+        services.AddSingleton<SecretsAdministration>();
+        services.AddSingleton<SecretWarnings>();
+        services.AddSingleton<SecretKeysService>();
+        services
+            .AddGrpc()
+            .AddServiceOptions<SecretKeysService>(static options => options.Interceptors.Add<NativeInterceptor>());
+        return services.ConfigureHttpJsonOptions(static json =>
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, SecretsRestJson.Default)
+        );
+    }
+
+    public static void MapSecrets(this LazyRoutes routes) =>
+        routes.AddGrpc<SecretKeysService>("concord.v1.SecretKeys", static method => method switch
+            {
+                "GetStatus" or "Rotate" => EndpointPolicy.Root,
+                "ProtectHistory" => EndpointPolicy.User with { Work = WorkClass.ConfigEdit },
+                _ => null,
+            });
+}

@@ -1,0 +1,53 @@
+using System.Text;
+
+namespace Concord.Protocol.V1;
+
+/// <summary>Removes secrets from a text that may quote them, such as the message of a validator.</summary>
+public static class SecretRedaction
+{
+    /// <summary>A message may cut or escape a value, or quote the password of a connection string. So each run of this
+    /// length that it shares with a secret is removed.</summary>
+    private const int RunCharacters = 5;
+
+    public static string Of(string text, IEnumerable<string> secrets)
+    {
+        var runs = Runs(text).GetAlternateLookup<ReadOnlySpan<char>>();
+        var isHidden = new bool[text.Length];
+        foreach (var secret in secrets.Select(static one => one.Trim()))
+        {
+            var length = Math.Min(RunCharacters, secret.Length);
+            for (var at = 0; at + length <= secret.Length; at++)
+            {
+                if (runs.Remove(secret.AsSpan(at, length), out _, out var starts))
+                {
+                    starts.ForEach(start => Array.Fill(isHidden, true, start, length));
+                }
+            }
+        }
+
+        var output = new StringBuilder();
+        for (var at = 0; at < text.Length; at++)
+        {
+            if (!isHidden[at])
+            {
+                output.Append(text[at]);
+            }
+            else if (at == 0 || !isHidden[at - 1])
+            {
+                output.Append(SecretMask.Hidden);
+            }
+        }
+
+        return output.ToString();
+    }
+
+    /// <summary>Where each run begins. Shorter ones are listed for shorter secrets.</summary>
+    private static Dictionary<string, List<int>> Runs(string text) =>
+        (
+            from start in Enumerable.Range(0, text.Length)
+            from length in Enumerable.Range(1, Math.Min(RunCharacters, text.Length - start))
+            select (Text: text.Substring(start, length), Start: start)
+        )
+            .GroupBy(static run => run.Text, static run => run.Start, StringComparer.OrdinalIgnoreCase)
+            .ToDictionary(static same => same.Key, static same => same.ToList(), StringComparer.OrdinalIgnoreCase);
+}

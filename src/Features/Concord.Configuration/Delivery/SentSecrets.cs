@@ -1,0 +1,31 @@
+using Concord.Configuration.Resolution;
+using Concord.Protocol.V1;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// The secrets that an instance has got. They are removed from the reason of its rejection, because validators quote
+/// values. One thread adds views, and another one redacts reports.
+/// </summary>
+internal sealed class SentSecrets
+{
+    private volatile Sent _last = new("", []);
+    private IReadOnlyCollection<string> _applied = [];
+
+    public void Add(ResolvedView view) => _last = new(view.Version, view.Secrets);
+
+    public ApplyReport Redact(ApplyReport report)
+    {
+        var (version, secrets) = _last;
+        _applied = report.Applied && report.Version == version ? secrets : _applied;
+        return report.Reason.Length == 0 ? report
+            : report.Version == version
+                ? report with
+                {
+                    Reason = SecretRedaction.Of(report.Reason, secrets.Concat(_applied)),
+                }
+            : report with { Reason = "(hidden: it may quote a secret of an earlier release)" };
+    }
+
+    private sealed record Sent(string Version, IReadOnlyCollection<string> Secrets);
+}

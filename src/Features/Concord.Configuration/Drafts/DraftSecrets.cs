@@ -1,0 +1,241 @@
+using Concord.Configuration.Encryption;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+using Concord.Protocol.V1;
+using Concord.Routing;
+
+namespace Concord.Configuration.Drafts;
+
+/// <summary>What a writer says about secrets.</summary>
+/// <param name="Secret">Keys that become secret, as <see cref="KeyPatterns"/>.</param>
+/// <param name="Plain">Keys whose new value is not secret, although the old one was.</param>
+public sealed record SecretMarks(IReadOnlyCollection<string> Secret, IReadOnlyCollection<string> Plain)
+{
+    public static SecretMarks None { get; } = new([], []);
+}
+
+/// <summary>
+/// Takes the secrets out of one write, before anything else sees it. So no merge, note or error can show one. A key is
+/// secret if the writer says so, or if the value that it replaces or overrides is secret.
+/// </summary>
+internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMarks marks)
+{
+    private const string Field = "secret";
+
+    /// <summary>Shorter values appear in other texts by chance.</summary>
+    private const int DistinctiveCharacters = 6;
+
+    /// <summary>Each is searched in the whole document.</summary>
+    private const int CopiesSearched = 100;
+
+    private readonly KeyPatterns _marked = KeyPatterns.From(marks.Secret, Field);
+    private readonly KeyPatterns _plain = KeyPatterns.From(marks.Plain, "plain");
+    private readonly SecretSealer _sealer = new(path);
+    private readonly bool _isInUse = marks.Secret.Count > 0 || state.Store.Get(SecretRecords.Keys.Span) is not null;
+    private readonly HashSet<string> _notes = [];
+
+    private ConfigDocument? Published => field ??= state.Head(path) is { } head ? state.Document(head) : null;
+
+    private ConfigDocument? Drafted => field ??= state.Draft(path)?.Record.Document;
+
+    private List<FlatSetting> Present =>
+        field ??= [.. SecretSealer.SecretsOf(path, Published), .. SecretSealer.SecretsOf(path, Drafted)];
+
+    private HashSet<string> SecretBefore => field ??= _isInUse ? FindSecretKeys() : [];
+
+    /// <summary>A mask is only valid in its own configuration. Otherwise an editor could copy a secret to where they
+    /// may read it.</summary>
+    /// <param name="added">Masks whose values are not stored yet.</param>
+    /// <exception cref="ConfigException">The tree has another mask.</exception>
+    public static void RequireOwnMasks(
+        ConfigState state,
+        ConfigPath path,
+        ConfigDocument document,
+        ConfigNode tree,
+        Func<string, bool> added
+    )
+    {
+        // A mask that is written with escapes is refused too, so a search in the text finds all that are used.
+        var own = SecretMask
+            .AllIn(document.Content)
+            .Where(mask => added(mask) || SecretValues.Exists(state, path, mask))
+            .ToHashSet();
+        Check(tree);
+
+        void Check(ConfigNode node)
+        {
+            if (
+                node.Value is { } value
+                && SecretMask.IsIn(value.Text)
+                && !own.IsSupersetOf(SecretMask.AllIn(value.Text))
+            )
+            {
+                throw Invalid(
+                    $"Line {value.Line} has the mask of a secret that {path} does not have.",
+                    $"A mask is not a value. Set the secret itself: 'concord config put {path} KEY=- --secret'."
+                );
+            }
+
+            foreach (var child in node.Children)
+            {
+                Check(child);
+            }
+        }
+    }
+
+    public void RequireOwnMasks(ConfigDocument document, ConfigNode tree) =>
+        RequireOwnMasks(state, path, document, tree, _sealer.Added.ContainsKey);
+
+    /// <summary>Masks the values of an edit. A value that is marked here is literal, because passwords have any
+    /// characters.</summary>
+    public IReadOnlyCollection<KeyValuePair<string, string>> Seal(
+        IReadOnlyCollection<KeyValuePair<string, string>> set,
+        bool keepsReferences
+    )
+    {
+        ReuseFor(set.Select(static one => (one.Key, one.Value)));
+        return _isInUse
+            ? [.. set.Select(one => KeyValuePair.Create(one.Key, SealOne(one.Key.Trim(), one.Value)))]
+            : set;
+
+        string SealOne(string key, string value)
+        {
+            if (!IsSecret(key))
+            {
+                return value;
+            }
+
+            var isLiteral = _marked.Includes(KeyText.Normalise(key)) && !SecretMask.IsIn(value);
+            if (isLiteral && !keepsReferences && value.Contains("${", StringComparison.Ordinal))
+            {
+                _notes.Add($"The secret '{ConfigNames.Shorten(key)}' is stored as it is: its '${{' is no reference.");
+            }
+
+            return value == "-" && !isLiteral
+                ? throw Invalid($"'{key}' is secret, and would become '-'.", "To read standard input, add --secret.")
+                : _sealer.Seal(key, isLiteral || keepsReferences ? ReferenceText.Escape(value) : value);
+        }
+    }
+
+    /// <param name="isEdit">Only marked keys change, because the writer has not sent the other values.</param>
+    public ConfigDocument Seal(ConfigDocument document, bool isEdit)
+    {
+        if (marks.Secret.Count == 0 && (isEdit || SecretBefore.Count == 0))
+        {
+            return document;
+        }
+
+        if (path.IsImports || TrafficDocuments.IsJudged(path.Application))
+        {
+            throw Invalid($"{path} cannot have secrets.", "Keep them in the configuration of a service.");
+        }
+
+        var values = SecretSealer.ValuesOf(path, document).ToList();
+        _marked.RequireIn(values.Select(static one => one.Key), path.Text, Field);
+        ReuseFor(values.Select(static one => (one.Key, one.Value.Text)));
+        return _sealer.Seal(document, isEdit ? _marked.Includes : IsSecret, state.Checkpoint);
+    }
+
+    /// <summary>What must be committed with the draft. Null if it has no new secret.</summary>
+    public TransactionOperation? WritesFor(DraftRecord draft)
+    {
+        if (_sealer.Added.Count == 0)
+        {
+            return null;
+        }
+
+        if (_sealer.Added.Values.Any(IsDamagedMask))
+        {
+            throw Invalid("A secret would become a damaged mask.", "Leave a mask as it is, or replace all of it.");
+        }
+
+        ConfigDocument.CheckSize(_sealer.Added.Values.Sum(KeyText.Bytes));
+        using var values = new SecretValues(state);
+        return values.Put(
+            path,
+            _sealer.Added.IntersectBy(SecretMask.AllIn(draft.Content ?? ""), static one => one.Key)
+        );
+    }
+
+    public IEnumerable<string> NotesFor(DraftRecord draft)
+    {
+        var secrets = SecretSealer.SecretsOf(path, draft.Document).ToList();
+        if (secrets.Count == 0)
+        {
+            return _notes;
+        }
+
+        var current = Present.SelectMany(Masks).Concat(_sealer.Added.Keys).ToHashSet();
+        if (secrets.Find(one => !Masks(one).All(current.Contains)).Key is { } older)
+        {
+            _notes.Add($"The mask of '{older}' is from an older copy, so the secret gets its earlier value back.");
+        }
+
+        var copied = _sealer
+            .Added.Where(static one => one.Value.Length >= DistinctiveCharacters)
+            .Take(CopiesSearched)
+            .FirstOrDefault(one => draft.Content!.Contains(one.Value, StringComparison.Ordinal));
+        if (secrets.Find(one => Masks(one).Contains(copied.Key)).Key is { } key)
+        {
+            _notes.Add($"The value of '{key}' is also in a comment or another key, where it stays in clear text.");
+        }
+
+        return _notes;
+
+        static IEnumerable<string> Masks(FlatSetting secret) => SecretMask.AllIn(secret.Value.Text);
+    }
+
+    private static bool IsDamagedMask(string value) =>
+        value == SecretMask.Hidden || value.Contains(SecretMask.Start, StringComparison.OrdinalIgnoreCase);
+
+    private static ConfigException Invalid(string message, string remedy) =>
+        new(new(ConfigErrorCode.InvalidRequest, message, Field, remedy));
+
+    private static string NameOf(string key) => KeyText.Normalise(key.Trim());
+
+    private bool IsSecret(string key) =>
+        _marked.Includes(key)
+        || _marked.Includes(NameOf(key))
+        || (SecretBefore.Contains(NameOf(key)) && !_plain.Includes(NameOf(key)));
+
+    /// <summary>Decrypts only the secrets that get a value. So other edits need no master key.</summary>
+    private void ReuseFor(IEnumerable<(string Key, string Text)> written)
+    {
+        if (_isInUse && Present.Count > 0)
+        {
+            var keys = written
+                .Where(static one => !SecretMask.IsIn(one.Text))
+                .Select(static one => NameOf(one.Key))
+                .ToHashSet(KeyText.Identity);
+            _sealer.Reuse(state, Present.Where(one => keys.Contains(NameOf(one.Key))));
+        }
+    }
+
+    /// <summary>The draft decides, then what is published, then the lower layers.</summary>
+    private HashSet<string> FindSecretKeys()
+    {
+        var keys = LowerLayers
+            .Of(state, path)
+            .Distinct()
+            .Where(lower => !lower.Equals(path) && state.Rights.MayRead(lower))
+            .SelectMany(lower =>
+                SecretSealer.SecretsOf(lower, state.Head(lower) is { } head ? state.Document(head) : null)
+            )
+            .Concat(Present)
+            .Select(static one => NameOf(one.Key))
+            .ToHashSet(KeyText.Identity);
+        if (keys.Count > 0)
+        {
+            keys.ExceptWith(
+                SecretSealer
+                    .ValuesOf(path, Drafted ?? Published)
+                    .Where(static one => SecretSealer.IsPlain(one.Value.Text))
+                    .Select(static one => NameOf(one.Key))
+            );
+        }
+
+        return keys;
+    }
+}

@@ -1,0 +1,74 @@
+using Concord.Configuration.Encryption;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+
+namespace Concord.Configuration.Resolution;
+
+/// <summary>The secrets that the effective settings of a view use. Overridden ones do not count.</summary>
+internal sealed class ViewSecrets
+{
+    private readonly ResolvedView _view;
+    private readonly Dictionary<string, ConfigPath> _sources;
+
+    private ViewSecrets(ResolvedView view, Dictionary<string, ConfigPath> sources) =>
+        (_view, _sources) = (view, sources);
+
+    public IEnumerable<ConfigPath> Sources => _sources.Values.Distinct();
+
+    /// <summary>Null if there are none.</summary>
+    public static ViewSecrets? Of(ResolvedView view)
+    {
+        if (!view.Settings.MayHaveSecrets)
+        {
+            return null;
+        }
+
+        var sources = new Dictionary<string, ConfigPath>();
+        foreach (var (_, _, raw) in view.Settings)
+        {
+            foreach (var mask in SecretMask.AllIn(raw.Text))
+            {
+                sources[mask] = view.Layers.Layers[raw.Layer].Head.Path;
+            }
+        }
+
+        return sources.Count == 0 ? null : new(view, sources);
+    }
+
+    /// <exception cref="ConfigException">The view would be too large with its secrets.</exception>
+    public void RequireFit(ConfigState state)
+    {
+        var bytes = _view.Settings.Sum(one =>
+            KeyText.Bytes(one.Key) + KeyText.Bytes(one.Value) + SecretMask.AllIn(one.Value).Sum(Growth)
+        );
+        if (bytes > ConfigLimits.ViewBytes)
+        {
+            throw new ConfigException(
+                new(
+                    ConfigErrorCode.TooLarge,
+                    $"With its secrets, a view has more than {ConfigLimits.ViewBytes} bytes.",
+                    "view",
+                    "Use fewer or smaller secrets, or fewer references to them."
+                )
+            );
+        }
+
+        long Growth(string mask) =>
+            _sources.TryGetValue(mask, out var path) && state.Store.Get(SecretRecords.Value(path, mask)) is { } value
+                ? SecretRecords.PlainBytesOf(value) - mask.Length
+                : 0;
+    }
+
+    /// <summary>The values by their masks.</summary>
+    public Dictionary<string, string> Open(ConfigState state)
+    {
+        RequireFit(state);
+        using var values = new SecretValues(state);
+        return _sources.ToDictionary(
+            static one => one.Key,
+            one => values.Open(SecretValues.Find(state, one.Value, one.Key))
+        );
+    }
+}

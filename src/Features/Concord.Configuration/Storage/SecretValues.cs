@@ -1,0 +1,73 @@
+using System.Security.Cryptography;
+using System.Text;
+using Concord.Configuration.Encryption;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Storage;
+
+/// <summary>
+/// Encrypts and decrypts the secrets of one state, for one thread. The key of a value in the store is its associated
+/// data, so a ciphertext is useless under another configuration or mask.
+/// </summary>
+internal sealed class SecretValues(ConfigState state) : IDisposable
+{
+    private readonly Dictionary<string, AesGcm> _ciphers = [];
+    private DataKeys? _keys = DataKeys.Of(state.Store);
+
+    /// <exception cref="InvalidDataException">The store has no such value.</exception>
+    public static KeyVersion Find(ConfigState state, ConfigPath path, string mask) =>
+        state.Store.Get(SecretRecords.Value(path, mask))
+        ?? throw new InvalidDataException($"The store has no value for {mask} in {path}. Put the secret again.");
+
+    public static bool Exists(ConfigState state, ConfigPath path, string mask) =>
+        state.Store.Get(SecretRecords.Value(path, mask)) is not null;
+
+    /// <exception cref="ConfigException">This member lacks the master key.</exception>
+    public string Open(KeyVersion value) =>
+        Encoding.UTF8.GetString(
+            CipherOf(SecretRecords.KeyIdOf(value)).Open(value.ValueSpan[SecretRecords.KeyIdBytes..], value.KeySpan)
+        );
+
+    /// <summary>Stores values by their masks. It fails if the data keys have changed, so no value is ever written with
+    /// a retiring key. The first secret creates the first data key.</summary>
+    /// <exception cref="ConfigException">This member lacks the master key.</exception>
+    public TransactionOperation Put(ConfigPath path, IEnumerable<KeyValuePair<string, string>> values)
+    {
+        List<Operation> writes = [];
+        if (_keys is null)
+        {
+            _keys = new(state.Keyring.Create(), null, []);
+            writes.Add(_keys.Put());
+        }
+
+        foreach (var (mask, plain) in values)
+        {
+            var (key, id) = (SecretRecords.Value(path, mask), _keys.Active.Id);
+            byte[] stored = [.. Encoding.UTF8.GetBytes(id), .. CipherOf(id).Seal(Encoding.UTF8.GetBytes(plain), key)];
+            writes.Add(new PutOperation(key, stored));
+        }
+
+        return new([Unchanged.In(state.Store, SecretRecords.Keys)], writes, []);
+    }
+
+    public void Dispose()
+    {
+        foreach (var cipher in _ciphers.Values)
+        {
+            cipher.Dispose();
+        }
+    }
+
+    private AesGcm CipherOf(string id)
+    {
+        if (!_ciphers.TryGetValue(id, out var cipher))
+        {
+            var key = _keys?.All.FirstOrDefault(one => one.Id == id)
+                ?? throw new InvalidDataException($"The store has no data key {id}.");
+            _ciphers[id] = cipher = Cipher.Of(state.Keyring.Unwrap(key));
+        }
+
+        return cipher;
+    }
+}
