@@ -204,6 +204,12 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// </summary>
     public IReadOnlyList<PublishedHead> Heads(string application, string environment)
     {
+        if (_published is { _release: 0 } && !_plannedIn!.Contains((application, environment)))
+        {
+            // A release reads the scopes of each importer before and after, and changes none of them.
+            return _published.Heads(application, environment);
+        }
+
         Checkpoint();
         if (_heads.TryGetValue((application, environment), out var known))
         {
@@ -380,7 +386,12 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     public ConfigDocument? Document(ConfigPath path, long release)
     {
         Checkpoint();
-        var value = StoredTexts.Unpack(this, path, Origin(path, release)).Span;
+        var value = StoredTexts.Unpack(this, path, release).Span;
+        if (ReleaseContent.Reference.Read(value) is { } reference)
+        {
+            value = StoredTexts.Unpack(this, path, reference.Release).Span;
+        }
+
         return ReleaseContent.HoldsText(value) ? ReleaseContent.Written.Read(value) : null;
     }
 
