@@ -19,6 +19,7 @@ internal static class ServerErrors
             { Code: "conflict" } => ExitCode.Conflict,
             { Code: "unknown_application" or "unknown_environment" or "unknown_configuration" or "unknown_release" } =>
                 ExitCode.NotFound,
+            { Code: "release_pruned" } => ExitCode.NotFound,
             // The document is wrong, so the user has to change it.
             { Code: "cannot_edit" or "unresolved_reference" or "unknown_import" or "schema_violation" } =>
                 ExitCode.Usage,

@@ -28,6 +28,16 @@ public sealed class ServerOptionsReaderTests
     }
 
     [Fact]
+    public void A_retention_rule_for_releases_is_optional()
+    {
+        Assert.True(ReadValid() is { ConfigKeepVersions: 0, ConfigKeepDays: 0 });
+
+        (_flags["config-keep-versions"], _flags["config-keep-days"]) = ("100", "365");
+
+        Assert.True(ReadValid() is { ConfigKeepVersions: 100, ConfigKeepDays: 365 });
+    }
+
+    [Fact]
     public void Flags_win_over_the_environment_and_that_over_the_file()
     {
         _flags["config-file"] = WriteFile(
