@@ -59,7 +59,9 @@ public sealed record ConcordViewStatus
             Release = current?.Release ?? 0,
             Version = current?.Version ?? "",
             IsKnown =
-                current is not null || state.Refusal?.Code is "release_pruned" || state.Refusal?.Code.StartsWith("unknown_", StringComparison.Ordinal) is true,
+                current is not null
+                || state.Refusal?.Code is "release_pruned"
+                || state.Refusal?.Code.StartsWith("unknown_", StringComparison.Ordinal) is true,
             Connected = state.Connected,
             Since = state.Since,
             FromFile = current is not null && !follower.ServerHasAnswered,

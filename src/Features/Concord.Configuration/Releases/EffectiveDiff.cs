@@ -31,7 +31,9 @@ public static class EffectiveDiff
 
     private static IEnumerable<KeyDifference> Compare(ResolvedView before, ResolvedView after)
     {
-        var remaining = before.Settings.ChangesFrom(after.Settings).Set.ToDictionary(static setting => setting.Key, KeyText.Identity);
+        var remaining = before
+            .Settings.ChangesFrom(after.Settings)
+            .Set.ToDictionary(static setting => setting.Key, KeyText.Identity);
         foreach (var now in after.Settings.ChangesFrom(before.Settings).Set)
         {
             var existed = remaining.Remove(now.Key, out var old);
