@@ -162,7 +162,8 @@ public sealed class StoredHistoryTests : HistoryTest
                     var text =
                         model[^1].Text is not null && random.Next(40) == 0
                             ? null
-                            : $"#c{random.Next(3)} {step}\n{Padding}{string.Join('\n', lines.Append(random.Next(5) == 0 ? "" : key + random.Next(3)))}";
+                            : $"#c{random.Next(3)} {step}\n{Padding}"
+                                + string.Join('\n', lines.Append(random.Next(5) == 0 ? "" : key + random.Next(3)));
                     await Centre.Drafts.PutAsync(
                         Shop,
                         text is null ? null : new(ConfigFormat.Properties, text),
