@@ -119,6 +119,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddSingleton<SeenRegistrations>();
             services.AddSingleton<AgentRegistryService>();
             services.AddSingleton<AgentConfigsService>();
+            services.AddSingleton<AgentRolloutsService>();
             services.AddSingleton(port);
             services.AddSingleton<AgentGossip>();
             services.AddHostedService(static provider => provider.GetRequiredService<AgentGossip>());
@@ -193,6 +194,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             ServerCalls.Refuse(app);
             app.MapGrpcService<AgentRegistryService>();
             app.MapGrpcService<AgentConfigsService>();
+            app.MapGrpcService<AgentRolloutsService>();
             app.MapGrpcHealthChecksService();
             await app.StartAsync(cancellation);
             return new(app);

@@ -11,6 +11,7 @@ using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Regions;
+using Concord.Cli.Rollouts;
 using Concord.Cli.Schemas;
 using Concord.Cli.Secrets;
 using Concord.Cli.Services;
@@ -38,6 +39,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(ConfigCommands.Create());
         Add(SchemaCommands.Create());
         Add(SecretsCommands.Create());
+        Add(RolloutCommands.Create());
         Add(ServiceCommands.Create());
         Add(MirrorCommands.Create());
         Add(KvCommands.Create());

@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Concord.Cli;
 
-/// <summary>Options for a time: a number followed by ms, s or m. A number without a unit means seconds.</summary>
+/// <summary>Options for a time: a number followed by ms, s, m or h. A number alone means seconds.</summary>
 internal static class TimeOption
 {
     /// <summary>Null when not given.</summary>
@@ -24,6 +24,7 @@ internal static class TimeOption
             [.. var number, 'm', 's'] => (number, TimeSpan.FromMilliseconds(1)),
             [.. var number, 's'] => (number, TimeSpan.FromSeconds(1)),
             [.. var number, 'm'] => (number, TimeSpan.FromMinutes(1)),
+            [.. var number, 'h'] => (number, TimeSpan.FromHours(1)),
             _ => (text, TimeSpan.FromSeconds(1)),
         };
         if (

@@ -77,4 +77,7 @@ public sealed partial class ConcordClient
 
     /// <summary>The keys that encrypt secrets.</summary>
     public SecretsClient Secrets => field ??= new SecretsClient(Invoker);
+
+    /// <summary>Publishing in steps, and what instances have done with a release.</summary>
+    public RolloutsClient Rollouts => field ??= new RolloutsClient(Invoker);
 }

@@ -3,6 +3,7 @@ using Concord.Api.Native.Audit;
 using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Registry.Rest;
 using Concord.Api.Native.Rest;
+using Concord.Api.Native.Rollouts;
 using Concord.Api.Native.Rpc;
 using Concord.Api.Native.Secrets;
 using Scalar.AspNetCore;
@@ -54,6 +55,7 @@ public static class NativeApi
         RegistryRest.Map(v1);
         ConfigsRest.Map(v1);
         SecretsRest.Map(v1);
+        RolloutsRest.Map(v1);
     }
 
     /// <summary>

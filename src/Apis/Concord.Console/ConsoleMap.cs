@@ -9,6 +9,7 @@ using Concord.WebConsole.Pages.Home;
 using Concord.WebConsole.Pages.Keys;
 using Concord.WebConsole.Pages.Members;
 using Concord.WebConsole.Pages.Releases;
+using Concord.WebConsole.Pages.Rollouts;
 using Concord.WebConsole.Pages.Schemas;
 using Concord.WebConsole.Pages.Searching;
 using Concord.WebConsole.Pages.Secrets;
@@ -50,6 +51,7 @@ public static class ConsoleMap
         ReleasesPage.Map(pages);
         ReleasePage.Map(pages);
         RollbackPage.Map(pages);
+        RolloutsPage.Map(pages);
         ServicesPage.Map(pages);
         ServicePage.Map(pages);
         InstancePage.Map(pages);

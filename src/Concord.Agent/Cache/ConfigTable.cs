@@ -121,7 +121,7 @@ internal sealed class ConfigTable(ViewOrder? order = null) : IDisposable
     /// <param name="known">Finds the stored view, in case a difference applies to a view of an earlier stream.</param>
     /// <param name="era">The era of the answer store. If the stored view was deleted, a heartbeat makes it count as
     /// changed.</param>
-    /// <returns>The view and its content, if that has changed.</returns>
+    /// <returns>The view and its content, if that has changed and may be saved.</returns>
     public (ViewId View, EffectiveConfiguration Content)? Answered(
         WatchConfigResponse response,
         Func<ViewId, EffectiveConfiguration?> known,
@@ -156,7 +156,9 @@ internal sealed class ConfigTable(ViewOrder? order = null) : IDisposable
         }
 
         Set(response.Subscription, content, era);
-        return (view.Id, content);
+
+        // The saved view serves all processes of the host, not only the canaries of a rollout.
+        return content.Staged ? null : (view.Id, content);
     }
 
     /// <inheritdoc cref="ViewOrder.Follower.TrySave"/>
@@ -228,6 +230,7 @@ internal sealed class ConfigTable(ViewOrder? order = null) : IDisposable
             Release = delta.Release,
             Revision = delta.Revision,
             Version = delta.Version,
+            Staged = delta.Staged,
             Problems = { delta.Problems },
         };
     }

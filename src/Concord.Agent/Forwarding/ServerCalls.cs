@@ -15,7 +15,13 @@ namespace Concord.Agent.Forwarding;
 /// </summary>
 internal static class ServerCalls
 {
-    private static readonly ServiceDescriptor[] Services = [Configs.Descriptor, Registry.Descriptor, Health.Descriptor];
+    private static readonly ServiceDescriptor[] Services =
+    [
+        Configs.Descriptor,
+        Rollouts.Descriptor,
+        Registry.Descriptor,
+        Health.Descriptor,
+    ];
 
     private static readonly string[] Served = Array.ConvertAll(Services, static service => $"/{service.FullName}/");
 

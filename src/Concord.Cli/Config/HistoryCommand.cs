@@ -73,7 +73,8 @@ internal sealed class HistoryCommand : CliCommand
                 Ink.Strong($"{release.Number}"),
                 Moment.Local(release.Time, call.Host.Time),
                 Visible.Of(release.Author),
-                Visible.Of(release.RollbackTo is { } to ? $"{release.Message} (back to {to})" : release.Message),
+                Visible.Of(release.RollbackTo is { } to ? $"{release.Message} (back to {to})" : release.Message)
+                    + (release.Status is { } status ? $" ({Visible.Of(status)})" : ""),
                 string.Join(' ', release.Items.Select(item => item.Removed ? $"-{item.Path}" : item.Path.ToString()))
             );
         }

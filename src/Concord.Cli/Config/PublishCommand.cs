@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Errors;
 using Concord.Cli.Output;
+using Concord.Cli.Rollouts;
 using Concord.Client;
 using Concord.Client.Configs;
 
@@ -10,6 +11,7 @@ internal sealed class PublishCommand : CliCommand
 {
     private readonly Argument<ReleaseTarget[]> _targets = ConfigArguments.Targets(required: true);
     private readonly PublishArguments _publish = new();
+    private readonly ReleaseWait _wait = new();
     private readonly Option<long?> _expect = NumberOption.Create(
         "--expect",
         "RELEASE",
@@ -34,6 +36,7 @@ internal sealed class PublishCommand : CliCommand
     {
         Add(_targets);
         _publish.AddTo(this);
+        _wait.AddTo(this);
         Add(_expect);
         Add(_own);
         Add(Question.YesOption("Do not ask before drafts by others are published"));
@@ -86,13 +89,13 @@ internal sealed class PublishCommand : CliCommand
             await SpreadAsync(call, $"Release {result.Release} is published here, but", stop);
         }
 
-        PublishReport.Write(call, result, $"Release {result.Release} is published.");
+        var exit = await _wait.ReportAsync(call, result, $"Release {result.Release} is published.", stop);
         if (isForAll && !result.DryRun && !call.WantsJson)
         {
             call.Screen.Line("The other regions publish it as soon as they can be reached.");
         }
 
-        return ExitCode.Ok;
+        return exit;
     }
 
     /// <summary>
@@ -123,7 +126,7 @@ internal sealed class PublishCommand : CliCommand
         };
     }
 
-    private static void NoteOthers(Invocation call, PublishResult result)
+    internal static void NoteOthers(Invocation call, PublishResult result)
     {
         foreach (var drafted in result.Others)
         {

@@ -17,6 +17,9 @@ internal sealed record PublishedRelease
     public required IReadOnlyList<ConfigurationPath> TextOnly { get; init; }
 
     public ReleasePreview? Preview { get; init; }
+
+    /// <summary>Only with --wait.</summary>
+    public ReleaseUptake? Outcome { get; init; }
 }
 
 /// <summary>Prints the result of publish and rollback: exactly what changed.</summary>
@@ -30,12 +33,12 @@ internal static class PublishReport
         }
     }
 
-    public static void Write(Invocation call, PublishResult result, string done)
+    public static void Write(Invocation call, PublishResult result, string done, ReleaseUptake? outcome = null)
     {
         Warn(call, result.Warnings);
         if (call.WantsJson)
         {
-            call.WriteJson(Document(result), OutputJson.Pretty.PublishedRelease);
+            call.WriteJson(Document(result) with { Outcome = outcome }, OutputJson.Pretty.PublishedRelease);
             return;
         }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Cli.Rollouts;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Config;
@@ -13,6 +14,7 @@ internal sealed class RollbackCommand : CliCommand
 
     private readonly Option<long?> _to = NumberOption.Create("--to", "RELEASE", "The release to go back to", min: 1);
     private readonly PublishArguments _publish = new();
+    private readonly ReleaseWait _wait = new();
 
     public RollbackCommand()
         : base("rollback", "Go back to an earlier release. This makes a new release; the history stays.")
@@ -21,6 +23,7 @@ internal sealed class RollbackCommand : CliCommand
         Add(_targets);
         Add(_to);
         _publish.AddTo(this);
+        _wait.AddTo(this);
         Add(OutputOption.TableOrJson());
     }
 
@@ -39,7 +42,11 @@ internal sealed class RollbackCommand : CliCommand
             _publish.Options(call),
             stop
         );
-        PublishReport.Write(call, result, $"Release {result.Release} is published: back to the state of release {to}.");
-        return ExitCode.Ok;
+        return await _wait.ReportAsync(
+            call,
+            result,
+            $"Release {result.Release} is published: back to the state of release {to}.",
+            stop
+        );
     }
 }

@@ -45,6 +45,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(ReleasePage))]
 [JsonSerializable(typeof(PruneResult))]
 [JsonSerializable(typeof(PinList))]
+[JsonSerializable(typeof(RolloutPage))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(Explanation))]
 [JsonSerializable(typeof(ConfigEvent))]
@@ -109,6 +110,8 @@ internal sealed partial class OutputJson : JsonSerializerContext
             {
                 new ConfigurationPathConverter(),
                 new UtcTimeConverter(),
+                new JsonStringEnumConverter<RolloutPhase>(JsonNamingPolicy.CamelCase),
+                new JsonStringEnumConverter<GateResult>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<DocumentFormat>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<ChangeKind>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<ReleaseStatus>(JsonNamingPolicy.CamelCase),

@@ -110,9 +110,15 @@ public sealed class ConfigCacheFile
     }
 
     /// <summary>Replaces the file in one step. A failure is logged; the service does not depend on it.</summary>
+    /// <remarks>A release that is still being rolled out is not known to be good, so it is not saved.</remarks>
     public void Save(SettingsSnapshot snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
+        if (snapshot.IsStaged)
+        {
+            return;
+        }
+
         if (snapshot.Masks.Count == 0 || _file.IsEncrypted || AllowClearSecrets)
         {
             _file.Write(Serialize(snapshot));

@@ -232,6 +232,14 @@ public sealed class ConfigsClient
         CancellationToken cancellationToken = default
     )
     {
+        var response = await _configs
+            .PublishAsync(PublishRequest(targets, options), cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
+        return response.ToRecord();
+    }
+
+    internal static V1.PublishRequest PublishRequest(IEnumerable<ReleaseTarget> targets, PublishOptions options)
+    {
         ArgumentNullException.ThrowIfNull(options);
         var request = new V1.PublishRequest
         {
@@ -243,10 +251,7 @@ public sealed class ConfigsClient
             IfPlan = options.IfPlan,
         };
         request.Targets.Add(targets.Select(ConfigsMapping.ToMessage));
-        var response = await _configs
-            .PublishAsync(request, cancellationToken: cancellationToken)
-            .ResponseAsync.ConfigureAwait(false);
-        return response.ToRecord();
+        return request;
     }
 
     /// <summary>

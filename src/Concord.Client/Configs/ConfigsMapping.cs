@@ -162,6 +162,7 @@ internal static class ConfigsMapping
             Author = release.Author,
             Time = DateTimeOffset.FromUnixTimeMilliseconds(release.TimeUnixMs),
             Message = release.Message,
+            Status = release.Status.Length == 0 ? null : release.Status,
             RollbackTo = release.RollbackTo == 0 ? null : release.RollbackTo,
             Items =
             [

@@ -17,6 +17,9 @@ public sealed record Release
     /// <summary>The release whose content a rollback restored. Null for a publish.</summary>
     public required long? RollbackTo { get; init; }
 
+    /// <summary>For people: "rolling out", "aborted" or "rejected by 3 instances". Otherwise null.</summary>
+    public string? Status { get; init; }
+
     public required IReadOnlyList<ReleaseItem> Items { get; init; }
 }
 

@@ -54,6 +54,7 @@ public sealed class RouteRulesFollower : IAsyncDisposable
         );
         Ready = known is null ? _subscription.FirstAttempt : Task.CompletedTask;
         _subscription.Changed += OnChanged;
+        _subscription.Renewed += _ => _saver?.Request();
 
         // Rules may have arrived before the handler was added.
         if (_subscription.Current != known)

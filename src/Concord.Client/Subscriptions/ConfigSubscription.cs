@@ -97,7 +97,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
 
     /// <summary>
     /// Raised if <see cref="Current"/> has the same content as before but another release, for instance after a
-    /// rollback.
+    /// rollback. It is also raised when the rollout of its release is completed.
     /// </summary>
     public event Action<SettingsSnapshot>? Renewed;
 
@@ -429,7 +429,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
 
     private void RaiseIfRenewed(SettingsSnapshot before, SettingsSnapshot snapshot)
     {
-        if (before.Release != snapshot.Release)
+        if (before.Release != snapshot.Release || before.IsStaged != snapshot.IsStaged)
         {
             Raise(Renewed, snapshot);
         }

@@ -50,6 +50,9 @@ public sealed class SettingsSnapshot
     /// <summary>Describes what the server could not resolve. These keys keep their text as written.</summary>
     public IReadOnlyList<string> Problems { get; }
 
+    /// <summary>This process is a canary: the release is being rolled out, and may be taken back.</summary>
+    public bool IsStaged { get; private init; }
+
     internal static SettingsSnapshot From(V1.EffectiveConfiguration full)
     {
         var settings = new Dictionary<string, string>(full.Settings.Count, StringComparer.Ordinal);
@@ -68,6 +71,7 @@ public sealed class SettingsSnapshot
         )
         {
             Masks = MasksOf(full.Settings).ToDictionary(),
+            IsStaged = full.Staged,
         };
     }
 
@@ -100,6 +104,7 @@ public sealed class SettingsSnapshot
         return new SettingsSnapshot(settings, delta.Version, delta.Release, delta.Revision, [.. delta.Problems], nulls)
         {
             Masks = masks,
+            IsStaged = delta.Staged,
         };
     }
 

@@ -39,7 +39,7 @@ internal static class AdministrationSlice
 
     private static OtherServers Others(IStore store, ICluster cluster, MemberLag lag) =>
         new(
-            cancellation => lag.MeasureAsync(() => cluster.AskOthersAsync(cancellation)),
+            cancellation => lag.MeasureAsync(() => cluster.AskOthersAsync("", cancellation)),
             answer => cluster.Tell(() => lag.AddIndex(answer())),
             () =>
             {

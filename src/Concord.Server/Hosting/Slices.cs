@@ -8,6 +8,7 @@ using Concord.Api.Native.Configs;
 using Concord.Api.Native.Identity;
 using Concord.Api.Native.Regions;
 using Concord.Api.Native.Registry;
+using Concord.Api.Native.Rollouts;
 using Concord.Api.Native.Secrets;
 using Concord.Api.Redis;
 using Concord.Http.Calls;
@@ -71,6 +72,7 @@ internal static class Slices
         services.AddRegions();
         services.AddGossip(gossip);
         services.AddRegistry(options);
+        services.AddRollouts();
         services.AddConsole();
         services.AddTelemetry(telemetry, options);
         services.AddGrpcHealthChecks().AddCheck<ReplicaHealthCheck>("");
@@ -111,6 +113,7 @@ internal static class Slices
         routes.MapRest();
         routes.MapConsole();
         app.MapConfigs(routes);
+        app.MapRollouts(routes);
     }
 
     private static HeapGuard GuardHeap(IServiceProvider services)

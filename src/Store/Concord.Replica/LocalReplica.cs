@@ -477,7 +477,10 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         }
     }
 
+    public void Answer(Func<string, ReadOnlyMemory<byte>> answer) => _engine.Network?.Answer = answer;
+
     public async Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>> AskOthersAsync(
+        string question,
         CancellationToken cancellation
     )
     {
@@ -486,13 +489,13 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             return [];
         }
 
-        // Each question blocks, so each has a thread. There are only a few members, and only a web page asks.
+        // Each question blocks, so each has a thread. There are only a few members, and questions are rare.
         return await Task.WhenAll(
                 Members
                     .Where(member => member.Id != _options.Identity.MemberId && member.Name.Length > 0)
                     .Select(member =>
                         Task.Factory.StartNew(
-                            () => (member.Name, network.Ask(new(member.Id), cancellation)),
+                            () => (member.Name, network.Ask(new(member.Id), question, cancellation)),
                             CancellationToken.None,
                             TaskCreationOptions.LongRunning,
                             TaskScheduler.Default

@@ -17,11 +17,18 @@ public interface ICluster
     /// </summary>
     void Tell(Func<ReadOnlyMemory<byte>> what);
 
+    /// <summary>As <see cref="Tell"/>, for a question that is not empty.</summary>
+    void Answer(Func<string, ReadOnlyMemory<byte>> answer);
+
     /// <summary>
     /// Asks the other members for information that is not in the store. Returns the answers by member name; null for
     /// members that have not answered when the call is cancelled.
     /// </summary>
-    Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>> AskOthersAsync(CancellationToken cancellation);
+    /// <param name="question">It must be empty unless all members know the new features.</param>
+    Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>> AskOthersAsync(
+        string question,
+        CancellationToken cancellation
+    );
 
     /// <summary>Transfers leadership to another voter and waits until it leads. Only the leader can do this.</summary>
     /// <param name="target">0 for the best successor.</param>

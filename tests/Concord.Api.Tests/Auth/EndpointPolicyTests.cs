@@ -59,6 +59,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         "concord.v1.Configs",
         "concord.v1.History",
         "concord.v1.Schemas",
+        "concord.v1.Rollouts",
         "concord.v1.Registry",
         "v3electionpb.Election",
         "v3lockpb.Lock",

@@ -68,7 +68,7 @@ public sealed partial class LayerTests
     [InlineData(
         "Concord.Configuration",
         "Concord.Configuration",
-        "Model Encryption Storage Resolution Drafts Releases Delivery Secrets Retention"
+        "Model Encryption Storage Resolution Drafts Releases Delivery Secrets Retention Rollouts"
     )]
     [InlineData(
         "Concord.Server",

@@ -52,10 +52,10 @@ public sealed class PeerNetworkTests
         await a.ExpectAsync(b.Id, PeerEvent.Connected);
 
         b.Network.Tell = static () => new byte[FrameBuffer.PayloadBytesMax + 1];
-        Assert.Null(a.Network.Ask(b.Id, Patience));
+        Assert.Null(a.Network.Ask(b.Id, "", Patience));
 
         b.Network.Tell = static () => new byte[3];
-        Assert.Equal(3, a.Network.Ask(b.Id, Patience)?.Length);
+        Assert.Equal(3, a.Network.Ask(b.Id, "", Patience)?.Length);
     }
 
     [Fact]
@@ -77,11 +77,11 @@ public sealed class PeerNetworkTests
         for (var i = 0; i < 10; i++)
         {
             using var impatient = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
-            Assert.Null(a.Network.Ask(b.Id, impatient.Token));
+            Assert.Null(a.Network.Ask(b.Id, "", impatient.Token));
         }
 
         slow.Set();
-        Assert.Equal(3, a.Network.Ask(b.Id, Patience)?.Length);
+        Assert.Equal(3, a.Network.Ask(b.Id, "", Patience)?.Length);
         Assert.InRange(answers, 1, PeerListener.InquiriesMax + 1);
     }
 

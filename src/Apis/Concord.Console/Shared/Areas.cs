@@ -13,6 +13,8 @@ public static class Areas
 
     public static Area Releases { get; } = new("Releases", "releases");
 
+    public static Area Rollouts { get; } = new("Rollouts", "rollouts");
+
     public static Area Services { get; } = new("Services", "services");
 
     public static Area Keys { get; } = new("Keys", "keys");
@@ -24,5 +26,5 @@ public static class Areas
     public static Area Audit { get; } = new("Audit", "audit");
 
     public static IReadOnlyList<Area> All { get; } =
-    [Home, Applications, Releases, Services, Keys, Cluster, Access, Audit];
+    [Home, Applications, Releases, Rollouts, Services, Keys, Cluster, Access, Audit];
 }

@@ -14,6 +14,8 @@ public sealed class ConfigChange
     internal ConfigChange(long revision, IReadOnlyList<KeyVersion> heads)
     {
         Revision = revision;
+        MovesRollout = heads.Any(RolloutKeys.IsMarker);
+        heads = [.. heads.Where(static head => !RolloutKeys.IsMarker(head))];
         Paths = [.. heads.Select(ConfigKeys.PathOfHead).OfType<ConfigPath>()];
         Applications = Paths.Select(static path => path.Application).ToHashSet();
         _scopes = [.. Paths.Select(static path => new Scope(path.Application, path.Environment))];
@@ -45,6 +47,9 @@ public sealed class ConfigChange
 
     /// <summary>Stored keys were deleted, with <c>etcdctl del</c> for example. Their content is unknown.</summary>
     public bool IsDeletion { get; }
+
+    /// <summary>The canaries of some rollout have changed. Readers without an identity are not affected.</summary>
+    internal bool MovesRollout { get; }
 
     /// <summary>False if the settings of the view have certainly not changed.</summary>
     public bool Touches(ViewSelection view) => IsReset || view.Layers.Scopes.Overlaps(_scopes);

@@ -101,6 +101,8 @@ public static class Messages
             TimeUnixMs = record.TimeUnixMs,
             Message = record.Message,
             RollbackTo = record.RollbackTo,
+            Status = record.Status ?? "",
+            HasRollout = record.HasRollout,
             Items =
             {
                 record.Items.Select(static item => new Release.Types.Item
@@ -128,6 +130,7 @@ public static class Messages
             Settings = { view.Settings.Select(Setting) },
             Release = view.Release,
             Revision = view.Revision,
+            Staged = view.IsStaged,
             Version = view.Version,
             Problems = { view.ProblemTexts() },
         };

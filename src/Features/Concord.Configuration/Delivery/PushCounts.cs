@@ -18,11 +18,15 @@ public sealed class PushCounts
     /// <summary>Records how long changes waited. Null if it is not wanted.</summary>
     public Histogram<double>? Latency { get; set; }
 
-    /// <summary>This is signalled for every report, and when instances come and go.</summary>
+    /// <summary>This is signalled for every push and report, and when instances come and go.</summary>
     public InstanceChangeSignal News { get; } = new();
+
+    /// <summary>Gets the release of each rejection. It must not block.</summary>
+    internal Action<long>? OnRejection { get; set; }
 
     public void Pushed(TimeSpan took)
     {
+        News.Tell();
         Interlocked.Increment(ref _changes);
         Latency?.Record(took.TotalSeconds);
     }
@@ -31,5 +35,9 @@ public sealed class PushCounts
     {
         Interlocked.Increment(ref report.Applied ? ref _applied : ref _rejected);
         News.Tell();
+        if (!report.Applied)
+        {
+            OnRejection?.Invoke(report.Release);
+        }
     }
 }

@@ -109,6 +109,7 @@ internal sealed class ViewGroups(
         bool MayBeOutdated(ViewGroup group) =>
             group.Refresh is not null
             || group.HasFailed
+            || change.MovesRollout
             || change.Applications.Contains(group.Key.Application)
             || change.Touches(group.View.Selection);
     }
@@ -216,7 +217,10 @@ internal sealed class ViewGroups(
             part.ForEach(one => one.Group = to);
         }
 
-        if (to.Published.Version != from.Published.Version)
+        if (
+            to.Published.Version != from.Published.Version
+            || to.Published.View.IsStaged != from.Published.View.IsStaged
+        )
         {
             changed(part);
         }

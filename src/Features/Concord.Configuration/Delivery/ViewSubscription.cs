@@ -33,6 +33,7 @@ public sealed class ViewSubscription(
     private volatile bool _isRefused;
     private volatile bool _hasEnded;
     private volatile SentSecrets? _secrets;
+    private bool _sentStaged;
 
     public WatchConnection Connection => connection;
 
@@ -127,7 +128,7 @@ public sealed class ViewSubscription(
             return new WatchEvent.Refusal(refusal);
         }
 
-        if (_isAnswered && _sentVersion == published.Version)
+        if (_isAnswered && _sentVersion == published.Version && _sentStaged == published.View.IsStaged)
         {
             return null;
         }
@@ -140,6 +141,7 @@ public sealed class ViewSubscription(
         var next = published.From(_sentVersion);
         _isAnswered = true;
         _sentVersion = published.Version;
+        _sentStaged = published.View.IsStaged;
         SentRelease = published.View.Release;
         return next;
     }

@@ -25,6 +25,7 @@ internal static class WatchEventProto
             Version = delta.View.Version,
             Release = delta.View.Release,
             Revision = delta.View.Revision,
+            Staged = delta.View.IsStaged,
             Set = { delta.Changes.Set.Select(Messages.Setting) },
             Removed = { delta.Changes.Removed },
             Problems = { delta.View.ProblemTexts() },

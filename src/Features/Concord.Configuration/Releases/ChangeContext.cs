@@ -61,6 +61,11 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
         set;
     }
 
+    /// <summary>
+    /// A policy demands the rollout of the request, so its steps may be skipped only in an emergency.
+    /// </summary>
+    public bool RequiresRollout { get; set; }
+
     public IReadOnlyList<Comparison> Comparisons => _comparisons;
 
     public IReadOnlyList<Operation> Writes => _writes;

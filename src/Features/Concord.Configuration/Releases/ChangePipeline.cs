@@ -34,7 +34,7 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
                 new HiddenReferenceValidator(),
                 new SchemaValidator(),
             ],
-            Policies: [new SeenPlanPolicy(), new OwnDraftsPolicy(), new SecretsPolicy()]
+            Policies: [new SeenPlanPolicy(), new OwnDraftsPolicy(), new SecretsPolicy(), new RolloutPolicy()]
         );
 
     public ChangePipeline With(IChangePolicy policy) => this with { Policies = [.. Policies, policy] };

@@ -96,6 +96,11 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 state.Rights.RequirePublishSome(target);
             }
 
+            if (request.Rollout is not null)
+            {
+                store.RequireNewFeatures("Rollouts");
+            }
+
             var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow());
             var transaction = Pipeline.Run(context, spelled);
             (warnings, withSecrets) = (context.Warnings, context.ReachesSecrets ? context.Change : null);

@@ -43,7 +43,13 @@ public static class ReleaseEncoder
         {
             var head = new ConfigHead(number, document.After?.Format ?? default, document.After is null);
             yield return new PutOperation(ConfigKeys.Content(document.Path, number), Content(document).Encode());
-            yield return new PutOperation(ConfigKeys.Head(document.Path), Records.Encode(head));
+
+            // The heads of a rollout move when it is completed.
+            if (context.Request.Rollout is null)
+            {
+                yield return new PutOperation(ConfigKeys.Head(document.Path), Records.Encode(head));
+            }
+
             if (document.Draft is { } draft)
             {
                 yield return Delete(draft);

@@ -186,9 +186,20 @@ public sealed class ReleaseHistory(ConfigStore store)
     private static ReleaseRecord Visible(ConfigState state, ReleaseRecord record)
     {
         var items = record.Items.Where(item => state.Rights.MayRead(item.ConfigPath)).ToList();
-        return items.Count == record.Items.Count ? record
-            : items.Count > 0 ? record with { Items = items }
-            : record with { Items = items, Author = "", Message = "" };
+        var hasRollout = state.Store.Get(RolloutKeys.Record(record.Number).Span) is not null;
+        return items.Count > 0
+            ? record with
+            {
+                Items = items,
+                Status = state.StatusOf(record.Number),
+                HasRollout = hasRollout,
+            }
+            : record with
+            {
+                Items = items,
+                Author = "",
+                Message = "",
+            };
     }
 
     private static List<long> Numbers(ConfigState state, string application, string environment, long before, int most)

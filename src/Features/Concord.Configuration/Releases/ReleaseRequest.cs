@@ -1,3 +1,5 @@
+using Concord.Configuration.Model;
+
 namespace Concord.Configuration.Releases;
 
 /// <summary>What a client says about the release that it wants to make.</summary>
@@ -16,4 +18,7 @@ public sealed record ReleaseRequest(
 {
     /// <summary>A dry run also returns a <see cref="ReleasePreview"/>.</summary>
     public bool WithPreview { get; init; }
+
+    /// <summary>Null gives the release to all instances at once.</summary>
+    public RolloutPlan? Rollout { get; init; }
 }

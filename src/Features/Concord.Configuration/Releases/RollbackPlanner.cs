@@ -40,6 +40,12 @@ internal static class RollbackPlanner
         }
 
         TargetCheck.Require(targets, state);
+
+        // The heads do not show a staged release, so there would seem to be nothing to roll back.
+        RolloutPolicy.RequireNoRollout(
+            state,
+            targets.Select(static one => new Scope(one.Application, one.Environment))
+        );
         var changes = targets
             .SelectMany(target =>
                 state

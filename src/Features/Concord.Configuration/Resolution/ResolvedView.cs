@@ -86,6 +86,9 @@ public sealed class ResolvedView
 
     public long Revision => Layers.Revision;
 
+    /// <summary>Its release is being rolled out, and may be taken back.</summary>
+    public bool IsStaged => Key.Staged != 0 && Key.Staged == Release;
+
     /// <summary>
     /// Equal versions have equal settings, and null is not equal to an empty text. It is the <see cref="TextVersion"/>
     /// and, if there are nulls, 8 more digits for their keys.
@@ -122,12 +125,19 @@ public sealed class ResolvedView
         bool withoutHidden = false
     )
     {
-        state = state.After(key.Release);
+        state = state.After(key.ShownRelease);
         return Merge(state, key, ViewLayers.Of(state, key), maySee, isForeign, withoutHidden);
     }
 
     internal static ResolvedView Of(ConfigState state, ViewSelection selection) =>
-        Merge(state.After(selection.Key.Release), selection.Key, selection.Layers, null, null, withoutHidden: false);
+        Merge(
+            state.After(selection.Key.ShownRelease),
+            selection.Key,
+            selection.Layers,
+            null,
+            null,
+            withoutHidden: false
+        );
 
     /// <summary>The view with the values of its secrets; this object if it has none. It keeps the version of the masks,
     /// because people could test guesses against a hash of the values.</summary>

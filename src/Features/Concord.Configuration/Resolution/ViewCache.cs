@@ -92,7 +92,7 @@ internal sealed class ViewCache(MemoryAccount memory)
         }
     }
 
-    private static ViewKey FamilyOf(ViewKey key) => key.With(Labels.Empty);
+    private static ViewKey FamilyOf(ViewKey key) => key.With(Labels.Empty).WithStaged(0);
 
     /// <returns>False if another resolution of the view is cached that is at least as new.</returns>
     private bool TryRemoveOlder(CachedView view)

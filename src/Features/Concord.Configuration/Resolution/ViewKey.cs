@@ -10,16 +10,25 @@ namespace Concord.Configuration.Resolution;
 /// </summary>
 public sealed class ViewKey : IEquatable<ViewKey>
 {
-    public ViewKey(string application, string environment, IReadOnlyList<string> names, Labels labels, long release = 0)
+    public ViewKey(
+        string application,
+        string environment,
+        IReadOnlyList<string> names,
+        Labels labels,
+        long release = 0,
+        long staged = 0
+    )
     {
         Application = application;
         Environment = environment;
         Names = names;
         Labels = labels;
         Release = release;
+        Staged = staged;
         Text =
             $"{application}/{environment}/{string.Join('+', names)}@{labels.Text}"
-            + $"{(release == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"#{release}"))}";
+            + $"{(release == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"#{release}"))}"
+            + (staged == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"~{staged}"));
     }
 
     public string Application { get; }
@@ -35,6 +44,14 @@ public sealed class ViewKey : IEquatable<ViewKey>
     /// The view shows the state after this release and ignores later ones. 0 follows the newest release.
     /// </summary>
     public long Release { get; }
+
+    /// <summary>
+    /// The release that is being rolled out, if this is the view of its canaries. No request can set it.
+    /// </summary>
+    public long Staged { get; }
+
+    /// <summary>The release after which the state is read; 0 for what is published.</summary>
+    public long ShownRelease => Math.Max(Release, Staged);
 
     public string Text { get; }
 
@@ -127,7 +144,10 @@ public sealed class ViewKey : IEquatable<ViewKey>
         );
 
     public ViewKey With(Labels labels) =>
-        labels.Equals(Labels) ? this : new(Application, Environment, Names, labels, Release);
+        labels.Equals(Labels) ? this : new(Application, Environment, Names, labels, Release, Staged);
+
+    internal ViewKey WithStaged(long staged) =>
+        staged == Staged ? this : new(Application, Environment, Names, Labels, Release, staged);
 
     public bool Equals(ViewKey? other) => other is not null && Text == other.Text;
 

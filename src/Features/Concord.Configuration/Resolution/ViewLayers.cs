@@ -72,7 +72,7 @@ public sealed class ViewLayers
     internal static ViewLayers Of(ConfigState now, ViewKey key)
     {
         var layers = new ViewLayers(key);
-        var state = now.After(key.Release);
+        var state = now.After(key.ShownRelease);
         layers.AddImports(state);
         foreach (var name in key.Names)
         {

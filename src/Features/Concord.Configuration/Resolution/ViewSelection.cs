@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 
@@ -9,10 +10,23 @@ namespace Concord.Configuration.Resolution;
 /// </summary>
 public sealed class ViewSelection
 {
+    private readonly Variant _stable;
+
+    /// <summary>Null unless a rollout changes a scope of the view. There is at most one.</summary>
+    private readonly (StagedRelease Staged, Variant Variant)? _rollout;
+
     internal ViewSelection(ConfigState state, ConfigQuery query)
     {
-        Layers = ViewLayers.Of(state, query.Key);
-        Key = query.Key.With(LabelsOf(query));
+        _stable = Variant.Of(state, query.Key.WithStaged(0));
+        if (
+            query.Key.Release == 0
+            && _stable.Layers.Scopes.Select(state.StagedIn).FirstOrDefault(static one => one is not null) is { } staged
+        )
+        {
+            _rollout = (staged, Variant.Of(state, query.Key.WithStaged(staged.Release)));
+        }
+
+        (Key, Layers) = VariantFor(query);
         Environment = state.Spelled(Key.Application, Key.Environment);
         Version = SourceVersion.Of(state, Key, Layers);
     }
@@ -45,10 +59,27 @@ public sealed class ViewSelection
     internal string Environment { get; }
 
     /// <summary>The <see cref="Key"/> for a query that differs from this one only in labels and instance.</summary>
-    internal ViewKey KeyFor(ConfigQuery query) => Key.With(LabelsOf(query));
+    internal ViewKey KeyFor(ConfigQuery query) => VariantFor(query).KeyFor(query.Key.Labels);
 
     /// <summary>True if such a query gets this same view.</summary>
     internal bool Serves(ConfigQuery query) => KeyFor(query).Equals(Key);
 
-    private Labels LabelsOf(ConfigQuery query) => query.Key.Labels.Only(Layers.AskedLabels);
+    private Variant VariantFor(ConfigQuery query) =>
+        _rollout is var (staged, variant)
+        && query.Instance is { } instance
+        && staged.Canaries.Contains(CanarySet.KeyOf(staged.Release, instance.Id))
+            ? variant
+            : _stable;
+
+    /// <summary>The stable or the staged side of the view. Their overlays may ask for different labels.</summary>
+    private readonly record struct Variant(ViewKey Key, ViewLayers Layers)
+    {
+        public static Variant Of(ConfigState state, ViewKey key)
+        {
+            var layers = ViewLayers.Of(state, key);
+            return new(key.With(key.Labels.Only(layers.AskedLabels)), layers);
+        }
+
+        public ViewKey KeyFor(Labels labels) => Key.With(labels.Only(Layers.AskedLabels));
+    }
 }

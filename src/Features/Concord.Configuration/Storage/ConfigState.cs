@@ -118,7 +118,10 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         return after;
     }
 
-    /// <summary>The state after an earlier release; this state for 0. Drafts are always the present ones.</summary>
+    /// <summary>
+    /// The state after a release, even one that is still being rolled out. 0 is what is published for everybody. Drafts
+    /// are always the present ones.
+    /// </summary>
     public ConfigState After(long release) =>
         release == _release ? this : new(store, caches, rights) { _release = release, Checkpoint = Checkpoint };
 
@@ -164,6 +167,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         Items(ConfigKeys.AllHeads)
             .Select(ConfigKeys.PathOfHead)
             .OfType<ConfigPath>()
+            .Concat(this.StagedPaths())
             .Where(static path => path.IsImports);
 
     /// <summary>The applications in which the caller may see something published or drafted, in order.</summary>
@@ -222,6 +226,16 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             .Select(AsItWas)
             .OfType<PublishedHead>()
             .ToList();
+        if (_release != 0 && this.StagedHeads(new(application, environment), _release) is [_, ..] staged)
+        {
+            heads =
+            [
+                .. staged
+                    .UnionBy(heads, static head => head.Path)
+                    .OrderBy(static head => head.Path.Text, StringComparer.Ordinal),
+            ];
+        }
+
         var stored = heads.Count;
         if (_plannedIn?.Contains((application, environment)) == true)
         {

@@ -76,6 +76,13 @@ public sealed class ImportIndex
 
         // The state after an earlier release has the earlier lists, but the index advances to the last release.
         ConfigState[] states = state.After(0) is var newest && newest != state ? [state, newest] : [state];
+
+        // The end of a rollout is no release, so its lists are indexed while they are staged.
+        if ((_unread is not null || _release < release) && state.ActiveRollouts().Count > 0)
+        {
+            states = [.. states, state.After(release)];
+        }
+
         while (_unread?.TryPeek(out var list) == true)
         {
             Add(_importing, states, [list]);

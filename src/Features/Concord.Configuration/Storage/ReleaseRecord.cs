@@ -19,6 +19,15 @@ public sealed record ReleaseRecord(
     /// <see cref="ConfigLimits.MergedKeys"/> and the other fixed limits of a view.
     /// </summary>
     public bool LimitsViews { get; init; }
+
+    /// <summary>
+    /// See <see cref="RolloutRecords.StatusOf"/>. The history adds it, because a record never changes.
+    /// </summary>
+    [JsonIgnore]
+    public string? Status { get; init; }
+
+    [JsonIgnore]
+    public bool HasRollout { get; init; }
 }
 
 /// <param name="PreviousRelease">The release that the configuration was at before; 0 if it was new.</param>

@@ -47,6 +47,9 @@ internal sealed record PeerHello(
     /// <summary>The sender's gossip address. Empty if it does not gossip or its version lacks this field.</summary>
     public string GossipAddress { get; init; } = "";
 
+    /// <summary>What an inquiry asks for. Empty asks for what the member always tells.</summary>
+    public string Question { get; init; } = "";
+
     /// <summary>
     /// A name and some addresses are far smaller. The sender is not identified before this frame, and hundreds may
     /// connect at once.
@@ -69,6 +72,11 @@ internal sealed record PeerHello(
         writer.Text(Name);
         writer.Texts(PeerUrls);
         writer.Text(GossipAddress);
+        if (Question.Length > 0)
+        {
+            writer.Text(Question);
+        }
+
         output.End();
     }
 
@@ -94,7 +102,11 @@ internal sealed record PeerHello(
             reader.Text(),
             reader.Texts()
         );
-        return reader.HasMore ? hello with { GossipAddress = reader.Text() } : hello;
+        return hello with
+        {
+            GossipAddress = reader.HasMore ? reader.Text() : "",
+            Question = reader.HasMore ? reader.Text() : "",
+        };
     }
 }
 

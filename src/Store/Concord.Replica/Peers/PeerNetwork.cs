@@ -67,6 +67,9 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     /// </summary>
     public Func<ReadOnlyMemory<byte>> Tell { get; set; } = static () => default;
 
+    /// <summary>As <see cref="Tell"/>, for an inquiry with a question.</summary>
+    public Func<string, ReadOnlyMemory<byte>> Answer { get; set; } = static _ => default;
+
     /// <summary>The traffic with the members that messages are sent to now.</summary>
     public IReadOnlyList<PeerTraffic> Traffic => [.. _senders.Keys.Order().Select(TrafficOf)];
 
@@ -167,7 +170,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
     /// <summary>Asks another member for data that is in no log. Blocks until it has answered.</summary>
     /// <returns>Null if the member does not answer. Empty if its version does not know the question, which can happen
     /// during an update.</returns>
-    public ReadOnlyMemory<byte>? Ask(MemberId member, CancellationToken cancellation)
+    public ReadOnlyMemory<byte>? Ask(MemberId member, string question, CancellationToken cancellation)
     {
         if (!_senders.TryGetValue(member, out var sender) || !sender.IsConnected)
         {
@@ -179,7 +182,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
             return ReadOnlyMemory<byte>.Empty;
         }
 
-        var hello = _options.HelloTo(member, PeerConnectionKind.Inquiry) with { PeerUrls = [] };
+        var hello = _options.HelloTo(member, PeerConnectionKind.Inquiry) with { PeerUrls = [], Question = question };
         foreach (var url in AddressesOf(member))
         {
             try
@@ -244,7 +247,8 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
                 return null;
             case PeerConnectionKind.Inquiry:
                 // Clients decide how long the answer is. If it does not fit, this member counts as silent.
-                if (Tell() is { Length: <= FrameBuffer.PayloadBytesMax } told)
+                var told = hello.Question.Length == 0 ? Tell() : Answer(hello.Question);
+                if (told.Length <= FrameBuffer.PayloadBytesMax)
                 {
                     answer.Begin();
                     answer.Write(told.Span);

@@ -157,6 +157,16 @@ internal static class WaysInData
             Pinned = true,
         }),
         ["concord.v1.History/ListPins"] = ("grep", static _ => new ListPinsRequest()),
+        ["concord.v1.Rollouts/StartRollout"] = ("p", static _ => new StartRolloutRequest
+        {
+            Publish = new() { Targets = { ShopTarget }, DryRun = true },
+        }),
+        ["concord.v1.Rollouts/GetOutcome"] = ("rep", static _ => new GetOutcomeRequest { Release = 1 }),
+        ["concord.v1.Rollouts/ListRollouts"] = ("grep", static _ => new ListRolloutsRequest()),
+
+        // Every user may learn that there is no such rollout. RolloutRightsTests has one.
+        ["concord.v1.Rollouts/GetRollout"] = ("grep", static _ => new GetRolloutRequest { Release = 1 }),
+        ["concord.v1.Rollouts/ControlRollout"] = ("grep", static _ => new ControlRolloutRequest { Release = 1 }),
         ["concord.v1.Configs/Rollback"] = ("p", static _ => new RollbackRequest
         {
             ToRelease = 1,
@@ -249,6 +259,19 @@ internal static class WaysInData
         ),
         ["GetSchema"] = ("rep", "", null),
         ["CheckSchema"] = ("rep", "", null),
+        ["StartRollout"] = (
+            "p",
+            "",
+            """{"publish":{"targets":[{"application":"shop","environment":"prod"}],"dryRun":true}}"""
+        ),
+        ["GetOutcome"] = ("rep", "", null),
+        ["ListRollouts"] = ("grep", "", null),
+        ["GetRollout"] = ("grep", "", null),
+        ["PauseRollout"] = ("grep", "", null),
+        ["ResumeRollout"] = ("grep", "", null),
+        ["PromoteRollout"] = ("grep", "", null),
+        ["CompleteRollout"] = ("grep", "", null),
+        ["AbortRollout"] = ("grep", "", null),
         ["ListReleases"] = ("grep", "", null),
         ["GetRelease"] = ("grep", "", null),
         ["Prune"] = ("", "", """{"application":"shop","keep":1,"dryRun":true}"""),

@@ -230,6 +230,7 @@ internal sealed record ReleaseBody(
     DateTimeOffset Time,
     string Message,
     long RollbackTo,
+    [property: Description("Set if it is being rolled out, was aborted, or was rejected by instances.")] string? Status,
     IReadOnlyList<ReleaseItemBody> Items
 )
 {
@@ -241,6 +242,7 @@ internal sealed record ReleaseBody(
             DateTimeOffset.FromUnixTimeMilliseconds(record.TimeUnixMs),
             record.Message ?? "",
             record.RollbackTo,
+            record.Status,
             record
                 .Items.Select(static item => new ReleaseItemBody(
                     ConfigurationName.Of(item.ConfigPath),

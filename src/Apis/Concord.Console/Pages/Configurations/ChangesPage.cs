@@ -1,5 +1,6 @@
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
+using Concord.WebConsole.Pages.Rollouts;
 using Concord.WebConsole.Shared;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -88,10 +89,10 @@ internal static class ChangesPage
             throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its changes."));
         }
 
-        PublishResponse release;
+        string result;
         try
         {
-            release = await visit.Configs.PublishAsync(request, cancellationToken: visit.Aborted);
+            result = await RolloutsPage.PublishAsync(visit, request);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
@@ -113,7 +114,7 @@ internal static class ChangesPage
             return;
         }
 
-        await visit.GoTo(Link.Release(release.Release));
+        await visit.GoTo(result);
     }
 
     private static PublishRequest Request(string application, string environment) =>

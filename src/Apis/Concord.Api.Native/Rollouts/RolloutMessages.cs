@@ -1,0 +1,126 @@
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
+using Concord.Protocol.V1;
+
+namespace Concord.Api.Native.Rollouts;
+
+/// <summary>Rollouts as gRPC carries them. The enums have the same numbers on both sides.</summary>
+internal static class RolloutMessages
+{
+    public static RolloutPlan Plan(RolloutSpec spec) =>
+        RolloutPlan.From(
+            spec.Strategy,
+            new(
+                spec.Steps,
+                spec.BakeMs,
+                spec.TimeoutMs,
+                spec.TolerancePercent,
+                spec.Service,
+                [.. spec.Gates.Select(Gate)]
+            )
+        );
+
+    public static RolloutSpec Spec(RolloutPlan plan) =>
+        new()
+        {
+            Steps = { plan.Steps },
+            BakeMs = plan.BakeMs,
+            TimeoutMs = plan.TimeoutMs,
+            TolerancePercent = plan.TolerancePercent,
+            Service = plan.Service,
+            Gates = { plan.Gates.Select(Gate) },
+        };
+
+    public static RolloutStatus Status(Rollout rollout) =>
+        new()
+        {
+            Release = rollout.Release,
+            StableRelease = rollout.StableRelease,
+            Plan = Spec(rollout.Plan),
+            Configurations = { rollout.ConfigPaths().Select(Messages.Id) },
+            Author = rollout.Author,
+            Message = rollout.Message,
+            State = (RolloutStatus.Types.State)rollout.State,
+            Reason = rollout.Reason,
+            StartedUnixMs = rollout.StartedUnixMs,
+            EndedUnixMs = rollout.EndedUnixMs,
+            Steps = { rollout.Steps.Select(Step) },
+            Passed = rollout.Passed,
+            BakedMs = rollout.BakedMs,
+            Instances = new()
+            {
+                Applied = rollout.Instances.Applied,
+                Pending = rollout.Instances.Pending,
+                Rejected = rollout.Instances.Rejected,
+                Disconnected = rollout.Instances.Disconnected,
+                Stable = rollout.Instances.Stable,
+            },
+            Gates = { rollout.Gates.Select(Reading) },
+            RevertedBy = rollout.RevertedBy,
+        };
+
+    public static GetOutcomeResponse Outcome(DeliveryOutcome outcome) =>
+        new()
+        {
+            Applied = outcome.Applied,
+            Rejected = outcome.Rejected,
+            Pending = outcome.Pending,
+            Delivered = outcome.Delivered,
+            Superseded = outcome.Superseded,
+            Rejections = { outcome.Rejections.Select(Finding) },
+            Silent = { outcome.Silent },
+        };
+
+    private static RemoteGate Gate(RolloutSpec.Types.Gate gate) =>
+        new(gate.Url, gate.Query, gate.HasMin ? gate.Min : null, gate.HasMax ? gate.Max : null);
+
+    private static RolloutSpec.Types.Gate Gate(RemoteGate gate) =>
+        gate switch
+        {
+            { Min: { } min } => new()
+            {
+                Url = gate.Url,
+                Query = gate.Query,
+                Min = min,
+            },
+            { Max: { } max } => new()
+            {
+                Url = gate.Url,
+                Query = gate.Query,
+                Max = max,
+            },
+            _ => new() { Url = gate.Url },
+        };
+
+    private static RolloutStatus.Types.Step Step(BegunStep step) =>
+        new()
+        {
+            StartedUnixMs = step.StartedUnixMs,
+            Canaries = step.Canaries,
+            Fleet = step.Fleet,
+        };
+
+    private static RolloutStatus.Types.Gate Reading(GateReading gate)
+    {
+        var message = new RolloutStatus.Types.Gate
+        {
+            Name = gate.Name,
+            Verdict = (RolloutStatus.Types.Verdict)gate.Verdict,
+            Limit = gate.Limit,
+            Summary = gate.Summary,
+            Findings = { gate.Findings.Select(Finding) },
+            Samples = { gate.Samples.Select(Sample) },
+        };
+        if (gate.Value is { } value)
+        {
+            message.Value = value;
+        }
+
+        return message;
+    }
+
+    private static RolloutStatus.Types.Sample Sample(GateSample one) =>
+        new() { TimeUnixMs = one.TimeUnixMs, Value = one.Value };
+
+    private static InstanceFinding Finding(Finding one) => new() { Instance = one.Instance, Reason = one.Reason };
+}

@@ -1,0 +1,48 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Rollouts;
+using Concord.Registry;
+using Concord.Registry.Model;
+using Concord.Registry.Views;
+using Concord.Store;
+
+namespace Concord.Api.Native.Rollouts;
+
+/// <summary>Joins two features that do not know each other.</summary>
+internal sealed class RolloutRegistry(RegistryStore registry) : IRolloutRegistry
+{
+    /// <summary>The start of a rollout and the state of an instance are dated by different members.</summary>
+    private const long ClockSkewMs = 5_000;
+
+    public (long Count, long Revision) VersionOf(string service) => ServiceVersion.Of(registry.View(), service);
+
+    public IEnumerable<RegisteredInstance> InstancesOf(string service, long sinceRevision, long sinceUnixMs) =>
+        from one in registry.State().Instances(service)
+        let isNew = one.Revision > sinceRevision && one.Record.StateSinceUnixMs >= sinceUnixMs - ClockSkewMs
+        select new RegisteredInstance(
+            [.. HostsOf(one).Distinct()],
+            [.. one.Record.Endpoints.Select(static endpoint => endpoint.Authority)],
+            one.Record.Zone,
+            one.Record.State.IsHealthy(),
+            one.Record.State == InstanceState.Critical && isNew
+                ? new Finding(one.Id, one.Record.Reason, [], service)
+                : null
+        );
+
+    public bool MaySee(RequestContext? caller, string service) =>
+        caller is null || registry.For(caller).State().Rights.MaySee(service);
+
+    /// <summary>The default id of a registration is HOST-PORT.</summary>
+    private static IEnumerable<string> HostsOf(RegistryInstance one)
+    {
+        yield return one.Id;
+        yield return one.Record.Node ?? one.Id;
+        foreach (var endpoint in one.Record.Endpoints)
+        {
+            yield return endpoint.Host;
+            if (one.Id.EndsWith($"-{endpoint.Port}", StringComparison.Ordinal))
+            {
+                yield return one.Id[..one.Id.LastIndexOf('-')];
+            }
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using System.Net.Sockets;
+using Concord.Admission;
+using Concord.Api.Native.Configs;
+using Concord.Api.Native.Rpc;
+using Concord.Checks;
+using Concord.Configuration.Rollouts;
+using Concord.Store;
+
+namespace Concord.Api.Native.Rollouts;
+
+/// <summary>Registers rollouts. They need the configuration centre and the registry.</summary>
+public static class RolloutsSlice
+{
+    public static IServiceCollection AddRollouts(this IServiceCollection services)
+    {
+        services.AddSingleton<IRolloutRegistry, RolloutRegistry>();
+        services.AddSingleton(static all => new GateClient(() => Handler(all.GetRequiredService<CheckTargets>())));
+        services.AddSingleton<ClusterCensus>();
+        services.AddSingleton<ReleaseOutcomes>();
+        services.AddHostedService(static all => all.GetRequiredService<ReleaseOutcomes>());
+        services.AddHostedService<RolloutDriver>();
+        services.AddSingleton<RolloutAccess>();
+        services.AddSingleton<RolloutsService>();
+        services
+            .AddGrpc()
+            .AddServiceOptions<RolloutsService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
+        return services.ConfigureHttpJsonOptions(static json =>
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, RolloutRestJson.Default)
+        );
+    }
+
+    public static void MapRollouts(this WebApplication app, LazyRoutes routes)
+    {
+        var read = EndpointPolicy.User with { Work = WorkClass.ConfigRead, IsReadOnly = true };
+        routes.AddGrpc<RolloutsService>(
+            "concord.v1.Rollouts",
+            method =>
+                method switch
+                {
+                    "GetRollout" or "ListRollouts" or "GetOutcome" => read,
+                    "StartRollout" or "ControlRollout" => EndpointPolicy.User with { Work = WorkClass.ConfigEdit },
+                    _ => null,
+                },
+            unknown: EndpointPolicy.User
+        );
+        app.Services.GetRequiredService<ICluster>().Answer(app.Services.GetRequiredService<ClusterCensus>().Answer);
+    }
+
+    /// <summary>Users name the addresses of gates, so the rules for the targets of health checks apply.</summary>
+    private static SocketsHttpHandler Handler(CheckTargets targets) =>
+        new()
+        {
+            AllowAutoRedirect = false,
+            UseCookies = false,
+            UseProxy = false,
+            ConnectCallback = async (to, cancellation) =>
+                new NetworkStream(
+                    await targets.ConnectAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation),
+                    ownsSocket: true
+                ),
+        };
+}
+
+/// <summary>Gives rollouts to a request, with the rights of its caller.</summary>
+public sealed class RolloutAccess(
+    ConfigAccess access,
+    ReleaseOutcomes outcomes,
+    IRolloutRegistry registry,
+    GateClient gates
+)
+{
+    public ConfigRollouts For(HttpContext http) =>
+        new(access.Store(http), access.Releases(http), outcomes, registry, gates);
+}

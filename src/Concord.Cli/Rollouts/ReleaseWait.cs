@@ -1,0 +1,130 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Concord.Cli.Config;
+using Concord.Cli.Output;
+using Concord.Client;
+using Concord.Client.Configs;
+
+namespace Concord.Cli.Rollouts;
+
+/// <summary><c>--wait</c> of publish and rollback: follows a release until the instances have answered.</summary>
+internal sealed class ReleaseWait
+{
+    private readonly Option<bool> _wait = new("--wait")
+    {
+        Description = "Wait until the connected instances have applied it. The exit code is 1 if one rejects it",
+    };
+
+    private readonly Option<TimeSpan?> _timeout = TimeOption.Create(
+        "--wait-timeout",
+        "How long --wait waits before it ends with the exit code 5. Default: 30s"
+    );
+
+    public void AddTo(Command command)
+    {
+        command.Add(_wait);
+        command.Add(_timeout);
+    }
+
+    /// <summary>
+    /// Prints the release, and then its outcome if that was asked for. JSON has both in one document.
+    /// </summary>
+    public async Task<ExitCode> ReportAsync(Invocation call, PublishResult result, string done, CancellationToken stop)
+    {
+        var waits = call.Get(_wait) && !result.DryRun;
+        if (!waits || !call.WantsJson)
+        {
+            PublishReport.Write(call, result, done);
+        }
+
+        if (!waits)
+        {
+            return ExitCode.Ok;
+        }
+
+        var outcome = await FollowAsync(call, result.Release, stop);
+        if (call.WantsJson)
+        {
+            PublishReport.Write(call, result, done, outcome);
+        }
+        else
+        {
+            Write(call.Screen, result.Release, outcome);
+        }
+
+        return outcome.Rejected > 0 ? ExitCode.Failure
+            : IsSettled(outcome) ? ExitCode.Ok
+            : ExitCode.Unavailable;
+    }
+
+    private async Task<ReleaseUptake> FollowAsync(Invocation call, long release, CancellationToken stop)
+    {
+        var (started, limit) = (call.Host.Time.GetTimestamp(), call.Get(_timeout) ?? TimeSpan.FromSeconds(30));
+        var shown = "";
+        try
+        {
+            await foreach (
+                var outcome in Polling.EachAsync(call, () => call.Client.Rollouts.GetOutcomeAsync(release, stop), stop)
+            )
+            {
+                if (IsSettled(outcome) || call.Host.Time.GetElapsedTime(started) >= limit)
+                {
+                    return outcome;
+                }
+
+                if (Counts(outcome) is var line && line != shown)
+                {
+                    call.ErrorScreen.Line(Ink.Dim($"  {shown = line}"));
+                }
+            }
+        }
+        catch (ConcordException error)
+        {
+            throw new CommandException(
+                ExitCode.Unavailable,
+                $"Release {release} is published, but its outcome is not known: {error.Message}",
+                "See 'concord config instances'."
+            );
+        }
+
+        throw new UnreachableException();
+    }
+
+    private static bool IsSettled(ReleaseUptake outcome) => outcome is { Pending: 0, Silent.Count: 0 };
+
+    private static void Write(Screen screen, long release, ReleaseUptake outcome)
+    {
+        if (outcome.Rejected > 0)
+        {
+            screen.Line(new Ink($"Release {release} was rejected", Palette.Problem), $": {Counts(outcome)}.");
+            RolloutReport.Reasons(screen, outcome.Rejections);
+            screen.Line("It is still published. Correct it, or go back with 'concord config rollback'.");
+        }
+        else if (!IsSettled(outcome))
+        {
+            screen.Line(new Ink("The wait has timed out", Palette.Warning), $": {Counts(outcome)}.");
+        }
+        else
+        {
+            screen.Line(
+                outcome is { Applied: 0, Delivered: 0, Superseded: 0 }
+                    ? "It changes the settings of no connected instance."
+                    : $"Instances: {Counts(outcome)}."
+            );
+        }
+    }
+
+    private static string Counts(ReleaseUptake outcome)
+    {
+        (int Count, string What)[] counts =
+        [
+            (outcome.Rejected, "rejected"),
+            (outcome.Pending, "pending"),
+            (outcome.Delivered, "delivered without a report"),
+            (outcome.Superseded, "on a later release"),
+        ];
+        var parts = counts.Where(static one => one.Count > 0).Select(static one => $"{one.Count} {one.What}");
+        var silent = outcome.Silent.Select(static member => $"no answer from member {Visible.Of(member)}");
+        return string.Join(", ", [$"{outcome.Applied} applied", .. parts, .. silent]);
+    }
+}

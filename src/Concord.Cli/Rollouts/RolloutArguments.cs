@@ -1,0 +1,116 @@
+using System.CommandLine;
+using System.Globalization;
+using Concord.Client.Configs;
+
+namespace Concord.Cli.Rollouts;
+
+/// <summary>The options for the steps and gates of a rollout.</summary>
+internal sealed class RolloutArguments
+{
+    private readonly Option<string?> _strategy = Text(
+        "--strategy",
+        "NAME",
+        "canary (10,50,100 with 5m each; the default), linear (20% every 5m), all-at-once (watched for 10m) "
+            + "or quick (10,50,100 with 10s each)"
+    );
+    private readonly Option<string?> _steps = Text(
+        "--steps",
+        "STEP,…",
+        "Percentages, labels (track=canary), zone:NAME or instance:HOST+HOST. The last step is always 100"
+    );
+    private readonly Option<TimeSpan?> _bake = TimeOption.Create("--bake", "How long all gates must pass in each step");
+    private readonly Option<TimeSpan?> _timeout = TimeOption.Create(
+        "--gate-timeout",
+        "How long canaries may take to apply the release, and a gate may have no data. Default: 2m"
+    );
+    private readonly Option<long?> _tolerate = NumberOption.Create(
+        "--tolerate",
+        "PERCENT",
+        "The share of the canaries that may disconnect or become unhealthy. Default: 0"
+    );
+    private readonly Option<string?> _service = Text(
+        "--service",
+        "NAME",
+        "The service whose health counts. Default: the application"
+    );
+    private readonly Option<string?> _prometheus = Text("--prometheus", "URL", "The Prometheus that answers --query");
+    private readonly Option<string?> _query = Text(
+        "--query",
+        "PROMQL",
+        "A gate with --max or --min. $canaries and $stable become regular expressions for the instances"
+    );
+    private readonly Option<string?> _max = Text("--max", "NUMBER", "Abort if the query gives more");
+    private readonly Option<string?> _min = Text("--min", "NUMBER", "Abort if the query gives less");
+    private readonly Option<string?> _webhook = Text("--webhook", "URL", "A gate that must answer {\"pass\": true}");
+
+    public void AddTo(Command command)
+    {
+        Option[] options =
+        [
+            _strategy,
+            _steps,
+            _bake,
+            _timeout,
+            _tolerate,
+            _service,
+            _prometheus,
+            _query,
+            _max,
+            _min,
+            _webhook,
+        ];
+        Array.ForEach(options, command.Add);
+    }
+
+    public RolloutOptions Options(Invocation call) =>
+        new()
+        {
+            Strategy = call.Get(_strategy) ?? "",
+            Steps = call.Get(_steps)?.Split(',') ?? [],
+            Bake = call.Get(_bake),
+            GateTimeout = call.Get(_timeout),
+            TolerancePercent = int.CreateSaturating(call.Get(_tolerate) ?? 0),
+            Service = call.Get(_service) ?? "",
+            Gates = [.. Gates(call)],
+        };
+
+    private IEnumerable<RolloutGate> Gates(Invocation call)
+    {
+        var (url, query, min, max) = (Url(call, _prometheus), call.Get(_query), Number(call, _min), Number(call, _max));
+        if (url is not null && query is not null && (min is null) != (max is null))
+        {
+            yield return new(url)
+            {
+                Query = query,
+                Min = min,
+                Max = max,
+            };
+        }
+        else if ((url, query, min, max) is not (null, null, null, null))
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                "The Prometheus gate is not complete.",
+                "Give --prometheus, --query, and either --max or --min."
+            );
+        }
+
+        if (Url(call, _webhook) is { } webhook)
+        {
+            yield return new(webhook);
+        }
+    }
+
+    private static Uri? Url(Invocation call, Option<string?> option) =>
+        call.Get(option) is not { } text ? null
+        : Uri.TryCreate(text, UriKind.Absolute, out var url) ? url
+        : throw new CommandException(ExitCode.Usage, $"{option.Name} is not a URL.", "Write it as http://HOST:PORT.");
+
+    private static double? Number(Invocation call, Option<string?> option) =>
+        call.Get(option) is not { } text ? null
+        : double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number
+        : throw new CommandException(ExitCode.Usage, $"{option.Name} is not a number.", "Write it as 0.05.");
+
+    private static Option<string?> Text(string name, string value, string description) =>
+        new(name) { HelpName = value, Description = description };
+}

@@ -1,0 +1,89 @@
+using V1 = Concord.Protocol.V1;
+
+namespace Concord.Client.Configs;
+
+internal static class RolloutsMapping
+{
+    public static V1.RolloutSpec ToMessage(this RolloutOptions options) =>
+        new()
+        {
+            Strategy = options.Strategy,
+            Steps = { options.Steps },
+            BakeMs = (long)Math.Ceiling(options.Bake?.TotalMilliseconds ?? 0),
+            TimeoutMs = (long)Math.Ceiling(options.GateTimeout?.TotalMilliseconds ?? 0),
+            TolerancePercent = options.TolerancePercent,
+            Service = options.Service,
+            Gates = { options.Gates.Select(ToMessage) },
+        };
+
+    public static RolloutProgress ToRecord(this V1.RolloutStatus status) =>
+        new()
+        {
+            Release = status.Release,
+            State = (RolloutPhase)status.State,
+            Reason = status.Reason,
+            Configurations = [.. status.Configurations.Select(static id => id.ToRecord())],
+            Author = status.Author,
+            Message = status.Message,
+            Started = DateTimeOffset.FromUnixTimeMilliseconds(status.StartedUnixMs),
+            Ended = TimeOf(status.EndedUnixMs),
+            RevertedBy = status.RevertedBy == 0 ? null : status.RevertedBy,
+            Steps =
+            [
+                .. status.Plan.Steps.Select((name, i) => ToRecord(name, status.Steps.ElementAtOrDefault(i) ?? new())),
+            ],
+            Passed = status.Passed,
+            Bake = TimeSpan.FromMilliseconds(status.Plan.BakeMs),
+            Baked = TimeSpan.FromMilliseconds(status.BakedMs),
+            Instances = ToRecord(status.Instances),
+            Gates = [.. status.Gates.Select(ToRecord)],
+        };
+
+    public static ReleaseUptake ToRecord(this V1.GetOutcomeResponse outcome) =>
+        new(
+            outcome.Applied,
+            outcome.Rejected,
+            outcome.Pending,
+            outcome.Delivered,
+            outcome.Superseded,
+            [.. outcome.Rejections.Select(ToRecord)],
+            [.. outcome.Silent]
+        );
+
+    private static V1.RolloutSpec.Types.Gate ToMessage(RolloutGate gate)
+    {
+        var message = new V1.RolloutSpec.Types.Gate { Url = gate.Url.OriginalString, Query = gate.Query };
+        if (gate.Min is { } min)
+        {
+            message.Min = min;
+        }
+
+        if (gate.Max is { } max)
+        {
+            message.Max = max;
+        }
+
+        return message;
+    }
+
+    private static StepProgress ToRecord(string name, V1.RolloutStatus.Types.Step step) =>
+        new(name, TimeOf(step.StartedUnixMs), step.Canaries, step.Fleet);
+
+    private static RolloutInstances ToRecord(V1.RolloutStatus.Types.Instances counts) =>
+        new(counts.Applied, counts.Pending, counts.Rejected, counts.Disconnected, counts.Stable);
+
+    private static GateProgress ToRecord(V1.RolloutStatus.Types.Gate gate) =>
+        new(
+            gate.Name,
+            (GateResult)gate.Verdict,
+            gate.HasValue ? gate.Value : null,
+            gate.Limit,
+            gate.Summary,
+            [.. gate.Findings.Select(ToRecord)]
+        );
+
+    private static InstanceReason ToRecord(V1.InstanceFinding finding) => new(finding.Instance, finding.Reason);
+
+    private static DateTimeOffset? TimeOf(long unixMs) =>
+        unixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(unixMs);
+}

@@ -1,0 +1,117 @@
+using System.Text.Json.Serialization;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Model;
+
+[JsonConverter(typeof(CamelCaseEnum<RolloutState>))]
+public enum RolloutState
+{
+    Running = 1,
+
+    /// <summary>No step begins or ends. A failed gate still aborts.</summary>
+    Paused = 2,
+    Completed = 3,
+    Aborted = 4,
+}
+
+[JsonConverter(typeof(CamelCaseEnum<GateVerdict>))]
+public enum GateVerdict
+{
+    Pass = 1,
+    Fail = 2,
+    NoData = 3,
+
+    /// <summary>The source of the gate gave no usable answer.</summary>
+    Error = 4,
+
+    /// <summary>The gate compares the canaries with the rest, and there is no rest any more.</summary>
+    Skipped = 5,
+}
+
+/// <summary>The stored state of a rollout. It has the number of its release.</summary>
+/// <param name="StableRelease">The last release that changed one of the paths before; 0 if all are new.</param>
+public sealed record Rollout(
+    long Release,
+    long StableRelease,
+    RolloutPlan Plan,
+    IReadOnlyList<string> Paths,
+    string Author,
+    string Message,
+    long StartedUnixMs
+)
+{
+    public RolloutState State { get; init; } = RolloutState.Running;
+
+    /// <summary>A policy demands this rollout, so skipping its steps is an emergency.</summary>
+    public bool IsRequired { get; init; }
+
+    /// <summary>The steps that have begun.</summary>
+    public IReadOnlyList<BegunStep> Steps { get; init; } = [];
+
+    /// <summary>The number of steps that are over: all that have begun, or all but the last.</summary>
+    public int Passed { get; init; }
+
+    /// <summary>How long all gates have passed in the present step.</summary>
+    public long BakedMs { get; init; }
+
+    public InstanceCounts Instances { get; init; } = new(0, 0, 0, 0, 0);
+
+    public IReadOnlyList<GateReading> Gates { get; init; } = [];
+
+    /// <summary>Why it waits, is paused or was aborted. It never quotes an instance.</summary>
+    public string Reason { get; init; } = "";
+
+    public long EndedUnixMs { get; init; }
+
+    /// <summary>The release that an abort has made.</summary>
+    public long RevertedBy { get; init; }
+
+    [JsonIgnore]
+    public bool IsActive => State is RolloutState.Running or RolloutState.Paused;
+
+    public IEnumerable<ConfigPath> ConfigPaths() => Paths.Select(static path => ConfigPath.Parse(path));
+
+    public IReadOnlyList<Scope> Scopes() =>
+        [.. ConfigPaths().Select(static path => new Scope(path.Application, path.Environment)).Distinct()];
+}
+
+/// <param name="Canaries">Those of earlier steps included.</param>
+/// <param name="Fleet">The connected instances whose settings the release changes.</param>
+public sealed record BegunStep(long StartedUnixMs, int Canaries, int Fleet);
+
+/// <summary>The canaries by what they did, and the instances that are still on the stable release.</summary>
+public sealed record InstanceCounts(int Applied, int Pending, int Rejected, int Disconnected, int Stable);
+
+/// <param name="Summary">The value and the limit in words.</param>
+public sealed record GateReading(string Name, GateVerdict Verdict, double? Value, double Limit, string Summary)
+{
+    public IReadOnlyList<Finding> Findings { get; init; } = [];
+
+    /// <summary>Earlier values for a plot, oldest first.</summary>
+    public IReadOnlyList<GateSample> Samples { get; init; } = [];
+}
+
+public readonly record struct GateSample(long TimeUnixMs, double Value);
+
+/// <summary>What an instance has said against a release. It may quote settings, so not everybody may see it.</summary>
+/// <param name="Sources">The configurations that a viewer must be allowed to read.</param>
+/// <param name="Service">The service that a viewer must be allowed to see, if it comes from the registry.</param>
+public sealed record Finding(string Instance, string Reason, IReadOnlyList<string> Sources, string? Service = null)
+{
+    /// <summary>A fleet rarely has more different reasons.</summary>
+    public const int KeptMax = 5;
+}
+
+/// <summary>What the instances whose settings a release changes have done with it.</summary>
+/// <param name="Delivered">Instances that do not report.</param>
+/// <param name="Superseded">Instances that have a later release.</param>
+/// <param name="Silent">The members that did not answer. Their instances are not counted.</param>
+public sealed record DeliveryOutcome(
+    int Applied,
+    int Rejected,
+    int Pending,
+    int Delivered,
+    int Superseded,
+    IReadOnlyList<Finding> Rejections,
+    IReadOnlyList<string> Silent
+);

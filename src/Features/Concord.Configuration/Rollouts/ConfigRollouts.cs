@@ -1,0 +1,291 @@
+using Concord.Admission;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+
+namespace Concord.Configuration.Rollouts;
+
+public enum RolloutCommand
+{
+    Pause = 1,
+    Resume = 2,
+
+    /// <summary>Ends the present step without waiting for its gates.</summary>
+    Promote = 3,
+
+    /// <summary>Skips all remaining steps.</summary>
+    Complete = 4,
+    Abort = 5,
+}
+
+/// <summary>Starts, shows and controls rollouts, with the rights of one caller.</summary>
+public sealed class ConfigRollouts(
+    ConfigStore store,
+    ConfigReleases releases,
+    ReleaseOutcomes outcomes,
+    IRolloutRegistry registry,
+    GateClient gates
+)
+{
+    private const int PageDefault = 20;
+
+    /// <summary>A record has up to some ten kilobytes.</summary>
+    private const int PageMax = 200;
+
+    /// <summary>An abort must not queue behind releases that are being validated.</summary>
+    internal static UpdateOptions Moving { get; } =
+        new("The rollout", ConfigLimits.PublishAttempts, WorkClass.ConfigRefresh, IsDryRun: false);
+
+    /// <summary>Tries each remote gate first, so that a mistake in it does not look like a slow rollout.</summary>
+    public async Task<ReleaseOutcome> StartAsync(
+        IReadOnlyList<ReleaseTarget> targets,
+        ReleaseRequest request,
+        RolloutPlan plan,
+        CancellationToken cancellation
+    )
+    {
+        request = request with { Rollout = plan };
+        if (
+            plan.Service.Length > 0
+            && !(registry.MaySee(store.Context, plan.Service) && registry.VersionOf(plan.Service).Count > 0)
+        )
+        {
+            throw RolloutPlan.Invalid(
+                $"The service '{plan.Service}' has no instance that you may see.",
+                "plan.service",
+                "Take a name from 'concord service list'."
+            );
+        }
+
+        if (plan.Gates.Count > 0)
+        {
+            // Only somebody who may publish can make the server send a request.
+            var preview = (await releases.PublishAsync(targets, request with { DryRun = true }, cancellation)).Plan;
+            store.State().Rights.RequirePublish(preview.Paths, targets);
+            store.Context?.ReleasePermit();
+            var trial = new Rollout(
+                preview.Number,
+                0,
+                plan,
+                [.. preview.Paths.Select(static one => one.Text)],
+                "",
+                "",
+                0
+            );
+            var readings = await gates.MeasureAsync(trial, new(0, default, [], []), cancellation);
+            if (Array.Find(readings, static gate => gate.Verdict == GateVerdict.Error) is { } broken)
+            {
+                throw RolloutPlan.Invalid(
+                    $"The gate '{broken.Name}' does not work: {broken.Summary}.",
+                    "plan.gates",
+                    "Correct its address or its query. Nothing is published."
+                );
+            }
+        }
+
+        return await releases.PublishAsync(targets, request, cancellation);
+    }
+
+    public Task<Rollout> GetAsync(long release, CancellationToken cancellation) =>
+        store.ReadAsync(state => Visible(state.Rights, Require(state, release)), cancellation);
+
+    /// <summary>Newest first. An empty name is any, and <paramref name="before"/> 0 begins with the newest.</summary>
+    public Task<(IReadOnlyList<Rollout> Rollouts, bool More)> ListAsync(
+        string application,
+        string environment,
+        int limit,
+        long before,
+        CancellationToken cancellation
+    )
+    {
+        application = application.Length == 0 ? "" : ConfigNames.Application(application, "application");
+        environment = environment.Length == 0 ? "" : ConfigNames.Environment(environment, "environment");
+        limit = limit > 0 ? Math.Min(limit, PageMax) : PageDefault;
+        return store.ReadAsync(List, cancellation);
+
+        (IReadOnlyList<Rollout>, bool) List(ConfigState state)
+        {
+            var found = Before(state, before > 0 ? before : state.LastRelease().Number + 1)
+                .Where(rollout => rollout.ConfigPaths().Any(path => IsWanted(path) && state.Rights.MayRead(path)))
+                .Take(limit + 1)
+                .ToList();
+            return ([.. found.Take(limit).Select(rollout => Visible(state.Rights, rollout))], found.Count > limit);
+        }
+
+        bool IsWanted(ConfigPath path) =>
+            (application.Length == 0 || path.Application == application)
+            && (
+                environment.Length == 0
+                || path.Environment == environment
+                || path.Environment == EnvironmentNames.Twin(environment)
+            );
+    }
+
+    public async Task<Rollout> ControlAsync(
+        long release,
+        RolloutCommand command,
+        string author,
+        string reason,
+        CancellationToken cancellation
+    )
+    {
+        var actor = store.ActorOf(author);
+        RequestText.CheckLength(reason, ConfigLimits.MessageCharacters, "reason");
+        return (await store.UpdateAsync(Moving, Plan, cancellation)).Result;
+
+        Update<Rollout> Plan(ConfigState state)
+        {
+            var (rollout, now) = (Require(state, release), store.Time.GetUtcNow());
+            state.Rights.RequirePublish(rollout.ConfigPaths(), []);
+            var by = $"by {actor.Author}{(reason.Length > 0 ? $": {reason}" : ".")}";
+            var next = Apply(rollout, command, by, now.ToUnixTimeMilliseconds());
+            if (next == rollout)
+            {
+                return new(Visible(state.Rights, rollout), null, []);
+            }
+
+            var update = TransitionEncoder.Encode(state, new(next), actor, now);
+            if (command is RolloutCommand.Promote or RolloutCommand.Complete)
+            {
+                var emergency = (rollout.IsRequired ? rollout.Scopes() : []).Select(scope =>
+                    state.Rights.ToUse(ConfigurationRight.Emergency, scope.Application, scope.Environment)
+                );
+                update = update with
+                {
+                    Rights = [.. update.Rights, .. emergency],
+                    Audit = new RolloutEvent("promote", next.IsActive ? "skips a step" : "is completed").ToAudit(
+                        next,
+                        actor
+                    ),
+                };
+            }
+
+            return update with
+            {
+                Result = Visible(state.Rights, update.Result),
+            };
+        }
+    }
+
+    /// <summary>What instances have done with any release, also one without a rollout.</summary>
+    public async Task<DeliveryOutcome> GetOutcomeAsync(long release, CancellationToken cancellation)
+    {
+        var rights = await store.ReadAsync(Authorize, cancellation);
+        store.Context?.ReleasePermit();
+        var outcome = await outcomes.MeasureAsync(release, cancellation);
+        return outcome with { Rejections = Visible(rights, outcome.Rejections) };
+
+        ConfigRights Authorize(ConfigState state)
+        {
+            store.RequireNewFeatures("Outcomes of releases");
+            RequireVisible(
+                state,
+                Known.RequireRecord(state, release, "release").Items.Select(static one => one.ConfigPath)
+            );
+            return state.Rights;
+        }
+    }
+
+    /// <summary>Asking for the state that a rollout has changes nothing, so such a request can be repeated.</summary>
+    private static Rollout Apply(Rollout rollout, RolloutCommand command, string by, long unixMs) =>
+        (command, rollout.State) switch
+        {
+
+            (RolloutCommand.Pause, RolloutState.Paused)
+            or
+            (RolloutCommand.Resume, RolloutState.Running)
+            or
+            (RolloutCommand.Complete, RolloutState.Completed)
+            or (RolloutCommand.Abort, RolloutState.Aborted) => rollout,
+            (_, RolloutState.Completed) => throw Ended(
+                rollout,
+                "completed",
+                "To go back, use 'concord config rollback'."
+            ),
+            (_, RolloutState.Aborted) => throw Ended(rollout, "aborted", "Edit the settings, and start a new rollout."),
+            (RolloutCommand.Pause, _) => rollout with { State = RolloutState.Paused, Reason = $"Paused {by}" },
+            (RolloutCommand.Resume, _) => rollout with { State = RolloutState.Running, Reason = $"Resumed {by}" },
+            (RolloutCommand.Abort, _) => rollout with { State = RolloutState.Aborted, Reason = $"Aborted {by}" },
+            (RolloutCommand.Complete, _) => rollout with { State = RolloutState.Completed, Reason = $"Promoted {by}" },
+            (RolloutCommand.Promote, _) => RolloutController.Pass(rollout) with
+            {
+                // A step that matches nobody has never begun.
+                Steps = rollout.Passed < rollout.Steps.Count ? rollout.Steps : [.. rollout.Steps, new(unixMs, 0, 0)],
+                Reason = $"Promoted {by}",
+            },
+            _ => throw RolloutPlan.Invalid("There is no such command.", "command", "Pause, resume, promote or abort."),
+        };
+
+    private static ConfigException Ended(Rollout rollout, string how, string remedy) =>
+        new(
+            new ConfigError(ConfigErrorCode.Conflict, $"Rollout {rollout.Release} is {how} already.", "release", remedy)
+        );
+
+    private static IEnumerable<Rollout> Before(ConfigState state, long release)
+    {
+        while (state.Newest(new(RolloutKeys.Record(0), RolloutKeys.Record(release)), PageMax) is [_, ..] page)
+        {
+            foreach (var item in page)
+            {
+                yield return state.Rollout(release = ConfigKeys.NumberOf(item))!;
+            }
+        }
+    }
+
+    private static Rollout Require(ConfigState state, long release)
+    {
+        var rollout = state.Rollout(release)
+            ?? throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.UnknownRelease,
+                    $"There is no rollout {release}.",
+                    "release",
+                    "Take a number from 'concord rollout list'."
+                )
+            );
+        RequireVisible(state, rollout.ConfigPaths());
+        return rollout;
+    }
+
+    private static void RequireVisible(ConfigState state, IEnumerable<ConfigPath> paths)
+    {
+        if (!paths.Any(path => state.Rights.MayRead(path) || state.Rights.MayPublish(path)))
+        {
+            throw ConfigRights.Refused(Mvcc.StoreError.PermissionDenied);
+        }
+    }
+
+    /// <summary>The path and the query of a gate's URL may hold a token.</summary>
+    private Rollout Visible(ConfigRights rights, Rollout rollout) =>
+        rollout with
+        {
+            Paths = [.. rollout.ConfigPaths().Where(rights.MayRead).Select(static path => path.Text)],
+            Gates = [.. rollout.Gates.Select(gate => gate with { Findings = Visible(rights, gate.Findings) })],
+            Plan = rollout.Plan with
+            {
+                Gates =
+                [
+                    .. rollout.Plan.Gates.Select(static gate =>
+                        gate with
+                        {
+                            Url = new Uri(gate.Url).GetLeftPart(UriPartial.Authority),
+                        }
+                    ),
+                ],
+            },
+        };
+
+    private List<Finding> Visible(ConfigRights rights, IReadOnlyList<Finding> findings) =>
+        [
+            .. findings.Select(one =>
+                one.Service is { } service && !registry.MaySee(store.Context, service)
+                    ? new Finding("an instance", "(hidden: you may not see this service)", [])
+                : one.Sources.All(source => rights.MayRead(ConfigPath.Parse(source))) ? one
+                : new("an instance", InstanceStatus.Hidden, [])
+            ),
+        ];
+}

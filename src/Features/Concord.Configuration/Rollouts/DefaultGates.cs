@@ -1,0 +1,43 @@
+using Concord.Configuration.Model;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>The gates of every rollout. Each counts the canaries that speak against the release. Pure.</summary>
+internal static class DefaultGates
+{
+    public const string HealthName = "healthy";
+
+    public static GateReading Accepted(Fleet fleet) =>
+        Count("accepted", fleet, fleet.Counts.Rejected, 0, GateVerdict.Fail, "rejected the release") with
+        {
+            Findings = [.. fleet.Canaries.Select(static one => one.Rejection).OfType<Finding>().Take(Finding.KeptMax)],
+        };
+
+    public static GateReading Applied(Fleet fleet, bool isOverdue) =>
+        Count("applied", fleet, fleet.Counts.Pending, 0, FailIf(isOverdue), "did not answer the release");
+
+    public static GateReading Connected(Fleet fleet, int limit, bool isOverdue) =>
+        Count("connected", fleet, fleet.Counts.Disconnected, limit, FailIf(isOverdue), "disconnected");
+
+    public static GateReading Healthy(Fleet fleet, int limit)
+    {
+        var failures = fleet.Watched.Select(static one => one.Failure).OfType<Finding>().ToList();
+        return failures.Count <= limit && !fleet.Watched.Any(static one => one.IsHealthy)
+            ? new(HealthName, GateVerdict.NoData, null, limit, "no canary has a healthy registration")
+            : Count(HealthName, fleet, failures.Count, limit, GateVerdict.Fail, "became unhealthy") with
+            {
+                Findings = [.. failures.Take(Finding.KeptMax)],
+            };
+    }
+
+    private static GateVerdict FailIf(bool isOverdue) => isOverdue ? GateVerdict.Fail : GateVerdict.NoData;
+
+    private static GateReading Count(string name, Fleet fleet, int value, int limit, GateVerdict beyond, string did) =>
+        new(
+            name,
+            value > limit ? beyond : GateVerdict.Pass,
+            value,
+            limit,
+            $"{value} of {fleet.Chosen.Count} {(fleet.Chosen.Count == 1 ? "canary" : "canaries")} {did} (limit {limit})"
+        );
+}

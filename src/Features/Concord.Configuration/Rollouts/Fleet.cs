@@ -1,0 +1,113 @@
+using Concord.Configuration.Model;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>What a subscriber has done with a release. Of two views of an instance, the later value counts.</summary>
+internal enum Uptake
+{
+    /// <summary>It has never reported anything, so it cannot be a canary.</summary>
+    Unreported,
+    Superseded,
+    Applied,
+    Pending,
+    Rejected,
+}
+
+/// <summary>A connected instance whose settings a release changes.</summary>
+internal sealed record Subscriber(string Id, string Host, string Application, string Labels, Uptake Uptake)
+{
+    public Finding? Rejection { get; init; }
+}
+
+/// <summary>An instance in the registry.</summary>
+/// <param name="Hosts">The names by which a subscriber on its host may call that host.</param>
+/// <param name="Addresses">Its endpoints, as HOST:PORT.</param>
+/// <param name="Failure">Set if it has become critical during the rollout.</param>
+public sealed record RegisteredInstance(
+    IReadOnlyList<string> Hosts,
+    IReadOnlyList<string> Addresses,
+    string Zone,
+    bool IsHealthy,
+    Finding? Failure
+);
+
+/// <summary>
+/// The subscribers of a release, divided into canaries and the rest, with their registrations. Immutable.
+/// </summary>
+internal sealed class Fleet
+{
+    private readonly long _release;
+    private readonly ILookup<string, RegisteredInstance> _byHost;
+
+    public Fleet(
+        long release,
+        CanarySet chosen,
+        IReadOnlyList<Subscriber> subscribers,
+        IReadOnlyList<RegisteredInstance> registered
+    )
+    {
+        (_release, Chosen, Subscribers, Registered) = (release, chosen, subscribers, registered);
+        _byHost = registered
+            .SelectMany(static one => one.Hosts, static (one, host) => (one, host))
+            .ToLookup(static pair => pair.host, static pair => pair.one, StringComparer.OrdinalIgnoreCase);
+        var isChosen = subscribers.ToLookup(one => chosen.Contains(KeyOf(one)));
+        (Canaries, Rest) = ([.. isChosen[true]], [.. isChosen[false]]);
+        var applied = Canaries.Count(static one => one.Uptake == Uptake.Applied);
+        var rejected = Canaries.Count(static one => one.Uptake == Uptake.Rejected);
+        Counts = new(applied, Canaries.Count - applied - rejected, rejected, chosen.Count - Canaries.Count, Rest.Count);
+    }
+
+    public CanarySet Chosen { get; }
+
+    public IReadOnlyList<Subscriber> Subscribers { get; }
+
+    public IReadOnlyList<RegisteredInstance> Registered { get; }
+
+    /// <summary>The chosen instances that are connected.</summary>
+    public IReadOnlyList<Subscriber> Canaries { get; }
+
+    public IReadOnlyList<Subscriber> Rest { get; }
+
+    public InstanceCounts Counts { get; }
+
+    /// <summary>
+    /// The registrations that may belong to canaries. Only the host links the two. So if a canary has no registration
+    /// on its host, all count that are not known to be of another host.
+    /// </summary>
+    public IReadOnlyList<RegisteredInstance> Watched =>
+        field ??=
+            Counts.Disconnected == 0 && Canaries.All(one => _byHost.Contains(one.Host))
+                ? [.. RegistrationsOf(Canaries)]
+                : [.. Registered.Except(RegistrationsOf(Rest)).Union(RegistrationsOf(Canaries))];
+
+    public IEnumerable<RegisteredInstance> RegistrationsOf(IEnumerable<Subscriber> subscribers) =>
+        subscribers.Select(static one => one.Host).Distinct().SelectMany(host => _byHost[host]).Distinct();
+
+    /// <summary>The canaries after a step has begun. Null if the step matches no instance that reports.</summary>
+    public CanarySet? Choose(RolloutStep step)
+    {
+        var matching = Subscribers.Where(one => one.Uptake != Uptake.Unreported && Matches(step, one)).ToList();
+        var count = step is RolloutStep.Share share ? ((matching.Count * share.Percent) + 99) / 100 : matching.Count;
+
+        // Healthy instances come first, because the health gate learns nothing from the others.
+        var ordered = matching
+            .OrderByDescending(one => Chosen.Contains(KeyOf(one)))
+            .ThenByDescending(one => _byHost[one.Host].Any(static registered => registered.IsHealthy))
+            .ThenBy(KeyOf);
+        return count == 0 ? null : Chosen.With(ordered.Take(count).Select(KeyOf));
+    }
+
+    private bool Matches(RolloutStep step, Subscriber one) =>
+        step switch
+        {
+            RolloutStep.Labelled labelled => Labels.Parse(one.Labels, "labels").Match(labelled.Selector),
+            RolloutStep.Zone zone => one.Labels.Split(',').Contains($"zone={zone.Name}")
+                || _byHost[one.Host].Select(static registered => registered.Zone).Distinct().SequenceEqual([zone.Name]),
+            RolloutStep.Named named => named.Names.Contains(one.Id)
+                || named.Names.Contains(one.Host, StringComparer.OrdinalIgnoreCase),
+            _ => true,
+        };
+
+    private ulong KeyOf(Subscriber one) => CanarySet.KeyOf(_release, one.Id);
+}

@@ -1,0 +1,16 @@
+using Concord.Store;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>The service registry, as far as rollouts need it.</summary>
+public interface IRolloutRegistry
+{
+    /// <summary>Changes with the registrations of a service. It decodes none of them.</summary>
+    (long Count, long Revision) VersionOf(string service);
+
+    /// <param name="sinceRevision">The start of the rollout. Earlier failures are not its fault.</param>
+    IEnumerable<RegisteredInstance> InstancesOf(string service, long sinceRevision, long sinceUnixMs);
+
+    /// <param name="caller">Null is the server itself.</param>
+    bool MaySee(RequestContext? caller, string service);
+}

@@ -1,0 +1,132 @@
+using Concord.Admission;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>The subscribers of one release at one member.</summary>
+/// <param name="Stamp">Changes with the list.</param>
+/// <param name="Subscribers">Null if the asker has this stamp already.</param>
+internal sealed record MemberList(long Stamp, IReadOnlyList<Subscriber>? Subscribers);
+
+/// <summary>
+/// Lists the subscribers of this member whose settings one release changes. The list is made again only after some
+/// subscriber has come, gone or reported. Thread-safe.
+/// </summary>
+internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long release)
+{
+    private readonly Lock _lock = new();
+    private Task<MemberList>? _scan;
+    private Task _outdated = Task.CompletedTask;
+
+    // Only the one running scan uses these.
+    private Dictionary<ViewKey, bool> _changes = [];
+    private MemberList _last = new(Random.Shared.NextInt64(), []);
+
+    public Task<MemberList> ListAsync()
+    {
+        lock (_lock)
+        {
+            if (_scan is null || (_scan.IsCompleted && (_outdated.IsCompleted || !_scan.IsCompletedSuccessfully)))
+            {
+                _outdated = hub.Pushes.News.Next();
+                _scan = Task.Run(() => store.RunAsync(WorkClass.ConfigRefresh, Scan, CancellationToken.None, "census"));
+            }
+
+            return _scan;
+        }
+    }
+
+    private MemberList Scan(ConfigState state)
+    {
+        var paths = Known
+            .RequireRecord(state, release, "release")
+            .Items.Select(static item => item.ConfigPath)
+            .ToList();
+        var scopes = paths.Select(static path => new Scope(path.Application, path.Environment)).ToHashSet();
+        var changes = new Dictionary<ViewKey, bool>();
+        var found = new List<Subscriber>();
+        foreach (var group in hub.Find(null, null).GroupBy(static one => one.Group))
+        {
+            if (group.Key.Key.Release != 0 || !group.Key.View.Selection.Layers.Scopes.Overlaps(scopes))
+            {
+                continue;
+            }
+
+            // The release may add or remove overlays, which divide a group.
+            var after = At(group.Key.Key, release);
+            var asked = paths.SelectMany(static path => path.Selector.Items).Select(static one => (one.Key, one.Value));
+            HashSet<(string, string)> labels = [.. ViewLayers.Of(state, after).AskedLabels, .. asked];
+            foreach (var part in group.GroupBy(one => one.Labels.Only(labels)))
+            {
+                var key = after.With(part.Key);
+                if (changes[key] = _changes.TryGetValue(key, out var known) ? known : Changes(state, key))
+                {
+                    found.AddRange(part.Select(Describe));
+                }
+            }
+        }
+
+        _changes = changes;
+        var listed = Condense(found);
+        return _last = listed.SequenceEqual(_last.Subscribers!) ? _last : new(Random.Shared.NextInt64(), listed);
+    }
+
+    /// <summary>An instance that overrides the changed keys would pass every gate without testing anything.</summary>
+    private bool Changes(ConfigState state, ViewKey after)
+    {
+        try
+        {
+            return ViewLayers.Of(state, after).Release == release
+                && (release == 1 || VersionOf(after) != VersionOf(At(after, release - 1)));
+        }
+        catch (ConfigException)
+        {
+            // One side is pruned or too large. The instance counts, so that its rejection is not overlooked.
+            return true;
+        }
+
+        string VersionOf(ViewKey key) => hub.Resolver.Resolve(state, new(state, new(key))).Delivered.Version;
+    }
+
+    private Subscriber Describe(ViewSubscription one)
+    {
+        var (view, report, instance) = (one.Group.Published.View, one.Report, one.Instance!);
+        var (uptake, reason) = report switch
+        {
+            { Applied: false } when report.Release == release => (Uptake.Rejected, report.Reason),
+            _ when view.Release > release => (Uptake.Superseded, null),
+            _ when one.IsRefused && view.Release == release => (Uptake.Rejected, "Its user may not read the settings."),
+            null => (Uptake.Unreported, null),
+            { Applied: true } when view.Release == release && report.Version == view.Version => (Uptake.Applied, null),
+            _ => (Uptake.Pending, (string?)null),
+        };
+        return new(instance.Id, instance.Host, view.Key.Application, one.Labels.Text, uptake)
+        {
+            Rejection = reason is null
+                ? null
+                : new(instance.Id, reason, [.. view.Layers.Layers.Select(static layer => layer.Head.Path.Text)]),
+        };
+    }
+
+    /// <summary>One entry for each instance, and only a few of their reasons.</summary>
+    private static List<Subscriber> Condense(List<Subscriber> found)
+    {
+        var reasons = 0;
+        return
+        [
+            .. found
+                .OrderByDescending(static one => one.Uptake)
+                .DistinctBy(static one => one.Id)
+                .Select(one =>
+                    one.Rejection is null || ++reasons <= Finding.KeptMax ? one : one with { Rejection = null }
+                ),
+        ];
+    }
+
+    private static ViewKey At(ViewKey key, long release) =>
+        new(key.Application, key.Environment, key.Names, key.Labels, release);
+}

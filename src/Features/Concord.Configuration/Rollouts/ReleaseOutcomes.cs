@@ -1,0 +1,98 @@
+using System.Threading.Channels;
+using Concord.Admission;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>
+/// Keeps with a release what instances have done with it. The member that gets a rejection records it. A release that
+/// everybody applies costs no write, unless somebody waits for it.
+/// </summary>
+public sealed class ReleaseOutcomes(
+    ConfigStore store,
+    ConfigHub hub,
+    ClusterCensus census,
+    ILogger<ReleaseOutcomes> logger
+) : BackgroundService
+{
+    /// <summary>The rejections of a fleet within this time share one write.</summary>
+    private static readonly TimeSpan Batching = TimeSpan.FromMilliseconds(500);
+
+    private static readonly UpdateOptions Recording = new("The outcome", 8, WorkClass.ConfigRefresh, IsDryRun: false);
+
+    /// <summary>The releases of recent rejections. Most are equal, so dropping the oldest loses little.</summary>
+    private readonly Channel<long> _rejected = Channel.CreateBounded<long>(
+        new BoundedChannelOptions(16_384) { FullMode = BoundedChannelFullMode.DropOldest }
+    );
+
+    /// <summary>What the connected instances say now, together with what was recorded.</summary>
+    internal async Task<DeliveryOutcome> MeasureAsync(long release, CancellationToken cancellation)
+    {
+        var live = await census.TakeAsync(release, cancellation);
+        return Plan(store.State(), release, live) is { Transaction: null } unchanged
+            ? unchanged.Result
+            : (await store.UpdateAsync(Recording, state => Plan(state, release, live), cancellation)).Result;
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        hub.Pushes.OnRejection = release => _rejected.Writer.TryWrite(release);
+        var due = new HashSet<long>();
+        return store.Follower(store.Time, new RolloutLog(logger).RecordingFailed).RunAsync(RecordAsync, stoppingToken);
+
+        async Task RecordAsync(CancellationToken stopping)
+        {
+            while (due.Count > 0 || await _rejected.Reader.WaitToReadAsync(stopping))
+            {
+                while (_rejected.Reader.TryRead(out var release))
+                {
+                    due.Add(release);
+                }
+
+                foreach (var release in due)
+                {
+                    if (store.HasNewFeatures())
+                    {
+                        await MeasureAsync(release, stopping);
+                    }
+
+                    due.Remove(release);
+                }
+
+                await Task.Delay(Batching, store.Time, stopping);
+            }
+        }
+    }
+
+    /// <summary>Counts only grow, because instances move on to later releases and restart.</summary>
+    private Update<DeliveryOutcome> Plan(ConfigState state, long release, Census live)
+    {
+        var stored = state.Outcome(release) ?? new(0, 0, 0, 0, 0, [], []);
+        var counts = live.Subscribers.CountBy(static one => one.Uptake).ToDictionary();
+        var reasons = stored.Rejections.Concat(live.Subscribers.Select(static one => one.Rejection).OfType<Finding>());
+        var outcome = new DeliveryOutcome(
+            Math.Max(stored.Applied, counts.GetValueOrDefault(Uptake.Applied)),
+            Math.Max(stored.Rejected, counts.GetValueOrDefault(Uptake.Rejected)),
+            counts.GetValueOrDefault(Uptake.Pending),
+            counts.GetValueOrDefault(Uptake.Unreported),
+            counts.GetValueOrDefault(Uptake.Superseded),
+            [.. reasons.DistinctBy(static one => one.Instance).Take(Finding.KeptMax)],
+            live.Silent
+        );
+        if (outcome.Rejected == stored.Rejected && (outcome.Pending > 0 || outcome.Applied == stored.Applied))
+        {
+            return new(outcome, null, []);
+        }
+
+        var key = RolloutKeys.Outcome(release);
+        List<Operation> writes = [RolloutRecords.Put(release, outcome)];
+        return new(outcome, new([Unchanged.Key(key, state.Store.Get(key.Span)?.ModRevision ?? 0)], writes, []), [])
+        {
+            Quota = QuotaRule.Overdraft,
+        };
+    }
+}

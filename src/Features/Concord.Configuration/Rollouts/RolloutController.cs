@@ -1,0 +1,187 @@
+using Concord.Configuration.Model;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>What the leader knows at one moment.</summary>
+/// <param name="NowMs">A monotonic clock. It decides; <paramref name="UnixMs"/> is only recorded.</param>
+/// <param name="IsComplete">Every member has listed its subscribers.</param>
+/// <param name="Remote">The newest reading of each remote gate in the present step.</param>
+internal sealed record Observation(
+    long NowMs,
+    long UnixMs,
+    Fleet Fleet,
+    bool IsComplete,
+    IReadOnlyList<GateReading> Remote
+);
+
+/// <summary>The next record. It must be written only if the one that it was made from is still stored.</summary>
+/// <param name="Canaries">Set if a step begins.</param>
+internal sealed record Transition(Rollout Next, CanarySet? Canaries = null);
+
+/// <summary>
+/// Decides how one rollout continues. It is a pure state machine. Its own state is only timers, and a new leader starts
+/// them again, so a leader change can delay a decision but never hasten one.
+/// </summary>
+internal sealed class RolloutController
+{
+    /// <summary>The time that a canary gets to connect to another member.</summary>
+    public const long ReconnectMs = 15_000;
+
+    /// <summary>A longer time between two observations was not watched, so it counts for no timer.</summary>
+    private const long GapMs = 5_000;
+
+    /// <summary>The points of a plot. Each is a write, so this also limits what a healthy rollout stores.</summary>
+    private const int SamplesMax = 60;
+
+    private (int Begun, int Passed, RolloutState State) _phase;
+    private Streak _passing;
+    private Streak _blocked;
+    private Streak _pending;
+    private Streak _disconnected;
+    private long _bakedMs;
+
+    /// <summary>Ends the present step, whatever its gates say. The last one completes the rollout.</summary>
+    public static Rollout Pass(Rollout rollout) =>
+        rollout with
+        {
+            State = rollout.Passed + 1 == rollout.Plan.Steps.Count ? RolloutState.Completed : RolloutState.Running,
+            Passed = rollout.Passed + 1,
+            BakedMs = 0,
+            Reason = "",
+        };
+
+    /// <returns>Null if there is nothing to write.</returns>
+    public Transition? Next(Rollout stored, Observation seen)
+    {
+        if (_phase != (stored.Steps.Count, stored.Passed, stored.State))
+        {
+            _phase = (stored.Steps.Count, stored.Passed, stored.State);
+            _passing = _blocked = _pending = _disconnected = default;
+            _bakedMs = stored.BakedMs;
+        }
+
+        var next = Decide(stored with { Instances = seen.Fleet.Counts, Gates = [.. Measure(stored, seen)] }, seen);
+        return next.Canaries is not null || IsNews(stored, next.Next)
+            ? next with
+            {
+                Next = next.Next with { Gates = [.. next.Next.Gates.Select(gate => Plot(stored, gate, seen.UnixMs))] },
+            }
+            : null;
+    }
+
+    private IEnumerable<GateReading> Measure(Rollout rollout, Observation seen)
+    {
+        var (fleet, plan) = (seen.Fleet, rollout.Plan);
+        if (fleet.Chosen.Count == 0)
+        {
+            yield break;
+        }
+
+        // A canary that is missing while a member is silent may be connected to that member.
+        var tolerated = fleet.Chosen.Count * plan.TolerancePercent / 100;
+        _disconnected.Observe(fleet.Counts.Disconnected > tolerated && seen.IsComplete, seen.NowMs);
+        _pending.Observe(fleet.Counts.Pending > 0, seen.NowMs);
+        yield return DefaultGates.Accepted(fleet);
+        yield return DefaultGates.Applied(fleet, _pending.Ms >= plan.TimeoutMs);
+        yield return DefaultGates.Connected(fleet, tolerated, _disconnected.Ms >= ReconnectMs);
+        if (
+            fleet.Registered.Count > 0
+            || plan.Service.Length > 0
+            || rollout.Gates.Any(static gate => gate.Name == DefaultGates.HealthName)
+        )
+        {
+            yield return DefaultGates.Healthy(fleet, tolerated);
+        }
+
+        foreach (var reading in seen.Remote)
+        {
+            yield return reading;
+        }
+    }
+
+    private Transition Decide(Rollout rollout, Observation seen)
+    {
+        if (rollout.Gates.FirstOrDefault(static gate => gate.Verdict == GateVerdict.Fail) is { } failed)
+        {
+            var reason = $"The gate '{failed.Name}' failed: {failed.Summary}.";
+            return new(rollout with { State = RolloutState.Aborted, Reason = reason });
+        }
+
+        return rollout.State == RolloutState.Paused ? new(rollout)
+            : rollout.Passed == rollout.Steps.Count ? BeginStep(rollout, seen)
+            : new(Bake(rollout, seen));
+    }
+
+    private Transition BeginStep(Rollout rollout, Observation seen)
+    {
+        var step = rollout.Plan.Steps[rollout.Passed];
+        if (seen.Fleet.Choose(RolloutStep.Parse(step)) is not { } canaries)
+        {
+            return new(Wait(rollout, seen, $"No connected instance whose settings change matches the step {step}."));
+        }
+
+        var (counts, added) = (rollout.Instances, canaries.Count - seen.Fleet.Chosen.Count);
+        var begun = rollout with
+        {
+            Steps = [.. rollout.Steps, new(seen.UnixMs, canaries.Count, seen.Fleet.Subscribers.Count)],
+            Instances = counts with { Pending = counts.Pending + added, Stable = counts.Stable - added },
+            Reason = "",
+        };
+        return new(begun, canaries);
+    }
+
+    private Rollout Bake(Rollout rollout, Observation seen)
+    {
+        var open = rollout.Gates.FirstOrDefault(static gate => gate.Verdict is GateVerdict.NoData or GateVerdict.Error);
+        _bakedMs += _passing.Observe(open is null, seen.NowMs);
+        if (open is not null)
+        {
+            return Wait(rollout, seen, $"The gate '{open.Name}' has not passed: {open.Summary}.");
+        }
+
+        _blocked = default;
+        return _bakedMs >= rollout.Plan.BakeMs ? Pass(rollout) : rollout with { BakedMs = _bakedMs, Reason = "" };
+    }
+
+    /// <summary>Missing data says nothing about the release, so after the timeout a person decides.</summary>
+    private Rollout Wait(Rollout rollout, Observation seen, string reason)
+    {
+        _blocked.Observe(true, seen.NowMs);
+        return rollout with
+        {
+            State = _blocked.Ms >= rollout.Plan.TimeoutMs ? RolloutState.Paused : RolloutState.Running,
+            Reason = reason,
+        };
+    }
+
+    private static bool IsNews(Rollout stored, Rollout next) =>
+        (stored.State, stored.Passed, stored.Reason) != (next.State, next.Passed, next.Reason)
+        || stored.Instances with { Stable = 0 } != next.Instances with { Stable = 0 }
+        || !stored.Gates.Select(static gate => gate.Verdict).SequenceEqual(next.Gates.Select(static one => one.Verdict))
+        || next.BakedMs - stored.BakedMs >= Math.Max(1_000, next.Plan.BakeMs * next.Plan.Steps.Count / SamplesMax);
+
+    private static GateReading Plot(Rollout stored, GateReading gate, long unixMs)
+    {
+        var earlier = stored.Gates.FirstOrDefault(one => one.Name == gate.Name)?.Samples ?? [];
+        return gate with
+        {
+            Samples = gate.Value is { } value ? [.. earlier.TakeLast(SamplesMax - 1), new(unixMs, value)] : earlier,
+        };
+    }
+
+    /// <summary>How long a condition has held in every observation.</summary>
+    private struct Streak
+    {
+        private long? _lastMs;
+
+        public long Ms { get; private set; }
+
+        /// <returns>The time that was added.</returns>
+        public long Observe(bool holds, long nowMs)
+        {
+            var added = holds ? Math.Min(nowMs - (_lastMs ?? nowMs), GapMs) : 0;
+            (Ms, _lastMs) = holds ? (Ms + added, nowMs) : (0L, (long?)null);
+            return added;
+        }
+    }
+}

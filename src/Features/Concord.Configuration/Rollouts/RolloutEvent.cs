@@ -1,0 +1,37 @@
+using Concord.Configuration.Model;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>A transition that people want to know of.</summary>
+/// <param name="Verb">For the audit log.</param>
+/// <param name="Text">Completes "Rollout 7 …".</param>
+internal sealed record RolloutEvent(string Verb, string Text)
+{
+    /// <summary>Null for mere progress within a step.</summary>
+    public static RolloutEvent? Between(Rollout before, Rollout next) =>
+        (before.State, next.State) switch
+        {
+            (_, RolloutState.Aborted) => new("abort", "is aborted"),
+            (_, RolloutState.Completed) => new("complete", "is completed"),
+            (RolloutState.Running, RolloutState.Paused) => new("pause", "is paused"),
+            (RolloutState.Paused, RolloutState.Running) => new("resume", "continues"),
+            _ when next.Steps.Count > before.Steps.Count => new(
+                "step",
+                $"is at step {next.Steps.Count} of {next.Plan.Steps.Count}, "
+                    + $"with {next.Steps[^1].Canaries} of {next.Steps[^1].Fleet} instances"
+            ),
+            _ => null,
+        };
+
+    public AuditEvent ToAudit(Rollout rollout, Actor actor) =>
+        new($"rollout.{Verb}", TargetOf(rollout))
+        {
+            Detail = $"rollout {rollout.Release} {Text}",
+            Reason = rollout.Reason,
+            Author = actor.Author,
+        };
+
+    private static string TargetOf(Rollout rollout) =>
+        string.Join(", ", rollout.Scopes().Select(static scope => $"{scope.Application}/{scope.Environment}"));
+}

@@ -1,0 +1,76 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>Gathers the observations of one rollout. While nothing changes, it reuses the last fleet.</summary>
+internal sealed class RolloutObserver(
+    ClusterCensus census,
+    IRolloutRegistry registry,
+    GateClient gates,
+    TimeProvider time
+)
+{
+    private readonly long _origin = time.GetTimestamp();
+    private Fleet? _fleet;
+    private IReadOnlyList<string> _services = [];
+    private List<(long, long)> _versions = [];
+    private int _step = -1;
+    private GateReading[] _readings = [];
+    private Task<GateReading[]>? _asking;
+    private long _askAtMs;
+
+    public async Task<Observation> ObserveAsync(ConfigState state, Rollout rollout, CancellationToken cancellation)
+    {
+        var (subscribers, silent) = await census.TakeAsync(rollout.Release, cancellation);
+        var nowMs = (long)time.GetElapsedTime(_origin).TotalMilliseconds;
+        _fleet = FleetOf(state, rollout, subscribers);
+        await PollGatesAsync(rollout, _fleet, nowMs, cancellation);
+        return new(nowMs, time.GetUtcNow().ToUnixTimeMilliseconds(), _fleet, silent.Count == 0, _readings);
+    }
+
+    private Fleet FleetOf(ConfigState state, Rollout rollout, IReadOnlyList<Subscriber> subscribers)
+    {
+        if (subscribers != _fleet?.Subscribers)
+        {
+            _services =
+                rollout.Plan.Service.Length > 0
+                    ? [rollout.Plan.Service]
+                    : [.. _services.Union(subscribers.Select(static one => one.Application))];
+        }
+
+        var versions = _services.Select(registry.VersionOf).ToList();
+        var started = state.RevisionOf(rollout.Release) ?? 0;
+        var registered =
+            _fleet is not null && versions.SequenceEqual(_versions)
+                ? _fleet.Registered
+                : [.. _services.SelectMany(service => registry.InstancesOf(service, started, rollout.StartedUnixMs))];
+        _versions = versions;
+        var chosen = state.Canaries(rollout.Release);
+        return
+            _fleet?.Subscribers == subscribers && _fleet.Registered == registered && _fleet.Chosen.Count == chosen.Count
+            ? _fleet
+            : new(rollout.Release, chosen, subscribers, registered);
+    }
+
+    /// <summary>It never waits for an answer, because a slow source must not delay an abort.</summary>
+    private async Task PollGatesAsync(Rollout rollout, Fleet fleet, long nowMs, CancellationToken cancellation)
+    {
+        if (_step != rollout.Steps.Count)
+        {
+            (_step, _readings, _asking, _askAtMs) = (rollout.Steps.Count, GateClient.Unmeasured(rollout.Plan), null, 0);
+        }
+
+        if (_asking is { IsCompleted: true } answered)
+        {
+            _asking = null;
+            _readings = await answered;
+        }
+
+        if (_asking is null && nowMs >= _askAtMs && fleet.Counts is { Applied: > 0, Pending: 0 })
+        {
+            _askAtMs = nowMs + Math.Clamp(rollout.Plan.BakeMs / 10, 500, 15_000);
+            _asking = gates.MeasureAsync(rollout, fleet, cancellation);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Storage;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>Turns a transition into one transaction, whether the controller or a person has made it. Pure.</summary>
+internal static class TransitionEncoder
+{
+    /// <summary>The author of what the controller does.</summary>
+    public static Actor Controller { get; } = new("", "concord");
+
+    /// <param name="state">The state that the transition was made from.</param>
+    public static Update<Rollout> Encode(ConfigState state, Transition transition, Actor actor, DateTimeOffset time)
+    {
+        var next = transition.Next;
+        var key = RolloutKeys.Record(next.Release);
+        List<Comparison> comparisons = [Unchanged.Key(key, state.Store.Get(key.Span)!.ModRevision)];
+        List<Operation> writes = [];
+        if (transition.Canaries is { } canaries)
+        {
+            writes.Add(new PutOperation(RolloutKeys.Canaries(next.Release), canaries.Bytes));
+            writes.AddRange(RolloutRecords.PutMarkers(next));
+        }
+
+        if (next.State == RolloutState.Completed)
+        {
+            writes.AddRange(MoveHeads(state, next.Release));
+        }
+        else if (next.State == RolloutState.Aborted)
+        {
+            var revert = Revert(state, next, actor, time);
+            var release = ReleaseEncoder.Encode(revert);
+            comparisons.AddRange(release.Comparisons);
+            writes.AddRange(release.Success);
+            next = next with { RevertedBy = revert.Number };
+        }
+
+        if (!next.IsActive)
+        {
+            next = next with { EndedUnixMs = time.ToUnixTimeMilliseconds() };
+            writes.AddRange(Unstage(next));
+        }
+
+        writes.Add(RolloutRecords.Put(next));
+        var news = RolloutEvent.Between(state.Rollout(next.Release)!, next);
+        return new(next, new(comparisons, writes, []), ConfigRights.ToPublish(next.ConfigPaths()))
+        {
+            Audit = news?.ToAudit(next, actor),
+
+            // A full store must not leave the canaries with a bad release.
+            Quota = QuotaRule.Overdraft,
+        };
+    }
+
+    private static IEnumerable<Operation> MoveHeads(ConfigState state, long release) =>
+        state
+            .Release(release)!
+            .Value.Record.Items.Select(item => new PutOperation(
+                ConfigKeys.Head(item.ConfigPath),
+                Records.Encode(new ConfigHead(release, item.Format, item.Removed))
+            ));
+
+    /// <summary>
+    /// An abort is a release of the stable documents. Clients and agents never go back to an older revision, and the
+    /// history reads like a publish and its rollback.
+    /// </summary>
+    private static ChangeContext Revert(ConfigState state, Rollout rollout, Actor actor, DateTimeOffset time)
+    {
+        var documents =
+            from path in rollout.ConfigPaths()
+            let head = state.Head(path)
+            let stable = head is null ? null : state.Document(head)
+            select new DocumentChange(path, rollout.Release, state.Document(path, rollout.Release), stable)
+            {
+                RestoredFrom = stable is null ? null : state.Origin(path, head!.Release),
+            };
+        var change = new ChangeSet(actor, ChangeKind.Rollback, [.. documents]) { RollbackTo = rollout.StableRelease };
+        return new(state, change, new(actor.Author, $"Abort rollout {rollout.Release}"), time);
+    }
+
+    private static IEnumerable<Operation> Unstage(Rollout rollout) =>
+        rollout
+            .Scopes()
+            .Select(RolloutKeys.Marker)
+            .Concat([RolloutKeys.Active(rollout.Release), RolloutKeys.Canaries(rollout.Release)])
+            .Select(static key => new DeleteOperation(KeyRange.Single(key)));
+}

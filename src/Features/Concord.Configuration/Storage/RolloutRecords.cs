@@ -1,0 +1,106 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Concord.Configuration.Model;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Storage;
+
+/// <summary>A release whose heads have not moved yet, and who gets it already.</summary>
+/// <param name="Revision">The revision of its last step.</param>
+internal sealed record StagedRelease(long Release, long Revision, CanarySet Canaries);
+
+/// <summary>Reads and writes the values of <see cref="RolloutKeys"/>.</summary>
+internal static class RolloutRecords
+{
+    private const int Format = 1;
+
+    public static Rollout? Rollout(this ConfigState state, long release) =>
+        Decode(state.Store.Get(RolloutKeys.Record(release).Span), RolloutJson.Default.VersionedRollout);
+
+    public static DeliveryOutcome? Outcome(this ConfigState state, long release) =>
+        Decode(state.Store.Get(RolloutKeys.Outcome(release).Span), RolloutJson.Default.VersionedDeliveryOutcome);
+
+    public static CanarySet Canaries(this ConfigState state, long release) =>
+        new(state.Store.Get(RolloutKeys.Canaries(release).Span)?.Value ?? default);
+
+    public static IReadOnlyList<long> ActiveRollouts(this ConfigState state) =>
+        [.. ConfigState.Read(state.Store, new(RolloutKeys.AllActive)).Items.Select(ConfigKeys.NumberOf)];
+
+    /// <summary>The scopes that the views of an active rollout are made from.</summary>
+    public static IReadOnlyList<Scope> SourcesOf(this ConfigState state, long release) =>
+        Decode(state.Store.Get(RolloutKeys.Active(release).Span), RolloutJson.Default.VersionedScopeArray) ?? [];
+
+    public static StagedRelease? StagedIn(this ConfigState state, Scope scope) =>
+        state.Store.Get(RolloutKeys.Marker(scope).Span) is { } marker
+        && long.TryParse(marker.ValueSpan, CultureInfo.InvariantCulture, out var release)
+        && state.Store.Get(RolloutKeys.Active(release).Span) is not null
+            ? new(release, marker.ModRevision, state.Canaries(release))
+            : null;
+
+    /// <summary>The heads that a scope will have, if it has a staged release that is not after this one.</summary>
+    public static List<PublishedHead> StagedHeads(this ConfigState state, Scope scope, long upTo) =>
+        state.StagedIn(scope) is { } staged && staged.Release <= upTo
+            ?
+            [
+                .. from item in state.Release(staged.Release)?.Record.Items ?? []
+                let path = item.ConfigPath
+                where path.Application == scope.Application && path.Environment == scope.Environment
+                select new PublishedHead(path, staged.Release, item.Format, item.Removed, staged.Revision),
+            ]
+            : [];
+
+    public static IEnumerable<ConfigPath> StagedPaths(this ConfigState state) =>
+        state.ActiveRollouts().SelectMany(release => state.Rollout(release)?.ConfigPaths() ?? []);
+
+    /// <summary>A few words for the history if a release has not simply reached everybody; otherwise null.</summary>
+    public static string? StatusOf(this ConfigState state, long release) =>
+        state.Rollout(release) is { IsActive: true } ? "rolling out" : state.FailureOf(release);
+
+    /// <summary>Completes "the release was …". Null if nothing speaks against it.</summary>
+    public static string? FailureOf(this ConfigState state, long release) =>
+        state.Rollout(release) is { State: RolloutState.Aborted } ? "aborted"
+        : state.Outcome(release) is { Rejected: > 0 and var count }
+            ? $"rejected by {count} {(count == 1 ? "instance" : "instances")}"
+        : null;
+
+    public static PutOperation Put(Rollout rollout) =>
+        new(RolloutKeys.Record(rollout.Release), Encode(rollout, RolloutJson.Default.VersionedRollout));
+
+    public static PutOperation Put(long release, DeliveryOutcome outcome) =>
+        new(RolloutKeys.Outcome(release), Encode(outcome, RolloutJson.Default.VersionedDeliveryOutcome));
+
+    public static PutOperation PutActive(long release, Scope[] sources) =>
+        new(RolloutKeys.Active(release), Encode(sources, RolloutJson.Default.VersionedScopeArray));
+
+    public static IEnumerable<Operation> PutMarkers(Rollout rollout) =>
+        rollout
+            .Scopes()
+            .Select(scope => new PutOperation(
+                RolloutKeys.Marker(scope),
+                Encoding.UTF8.GetBytes(rollout.Release.ToString(CultureInfo.InvariantCulture))
+            ));
+
+    private static byte[] Encode<T>(T value, JsonTypeInfo<Versioned<T>> type) =>
+        JsonSerializer.SerializeToUtf8Bytes(new(Format, value), type);
+
+    private static T? Decode<T>(KeyVersion? item, JsonTypeInfo<Versioned<T>> type)
+        where T : class =>
+        item is null ? null
+        : JsonSerializer.Deserialize(item.ValueSpan, type) is { Format: Format } stored ? stored.Value
+        : throw new InvalidDataException($"{Encoding.UTF8.GetString(item.KeySpan)} has an unknown format.");
+
+    internal sealed record Versioned<T>(int Format, T Value);
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
+[JsonSerializable(typeof(RolloutRecords.Versioned<Rollout>))]
+[JsonSerializable(typeof(RolloutRecords.Versioned<DeliveryOutcome>))]
+[JsonSerializable(typeof(RolloutRecords.Versioned<Scope[]>))]
+internal sealed partial class RolloutJson : JsonSerializerContext;

@@ -1,0 +1,87 @@
+using Concord.Client.Cache;
+using Concord.Tests.Cli;
+using Concord.Tests.Client;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Concord.Tests.Rollouts;
+
+public sealed class RolloutClusterTests
+{
+    [Theory]
+    [InlineData("invalid", "mode must not be invalid")]
+    [InlineData("unhealthy", "the database refuses")]
+    public async Task A_bad_value_reaches_one_instance_at_a_follower_and_is_taken_back(string mode, string reason)
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 3);
+        var follower = (await cluster.Servers.LeaderAsync() + 1) % 3;
+
+        await cluster.RollAsync(mode, 1, reason, $"--steps instance:shop-{follower} --wait");
+
+        var canary = Assert.Single(cluster.Fleet.Instances, one => one.Received.Contains(mode));
+        await Wait.UntilAsync(() => canary.Received.SequenceEqual(["old", mode, "old"]), "the canary is back");
+        await cluster.RunAsync(0, $"{mode} (aborted)", "config history shop/prod");
+        await cluster.RunAsync(0, "release 2, which was aborted", "config rollback shop/prod --to 2 --dry-run");
+        await cluster.RunAsync(3, "aborted already", "rollout resume 2");
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task A_good_value_reaches_everybody_once_although_the_leader_stops()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 6);
+        await cluster.RollAsync("new", 0, "Rollout 2 has started", "--steps zone:a --bake 3s");
+        await cluster.Fleet.UntilAsync(3, "new");
+
+        await cluster.Servers.StopAsync(await cluster.Servers.LeaderAsync());
+
+        await cluster.RunAsync(0, "is completed", "rollout status shop/prod --wait");
+        await cluster.Fleet.UntilAsync(6, "new");
+        Assert.All(cluster.Fleet.Instances, static one => Assert.Equal(["old", "new"], one.Received));
+    }
+
+    [Fact]
+    public async Task Newcomers_and_cache_files_get_the_release_only_when_a_person_completes_it()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 2);
+        using var directory = new TemporaryDirectory();
+        var canary = cluster.Fleet.Instances[0].Subscription;
+        var file = new ConfigCacheFile(directory.Path, canary.View, NullLogger.Instance);
+        canary.Changed += file.Save;
+        canary.Renewed += file.Save;
+        await cluster.RollAsync("new", 0, "", "--steps instance:shop-0");
+        await cluster.Fleet.UntilAsync(1, "new");
+        await cluster.RunAsync(0, "is paused", "rollout pause 2");
+        await cluster.RunAsync(0, "is running", "rollout resume 2");
+        await cluster.RunAsync(0, "is running", "rollout promote 2");
+        await cluster.Fleet.UntilAsync(2, "new");
+
+        await cluster.Fleet.AddAsync(1);
+        Assert.Equal("old", cluster.Fleet.Instances[2].Mode);
+        Assert.False(file.TryLoad(out _));
+        await cluster.RunAsync(3, "concord rollout abort 2", "config rollback shop/prod --to 1 -m back");
+
+        await cluster.RunAsync(0, "\"state\": \"completed\"", "rollout promote 2 --full -o json");
+        await cluster.Fleet.UntilAsync(3, "new");
+        await Wait.UntilAsync(() => file.TryLoad(out _), "the release is saved");
+        var actions = cluster
+            .Servers.Server(0)
+            .Replica.View.Audit.Entries()
+            .Select(static one => one.Event.Action.Split('.'));
+        Assert.Equal(
+            "start step pause resume promote step promote",
+            string.Join(' ', actions.Where(static one => one[0] == "rollout").Select(static one => one[1]))
+        );
+    }
+
+    [Fact]
+    public async Task Publish_waits_for_the_instances_of_all_members_and_the_outcome_stays()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 3);
+        await cluster.RunAsync(0, "", "config put shop/prod mode=invalid");
+        await cluster.RunAsync(1, "mode must not be invalid", "config publish shop/prod -m bad --wait");
+        await cluster.RunAsync(0, "Instances: 3 applied.", "config rollback shop/prod --to 1 -m back --wait");
+
+        await cluster.RunAsync(0, "bad (rejected by 3 instances)", "config history shop/prod");
+        await cluster.RunAsync(0, "which was rejected by 3 instances", "config rollback shop/prod --to 2 --dry-run");
+    }
+}

@@ -1,0 +1,121 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Rollouts;
+
+namespace Concord.Tests.Rollouts;
+
+public sealed class RolloutControllerTests
+{
+    private readonly RolloutController _controller = new();
+    private readonly List<Subscriber> _fleet =
+    [
+        .. Enumerable
+            .Range(0, 10)
+            .Select(static i => new Subscriber($"i{i}", $"h{i}", "shop", $"n={i % 3},zone=z{i % 2}", Uptake.Applied)),
+    ];
+    private readonly List<RegisteredInstance> _registered = [];
+    private readonly List<GateReading> _remote = [];
+    private Rollout _rollout = null!;
+    private CanarySet _canaries;
+    private long _now;
+
+    [Theory]
+    [InlineData("1", 1)]
+    [InlineData("11", 2)]
+    [InlineData("n=0", 4)]
+    [InlineData("zone=z0&n=0", 2)]
+    [InlineData("zone:z1", 5)]
+    [InlineData("instance:H1+i2+other", 2)]
+    public void A_step_chooses_its_instances(string step, int canaries)
+    {
+        Start(step);
+        Assert.Equal(canaries, _canaries.Count);
+    }
+
+    [Fact]
+    public void Without_an_instance_that_reports_it_pauses()
+    {
+        _fleet[0] = _fleet[0] with { Uptake = Uptake.Unreported };
+        Start("instance:i0");
+        Assert.Equal((RolloutState.Paused, 0), (Run(200), _canaries.Count));
+    }
+
+    [Theory]
+    [InlineData(GateVerdict.Pass, RolloutState.Completed)]
+    [InlineData(GateVerdict.Fail, RolloutState.Aborted)]
+    [InlineData(GateVerdict.NoData, RolloutState.Paused)]
+    [InlineData(GateVerdict.Error, RolloutState.Paused)]
+    public void Only_a_pass_goes_on(GateVerdict verdict, RolloutState end)
+    {
+        _remote.Add(new("webhook", verdict, null, 0, ""));
+        Start("10");
+        Assert.Equal(end, Run(200));
+    }
+
+    [Theory]
+    [InlineData(true, 0, RolloutState.Aborted)]
+    [InlineData(false, 0, RolloutState.Paused)]
+    [InlineData(true, 10, RolloutState.Completed)]
+    public void A_lost_canary_fails_unless_a_silent_member_may_have_it(bool isComplete, int tolerance, RolloutState end)
+    {
+        Start("100", tolerance);
+        _fleet.RemoveAt(0);
+        Assert.Equal(RolloutState.Running, Run(10, isComplete));
+        Assert.Equal(end, Run(200, isComplete));
+    }
+
+    [Fact]
+    public void A_canary_that_never_answers_fails()
+    {
+        _fleet[0] = _fleet[0] with { Uptake = Uptake.Pending };
+        Start("100");
+        Assert.Equal(RolloutState.Running, Run(100));
+        Assert.Equal(RolloutState.Aborted, Run(30));
+    }
+
+    [Fact]
+    public void A_paused_rollout_stays_at_its_step_but_still_aborts()
+    {
+        Start("100");
+        _rollout = _rollout with { State = RolloutState.Paused };
+        Assert.Equal(RolloutState.Paused, Run(200));
+        _fleet[0] = _fleet[0] with { Uptake = Uptake.Rejected };
+        Assert.Equal(RolloutState.Aborted, Run(1));
+        Assert.Equal("The gate 'accepted' failed: 1 of 10 canaries rejected the release (limit 0).", _rollout.Reason);
+    }
+
+    [Theory]
+    [InlineData("h1", "h0", RolloutState.Aborted)]
+    [InlineData("h0", "h1", RolloutState.Running)]
+    [InlineData("h0", "unknown", RolloutState.Running)]
+    [InlineData("h1", "unknown", RolloutState.Aborted)]
+    public void A_critical_registration_counts_if_it_may_be_the_canary(
+        string healthy,
+        string critical,
+        RolloutState end
+    )
+    {
+        _registered.AddRange(new([healthy], [], "", true, null), new([critical], [], "", false, new(critical, "", [])));
+        Start("instance:h0");
+        Assert.Equal(end, Run(5));
+    }
+
+    private void Start(string step, int tolerance = 0)
+    {
+        _rollout = new(2, 1, RolloutPlan.From("", new([step], 20_000, 0, tolerance, "", [])), [], "ann", "", 0);
+        Run(1);
+    }
+
+    private RolloutState Run(int seconds, bool isComplete = true)
+    {
+        for (; seconds > 0 && _rollout.IsActive; seconds--, _now += 1000)
+        {
+            var next = _controller.Next(
+                _rollout,
+                new(_now, _now, new(2, _canaries, _fleet, _registered), isComplete, _remote)
+            );
+            (_rollout, _canaries) = (next?.Next ?? _rollout, next?.Canaries ?? _canaries);
+        }
+
+        return _rollout.State;
+    }
+}

@@ -1,0 +1,35 @@
+namespace Concord.Tests.Rollouts;
+
+public sealed class RolloutSimulationTests
+{
+    [Fact]
+    public Task Rollouts_survive_a_crash_a_partition_and_a_leader_change_in_every_step() =>
+        RunAsync(60, RolloutBug.None);
+
+    [Fact]
+    [SystemTest]
+    public Task A_thousand_rollouts_survive_them() => RunAsync(1_000, RolloutBug.None);
+
+    [Theory]
+    [InlineData(RolloutBug.WritesWithoutComparing, "a step runs twice")]
+    [InlineData(RolloutBug.NewLeaderEndsTheStep, "a step is cut short")]
+    [InlineData(RolloutBug.CountsPastAStep, "a step is skipped")]
+    [InlineData(RolloutBug.DrawsCanariesAgain, "an instance hops")]
+    [InlineData(RolloutBug.StepKeepsItsRevision, "an instance hops")]
+    [InlineData(RolloutBug.AbortKeepsTheHeads, "an instance hops")]
+    [InlineData(RolloutBug.MissingCountsAsApplied, "a bad release passes a step")]
+    public async Task A_deliberate_bug_is_found(RolloutBug bug, string violation)
+    {
+        var found = await Assert.ThrowsAsync<RolloutViolationException>(() => RunAsync(200, bug));
+        Assert.Contains(violation, found.Message, StringComparison.Ordinal);
+    }
+
+    private static async Task RunAsync(int seeds, RolloutBug bug)
+    {
+        for (var seed = 0; seed < seeds; seed++)
+        {
+            await using var simulation = new RolloutSimulation(seed, bug);
+            await simulation.RunAsync();
+        }
+    }
+}
