@@ -1,6 +1,6 @@
 #!/bin/bash
 # Measures a publish over REST that changes 21 views of 500 keys: an environment and its 20 overlays. It runs without a
-# schema, with one, and with one whose condition at the root makes every view evaluate all keys. The goal is 50 ms.
+# schema, with one, and with one that has a condition at its root. The goal is 50 ms.
 #
 # Variables: ROUNDS (60), WARMUP (60), SKIP_BUILD, CONCORD. Needs curl and jq. Takes half a minute, plus the build.
 . "$(dirname "$0")/lib.sh"
@@ -21,17 +21,22 @@ publish() {
   send POST releases <<<'{"targets": [{"application": "orders", "environment": "prod"}]}'
 }
 
+cpu_ticks() { awk '{print $14 + $15}' "/proc/$PID/stat"; }
+
 measure() {
-  local i warmup="${WARMUP:-60}"
-  for i in $(seq $((warmup + ${ROUNDS:-60}))); do publish "$i"; done | tail -n "+$((warmup + 1))" | sort -n |
-    awk -v name="$1" '{t[NR] = $1 * 1000} END {printf "| %s | %.1f | %.1f |\n", name, t[int((NR + 1) / 2)], t[int(NR * 0.95)]}'
+  local i before
+  for i in $(seq "${WARMUP:-60}"); do publish "100$i"; done >/dev/null
+  before="$(cpu_ticks)"
+  for i in $(seq "${ROUNDS:-60}"); do publish "$i"; done | sort -n >"$WORK/times"
+  awk -v name="$1" -v cpu="$((($(cpu_ticks) - before) * 1000 / $(getconf CLK_TCK)))" '{t[NR] = $1 * 1000}
+    END {printf "| %s | %.1f | %.1f | %.1f |\n", name, t[int((NR + 1) / 2)], t[int(NR * 0.95)], cpu / NR}' "$WORK/times"
 }
 
 # schema KEYWORDS: every key is required, and has a type and a rule.
 schema() {
   jq --argjson more "$1" 'def rules:
       if type == "object" then {type: type, properties: map_values(rules), required: keys, additionalProperties: false}
-      elif type == "number" then {type: "integer", minimum: 0, maximum: 100000}
+      elif type == "number" then {type: "integer", minimum: 0, maximum: 100000000}
       else {type: type, pattern: "^[a-z0-9.-]+$"} end;
     rules + $more' "$WORK/settings.json" | send PUT schemas/orders >/dev/null
   if publish -1 >/dev/null 2>&1; then echo "the schema has accepted an invalid value" >&2; exit 1; fi
@@ -43,8 +48,8 @@ for zone in $(seq 20); do
   send PUT "$DRAFT?selector=zone=z$zone" <<<"{\"Section$zone\": {\"Key1\": \"z$zone\", \"Key2\": $zone}}" >/dev/null
 done
 
-echo '| Publish | Median, ms | 95th percentile, ms |'
-echo '|---|---:|---:|'
+echo '| Publish | Median, ms | 95th percentile, ms | Server CPU for edit and publish, ms |'
+echo '|---|---:|---:|---:|'
 measure 'without a schema'
 schema '{}'
 measure 'with a schema'

@@ -14,10 +14,6 @@ internal sealed class KeyShape
     /// <summary>With these keywords, the validity of a value depends on its siblings.</summary>
     private static readonly HashSet<string> Relating =
     [
-        "anyOf",
-        "oneOf",
-        "not",
-        "if",
         "enum",
         "const",
         "contains",
@@ -47,16 +43,20 @@ internal sealed class KeyShape
     private readonly List<(Subschema Schema, bool IsCertain)> _applied = [];
     private readonly Dictionary<string, KeyShape> _children = [];
 
+    /// <summary>This group, or one above it, has a keyword that needs all its values.</summary>
+    private readonly bool _isJudgedWhole;
+
     private KeyShape(KeyShape? parent, string name, IEnumerable<(Subschema, bool)> schemas)
     {
         (Name, Key) = (name, parent is null ? null : KeyText.Join(parent.Key, name));
+        IsIndependent = parent is { _isJudgedWhole: false } && !parent._applied.Exists(one => !one.IsCertain && one.Schema.Texts("required").Contains(name));
         foreach (var (schema, isCertain) in schemas)
         {
+            IsIndependent &= isCertain;
             Add(schema, isCertain);
         }
 
-        HasIndependentChildren =
-            parent?.HasIndependentChildren != false && !Schemas.Any(static one => Relating.Overlaps(one.Keywords.Keys));
+        _isJudgedWhole = parent?._isJudgedWhole == true || Schemas.Any(static one => Relating.Overlaps(one.Keywords.Keys));
     }
 
     /// <summary>As the schema spells it.</summary>
@@ -65,8 +65,8 @@ internal sealed class KeyShape
     /// <summary>Null for the root.</summary>
     public string? Key { get; }
 
-    /// <summary>True if each value in this group is valid or not by itself.</summary>
-    public bool HasIndependentChildren { get; }
+    /// <summary>True if this key is valid or not by itself, and no condition of another key depends on it.</summary>
+    public bool IsIndependent { get; }
 
     /// <summary>The names that the schema mentions in this group.</summary>
     public HashSet<string> Names => field ??= Schemas.SelectMany(NamesIn).ToHashSet(KeyText.Identity);

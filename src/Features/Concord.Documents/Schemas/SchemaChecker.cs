@@ -16,12 +16,12 @@ public sealed record SchemaViolation(string Key, string Rule, string Demand, int
 }
 
 /// <summary>
-/// Checks the views of one application against its schema. Overlays share most of their values, so a value that was
+/// Checks the views of one application against its schema. Overlays share most of their values, so a part that was
 /// valid by itself in one view is not evaluated again in the next. It is not thread-safe.
 /// </summary>
 public sealed class SchemaChecker(ConfigSchema schema)
 {
-    private readonly Dictionary<KeyShape, (string Text, ScalarKind Kind)> _valid = [];
+    private readonly Dictionary<(KeyShape, bool IsComplete), ConfigNode> _valid = [];
     private KeyShape _root = KeyShape.Of(schema.Root);
     private int _evaluated;
 
@@ -35,7 +35,7 @@ public sealed class SchemaChecker(ConfigSchema schema)
         IReadOnlySet<string> unknown
     )
     {
-        if (_evaluated > ConfigLimits.NodesPerDocument)
+        if (_evaluated > ConfigLimits.NodesPerRelease)
         {
             // Each of thousands of environments may have its own keys.
             (_root, _evaluated) = (KeyShape.Of(schema.Root), 0);
@@ -46,10 +46,10 @@ public sealed class SchemaChecker(ConfigSchema schema)
         var (buffer, places) = (new ArrayBufferWriter<byte>(), new List<CheckedNode>());
         using (var json = new Utf8JsonWriter(buffer))
         {
-            Write(json, root, places);
+            Write(json, root, isComplete, places);
         }
 
-        _evaluated += places.Count;
+        _evaluated += root.Node.Nodes;
         var results = schema.Evaluate(JsonElement.Parse(buffer.WrittenSpan));
         var violations = new ViolationFinder(isComplete, unknown)
             .In(results, root, schema.Root, "false")
@@ -57,12 +57,10 @@ public sealed class SchemaChecker(ConfigSchema schema)
             .ToList();
         if (violations.Count == 0)
         {
-            foreach (var (key, node, shape) in places)
+            var notJudged = unknown.SelectMany(KeyText.Upwards).ToHashSet(KeyText.Identity);
+            foreach (var (_, node, shape) in places.Where(one => one.Shape.IsIndependent && !notJudged.Contains(one.Key!)))
             {
-                if (node is { Value: { Text.Length: > 0 } value, Children.Count: 0 } && !unknown.Contains(key!))
-                {
-                    _valid[shape] = (value.Text, value.Kind);
-                }
+                _valid[(shape, isComplete)] = node;
             }
         }
 
@@ -86,7 +84,7 @@ public sealed class SchemaChecker(ConfigSchema schema)
         return root;
     }
 
-    private void Write(Utf8JsonWriter json, CheckedNode place, List<CheckedNode> places)
+    private void Write(Utf8JsonWriter json, CheckedNode place, bool isComplete, List<CheckedNode> places)
     {
         var (_, node, shape) = place;
         places.Add(place);
@@ -103,7 +101,7 @@ public sealed class SchemaChecker(ConfigSchema schema)
         else if (place.Elements is { } elements)
         {
             json.WriteStartArray();
-            elements.ForEach(element => Write(json, element, places));
+            elements.ForEach(element => Write(json, element, isComplete, places));
             json.WriteEndArray();
         }
         else
@@ -112,10 +110,10 @@ public sealed class SchemaChecker(ConfigSchema schema)
             foreach (var child in node.Children)
             {
                 var member = shape.Child(child.Name);
-                if (!shape.HasIndependentChildren || !WasValid(child, member))
+                if (!_valid.TryGetValue((member, isComplete), out var valid) || !AreEqual(child, valid))
                 {
                     json.WritePropertyName(member.Name);
-                    Write(json, place.Member(child), places);
+                    Write(json, place.Member(child), isComplete, places);
                 }
             }
 
@@ -123,6 +121,7 @@ public sealed class SchemaChecker(ConfigSchema schema)
         }
     }
 
-    private bool WasValid(ConfigNode node, KeyShape shape) =>
-        node is { Value: { } value, Children.Count: 0 } && _valid.GetValueOrDefault(shape) == (value.Text, value.Kind);
+    private static bool AreEqual(ConfigNode one, ConfigNode other) =>
+        (one.Name, one.Value?.Text, one.Value?.Kind, one.Children.Count) == (other.Name, other.Value?.Text, other.Value?.Kind, other.Children.Count)
+        && one.Children.All(child => other.TryGet(child.Name, out var counterpart) && AreEqual(child, counterpart));
 }
