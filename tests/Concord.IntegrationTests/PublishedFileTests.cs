@@ -106,6 +106,12 @@ public sealed partial class PublishedFileTests
         Assert.Contains("/v1/apps", await http.GetStringAsync("/openapi/v1.json", stop), StringComparison.Ordinal);
 
         await using var nobody = new ConcordClient(server.Address);
+        await nobody.Schemas.PutAsync("typed", """{"additionalProperties": {"format": "uri"}}""", "ann", stop);
+        string[] typed = ["typed/prod", "--endpoints", server.Address];
+        await TestProcess.RunAsync(Built.CommandLine, ["config", "put", .. typed, "url=none"]);
+        (_, output) = await TestProcess.RunAsync(Built.CommandLine, ["config", "publish", .. typed, "--dry-run"]);
+        Assert.Contains("url must have the format uri", output, StringComparison.Ordinal);
+
         await nobody.Users.AddUserAsync("root", "secret", cancellationToken: stop);
         await nobody.Users.GrantRoleAsync("root", "root", stop);
         await nobody.Users.EnableAsync(stop);

@@ -1,5 +1,7 @@
 using System.Text;
+using Concord.Configuration.Encryption;
 using Concord.Tests.Auth;
+using Grpc.Core;
 
 namespace Concord.Tests.Cli;
 
@@ -10,7 +12,13 @@ public sealed class SchemaCommandTests : IAsyncLifetime
 
     private AuthServer _server = null!;
 
-    public async ValueTask InitializeAsync() => _server = await AuthServer.EnabledAsync();
+    public async ValueTask InitializeAsync() =>
+        _server = await AuthServer.EnabledAsync(options =>
+            options with
+            {
+                Secrets = new() { Key = LocalMasterKey.Generate() },
+            }
+        );
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
@@ -60,6 +68,35 @@ public sealed class SchemaCommandTests : IAsyncLifetime
             "hidden|port",
             restricted + await RunAsync("alice", "config publish orders/default -m x", 2)
         );
+    }
+
+    [Fact]
+    public async Task Secrets_are_checked_but_never_shown_guessed_or_copied()
+    {
+        await ReleaseAsync("orders/default", "port=hunter2 hosts:0=hunter3 --secret");
+        await RunAsync("root", "role grant-config r publish orders");
+        var shown = await RunAsync("root", "schema check orders --file -", 2);
+        Assert.Matches("not fully checked", await RunAsync("alice", "schema check orders --file -"));
+
+        await RunAsync("root", "schema put orders --file -");
+        await RunAsync("root", "config put orders/default port=hunter4");
+        shown += await RunAsync("alice", "config publish orders/default -m x", 2);
+        await RunAsync("root", "config put orders/default port=+000042 url=host:${port}");
+        shown += await RunAsync("alice", "config publish orders/default --dry-run");
+        Assert.Matches(@"\+ url +host:\(secret-", shown);
+        Assert.DoesNotMatch(@"hunter|\+000042", shown);
+
+        var configs = new Protocol.V1.Configs.ConfigsClient(await _server.AsAsync("root"));
+        var edit = configs.EditDraftAsync(
+            new()
+            {
+                Id = new() { Application = "orders", Environment = "prod" },
+                Set = { ["hosts:1"] = "b" },
+                KeepLists = true,
+            },
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+        Assert.Matches("has secrets", (await Assert.ThrowsAsync<RpcException>(() => edit.ResponseAsync)).Message);
     }
 
     private async Task ReleaseAsync(string target, string settings)

@@ -58,6 +58,16 @@ public sealed class PreviewTests : IAsyncDisposable
         );
     }
 
+    [Fact]
+    public async Task The_repair_of_an_unreadable_head_has_a_preview()
+    {
+        await _centre.ReleaseAsync("orders/prod", "a=1");
+        await _centre.WriteAsync(ConfigKeys.Head(Path("orders/prod")), "?"u8.ToArray());
+        await _centre.PutAsync("orders/prod", "a=2");
+
+        Assert.Equal(["orders/prod 0: a >2"], await PreviewAsync("orders/prod"));
+    }
+
     [Theory]
     [InlineData(null, "")]
     [InlineData(ConfigFormat.Json, """{"db": {"x": 1}}""")]

@@ -3,6 +3,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Drafts;
 
@@ -32,11 +33,28 @@ internal static class InheritedLists
             var parts = key.Split(KeyText.Separator);
             if (Walk(document.Parse(path.Name), parts).Count() < parts.Length)
             {
+                RefuseSecrets(key, list);
                 document = ListCopy.Into(document, path.Name, key, list, state.Checkpoint);
             }
         }
 
         return document;
+    }
+
+    /// <summary>A copy of a secret would have other readers, and would miss the rotation of its original.</summary>
+    private static void RefuseSecrets(string key, ConfigNode list)
+    {
+        if (FlatSettings.Of(list).Exists(static one => SecretMask.IsIn(one.Value.Text)))
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.CannotEdit,
+                    $"The inherited list '{ConfigNames.Shorten(key)}' has secrets, so it is not copied.",
+                    "set",
+                    "Change it in the document that sets it, or write the whole list in this one."
+                )
+            );
+        }
     }
 
     /// <summary>The published layers below a configuration, as far as the caller may read them.</summary>

@@ -29,6 +29,16 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     public ConfigState After { get; } =
         before.With(change.Documents.Select(static one => new PlannedChange(one.Path, one.After)));
 
+    /// <summary>
+    /// <see cref="Before"/>, without the unreadable heads that the change repairs. They have no views.
+    /// </summary>
+    internal ConfigState Baseline =>
+        field ??= before.With(
+            change
+                .Paths.Where(path => before.Head(path) is { IsUnreadable: true })
+                .Select(static path => new PlannedChange(path, null))
+        );
+
     /// <summary>What an error may show. The other members ignore the actor's permissions.</summary>
     public PublisherVisibility Visibility { get; } = new(before.Rights, change.Documents);
 
@@ -75,31 +85,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// <summary>An affected view has secrets.</summary>
     internal bool ReachesSecrets { get; set; }
 
-    /// <summary>
-    /// The effective settings after the change, wherever it reaches: environments, importers and the defaults alone,
-    /// each without labels and with each overlay. A view has all configurations of its application.
-    /// </summary>
-    public IEnumerable<ResolvedView> AffectedViews()
-    {
-        var keys = Affected
-            .Union(AffectedScopes.OfImportedDefaults(before, change.Documents, except: []))
-            .Union(AffectedScopes.OfOwnDefaults(before, change.Documents, except: []))
-            .Select(scope => ViewKey.OfAll(After, scope.Application, scope.Environment));
-        foreach (var key in keys)
-        {
-            // An application may have only imports.
-            var named =
-                key.Names.Count > 0
-                    ? key
-                    : new(key.Application, key.Environment, [ConfigNames.DefaultName], Labels.Empty);
-            var plain = ResolvedView.Of(After, named);
-            yield return plain;
-            foreach (var selector in plain.Layers.Selectors.DistinctBy(static selector => selector.Text))
-            {
-                yield return ResolvedView.Of(After, named.With(selector));
-            }
-        }
-    }
+    /// <summary>The effective settings after the change, for each of its <see cref="ReachedViews"/>.</summary>
+    public IEnumerable<ResolvedView> AffectedViews() =>
+        ReachedViews.Of(this).Select(key => ResolvedView.Of(After, key));
 
     /// <summary>
     /// Reads a key, and requires that it is unchanged at the commit. Use it for everything that is not published

@@ -22,7 +22,7 @@ internal static class ReachedViews
         ScopesOf(context).SelectMany(scope => Of(context, scope));
 
     public static IEnumerable<ViewKey> Of(ChangeContext context, Scope scope) =>
-        In(scope, context.Before, context.After).Where(key => IsReached(context, key));
+        In(scope, context.Baseline, context.After).Where(key => IsReached(context, key));
 
     /// <summary>The views that exist in one of the states, so also those of configurations that are removed.</summary>
     public static IEnumerable<ViewKey> In(Scope scope, params ConfigState[] states) =>
@@ -37,7 +37,7 @@ internal static class ReachedViews
 
     /// <summary>A planned layer has no release yet, so it differs from the one that it replaces.</summary>
     public static bool IsReached(ChangeContext context, ViewKey key) =>
-        !ViewLayers.Of(context.Before, key).Layers.SequenceEqual(ViewLayers.Of(context.After, key).Layers);
+        !ViewLayers.Of(context.Baseline, key).Layers.SequenceEqual(ViewLayers.Of(context.After, key).Layers);
 
     /// <summary>APP/ENV[/NAME+NAME][@labels], for people.</summary>
     public static string NameOf(ViewKey key) =>

@@ -37,8 +37,11 @@ public sealed record ReleasePreview(
         var (views, characters, isTruncated, isRestricted) = (0, 0L, false, false);
         foreach (var (key, instances) in Reached(context, census))
         {
-            var change = EffectiveDiff.Of(context, key);
-            if (!MaySee(context.Visibility, change))
+            if (TryCompare(context, key) is not { } change)
+            {
+                isTruncated = true;
+            }
+            else if (!MaySee(context.Visibility, change))
             {
                 isRestricted = true;
             }
@@ -77,6 +80,19 @@ public sealed record ReleasePreview(
         }
     }
 
+    /// <summary>A view that is too large to merge must not fail the preview of the release that shrinks it.</summary>
+    private static ViewChange? TryCompare(ChangeContext context, ViewKey key)
+    {
+        try
+        {
+            return EffectiveDiff.Of(context, key);
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.TooLarge)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Connected instances add their own views, such as those with the labels of several overlays.</summary>
     private static IEnumerable<(ViewKey Key, int? Instances)> Reached(ChangeContext context, InstanceCensus? census)
     {
@@ -108,7 +124,7 @@ public sealed record ReleasePreview(
             asked.Names,
             Labels.Empty
         );
-        var selectors = ((ConfigState[])[context.Before, context.After])
+        var selectors = ((ConfigState[])[context.Baseline, context.After])
             .SelectMany(state => ViewLayers.Of(state, plain).Selectors)
             .Distinct()
             .ToList();

@@ -3,6 +3,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Documents.Schemas;
+using Concord.Protocol.V1;
 using Concord.Routing;
 
 namespace Concord.Configuration.Releases;
@@ -39,11 +40,16 @@ internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> ma
     {
         var unknown = view.Problems.Select(static problem => problem.Key).ToHashSet(KeyText.Identity);
         var settings = new List<FlatSetting>(view.Settings.Count);
-        _ = mayOpen;
-        foreach (var (key, value, raw) in view.Revealed(state).Settings)
+        var secrets = ViewSecrets.Of(view);
+        var opened = secrets?.Only(mayOpen).Open(state);
+        RestrictedViews += secrets?.Sources.All(mayOpen) == false ? 1 : 0;
+        foreach (var (key, stored, raw) in view.Settings)
         {
+            var value = opened is null
+                ? stored
+                : SecretMask.Replace(stored, mask => opened.GetValueOrDefault(mask, mask));
             settings.Add(new(key, raw with { Text = value }));
-            if (SecretReference.Pattern.IsMatch(value))
+            if (SecretMask.IsIn(value) || SecretReference.Pattern.IsMatch(value))
             {
                 unknown.Add(key);
             }

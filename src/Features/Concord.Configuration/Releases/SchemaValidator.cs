@@ -46,7 +46,7 @@ public sealed class SchemaValidator : IChangeValidator
         var (before, _, changes) = EffectiveDiff.Of(context, view.Key);
         var changed = changes.SelectMany(static one => KeyText.Upwards(one.Key)).ToHashSet(KeyText.Identity);
         var old = check
-            .Of(context.Before, before)
+            .Of(context.Baseline, before)
             .Select(static one => (one.Violation.Key, one.Violation.Demand))
             .ToHashSet();
         violations.RemoveAll(one =>

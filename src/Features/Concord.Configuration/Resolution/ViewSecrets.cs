@@ -37,6 +37,9 @@ internal sealed class ViewSecrets
         return sources.Count == 0 ? null : new(view, sources);
     }
 
+    public ViewSecrets Only(Func<ConfigPath, bool> isWanted) =>
+        new(_view, _sources.Where(one => isWanted(one.Value)).ToDictionary());
+
     /// <exception cref="ConfigException">The view would be too large with its secrets.</exception>
     public void RequireFit(ConfigState state)
     {

@@ -49,14 +49,17 @@ internal sealed class KeyShape
     private KeyShape(KeyShape? parent, string name, IEnumerable<(Subschema, bool)> schemas)
     {
         (Name, Key) = (name, parent is null ? null : KeyText.Join(parent.Key, name));
-        IsIndependent = parent is { _isJudgedWhole: false } && !parent._applied.Exists(one => !one.IsCertain && one.Schema.Texts("required").Contains(name));
+        IsIndependent =
+            parent is { _isJudgedWhole: false }
+            && !parent._applied.Exists(one => !one.IsCertain && one.Schema.Texts("required").Contains(name));
         foreach (var (schema, isCertain) in schemas)
         {
             IsIndependent &= isCertain;
             Add(schema, isCertain);
         }
 
-        _isJudgedWhole = parent?._isJudgedWhole == true || Schemas.Any(static one => Relating.Overlaps(one.Keywords.Keys));
+        _isJudgedWhole =
+            parent?._isJudgedWhole == true || Schemas.Any(static one => Relating.Overlaps(one.Keywords.Keys));
     }
 
     /// <summary>As the schema spells it.</summary>

@@ -58,7 +58,9 @@ public sealed class SchemaChecker(ConfigSchema schema)
         if (violations.Count == 0)
         {
             var notJudged = unknown.SelectMany(KeyText.Upwards).ToHashSet(KeyText.Identity);
-            foreach (var (_, node, shape) in places.Where(one => one.Shape.IsIndependent && !notJudged.Contains(one.Key!)))
+            foreach (
+                var (_, node, shape) in places.Where(one => one.Shape.IsIndependent && !notJudged.Contains(one.Key!))
+            )
             {
                 _valid[(shape, isComplete)] = node;
             }
@@ -122,6 +124,7 @@ public sealed class SchemaChecker(ConfigSchema schema)
     }
 
     private static bool AreEqual(ConfigNode one, ConfigNode other) =>
-        (one.Name, one.Value?.Text, one.Value?.Kind, one.Children.Count) == (other.Name, other.Value?.Text, other.Value?.Kind, other.Children.Count)
+        (one.Name, one.Value?.Text, one.Value?.Kind, one.Children.Count)
+            == (other.Name, other.Value?.Text, other.Value?.Kind, other.Children.Count)
         && one.Children.All(child => other.TryGet(child.Name, out var counterpart) && AreEqual(child, counterpart));
 }
