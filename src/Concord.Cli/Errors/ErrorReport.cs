@@ -78,7 +78,9 @@ internal sealed record ErrorReport
                 ExitCode = ExitCode.Unavailable,
                 Code = "unavailable",
                 Message = exception.Message,
-                Remedy = NoServer,
+                Remedy = exception.Message.StartsWith("The token file", StringComparison.Ordinal)
+                    ? $"Check {ConcordCredentials.TokenFileVariable}."
+                    : NoServer,
             },
             StorageDamagedException damaged => new()
             {

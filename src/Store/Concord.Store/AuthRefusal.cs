@@ -59,7 +59,7 @@ public static class AuthRefusals
             ),
             AuthRefusal.OldRevision => (
                 "outdated_token",
-                "The rights have changed since the token was issued.",
+                "The token has ended, or the rights have changed since it was issued.",
                 "Sign in again."
             ),
             AuthRefusal.WrongPassword => ("wrong_password", "The user name or the password is wrong.", "Check both."),

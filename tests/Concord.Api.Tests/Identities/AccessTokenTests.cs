@@ -3,8 +3,10 @@ using System.Net.Sockets;
 using System.Text;
 using Concord.AccessControl;
 using Concord.Client;
+using Concord.Client.Configs;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Auth;
+using Concord.Tests.Client;
 using Grpc.Core;
 using static Concord.Tests.Etcd.EtcdServer;
 
@@ -116,17 +118,43 @@ public sealed class AccessTokenTests : IdentityTestBase
     }
 
     [Fact]
-    public async Task A_client_reads_its_token_file_again()
+    public async Task A_service_continues_with_the_new_token_in_its_file()
     {
         var file = Path.Combine(Server.Server.DataDirectory, "token");
         await File.WriteAllTextAsync(file, await Root.Identities.CreateTokenAsync("old", ["r"]) + "\n");
         await using var client = Connect(ConcordCredentials.FromTokenFile(file));
-        Assert.Equal("token:old", (await client.Identities.WhoAmIAsync()).User);
+        await Root.Identities.GrantAsync("r", "read", "*/prod");
+        await Server.GrantAsync(Permission.Types.Type.Readwrite, "/concord/registry/", "/concord/registry0");
+        await PublishAsync("k=1");
+        await using var subscription = client.Subscribe(new("shop", "prod"));
+        await subscription.WaitForServerAsync(Cancellation);
+        await using var registration = await client.Registry.RegisterAsync(
+            new()
+            {
+                Service = "shop",
+                Id = "a",
+                Endpoints = [new("http", "127.0.0.1", 80)],
+            },
+            new() { DrainTime = TimeSpan.Zero },
+            Cancellation
+        );
 
         await File.WriteAllTextAsync(file, await Root.Identities.CreateTokenAsync("new", ["r"]));
         await Root.Identities.RevokeTokenAsync("old");
 
+        await PublishAsync("k=2");
+        await Wait.UntilAsync(() => subscription.Current!.Settings["k"] == "2", "the release arrives");
+        await Wait.UntilAsync(() => registration.IsConnected, "the registration continues");
+        await registration.StopAsync();
+        Assert.True(registration.IsDeregistered);
         Assert.Equal("token:new", (await client.Identities.WhoAmIAsync()).User);
+
+        async Task PublishAsync(string text)
+        {
+            Assert.True(ConfigurationPath.TryParse("shop/prod", out var path, out _));
+            await Root.Configs.PutDraftAsync(path, new ConfigurationDocument(DocumentFormat.Properties, text), "a");
+            await Root.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], new() { Author = "a", Message = "m" });
+        }
     }
 
     [Fact]

@@ -64,7 +64,7 @@ public sealed record AuthState
 
         if (User(caller.User) is not { } user)
         {
-            return StoreError.PermissionDenied;
+            return caller.IsMachine ? StoreError.AuthOldRevision : StoreError.PermissionDenied;
         }
 
         if (user.ChangedRevision > caller.AuthRevision)

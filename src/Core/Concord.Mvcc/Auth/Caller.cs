@@ -22,4 +22,10 @@ public sealed record Caller(string User, long AuthRevision)
 
     /// <summary>The subject of the JWT that the caller has sent. It gives no rights, and is not in the log.</summary>
     public string? Subject { get; init; }
+
+    /// <summary>
+    /// The caller has sent a token or a JWT. If its user is gone, it is told to sign in again, because it may have a
+    /// new token or match another rule. This is not in the log either.
+    /// </summary>
+    public bool IsMachine { get; init; }
 }

@@ -62,5 +62,7 @@ internal sealed record MachineSet(AuthState State, Dictionary<string, Machine> B
             .ThenBy(static one => one.User, StringComparer.Ordinal),
     ];
 
+    public Caller CallerOf(Machine machine) => new(machine.User, State.Revision) { IsMachine = true };
+
     public IEnumerable<string> RolesOf(Machine machine) => State.User(machine.User)!.Roles;
 }

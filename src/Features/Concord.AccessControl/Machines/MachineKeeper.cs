@@ -76,7 +76,7 @@ public sealed class MachineKeeper(IStore store, MachineDirectory directory, Auth
         store.RequireNewFeatures("The expiry of tokens");
 
         // The command runs as the token and needs no permission. So it fails only if the token was replaced meanwhile.
-        var itself = new Caller(token.User, machines.State.Revision) { Required = [new(Access.None, KeyRange.All)] };
+        var itself = machines.CallerOf(token) with { Required = [new(Access.None, KeyRange.All)] };
         var expired = token.Credential with { TokenHash = null };
         return writer.CommitAsync(
             itself,

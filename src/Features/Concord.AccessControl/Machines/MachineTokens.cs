@@ -131,7 +131,7 @@ public sealed class MachineTokens(
                 : DateTimeOffset.MaxValue;
         return time.GetUtcNow() >= until ? new(null, $"{machine.User} has expired")
             : CryptographicOperations.FixedTimeEquals(credential.TokenHash, AccessToken.Hash(token))
-                ? new(new Proof(machine, new(machine.User, machines.State.Revision), until))
+                ? new(new Proof(machine, machines.CallerOf(machine), until))
             : new(null, $"it is not the present {machine.User}");
     }
 
@@ -156,7 +156,7 @@ public sealed class MachineTokens(
             var now = time.GetUtcNow();
             if (await jwt.ProblemAsync(rule.Credential.Trust!, keys, now) is not { } problem)
             {
-                var caller = new Caller(rule.User, machines.State.Revision) { Subject = jwt.Subject };
+                var caller = machines.CallerOf(rule) with { Subject = jwt.Subject };
                 return new(
                     new Proof(rule, caller, jwt.Expires < now + ProofLifetime ? jwt.Expires : now + ProofLifetime)
                 );
