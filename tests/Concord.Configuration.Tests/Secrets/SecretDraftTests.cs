@@ -61,6 +61,8 @@ public sealed class SecretDraftTests : SecretFixture
         await Centre.PublishAsync(Prod);
         Assert.Equal(expected, Delivered());
 
+        await Centre.PutAsync(Prod, "k=1\nn=k");
+
         await Centre.Drafts.EditAsync(
             ConfigCentre.Path(Prod),
             values,
@@ -205,5 +207,15 @@ public sealed class SecretDraftTests : SecretFixture
         subscription.Take(new(isCurrent ? subscription.SentVersion! : "older", 1, Applied: false, "bad: hunter", 0));
 
         Assert.Equal(expected, subscription.Report!.Reason);
+    }
+
+    [Fact]
+    public async Task A_value_that_is_sent_again_to_mark_it_keeps_its_references()
+    {
+        await Centre.ReleaseAsync(Prod, "a=hunter@${b}\nb=db");
+
+        await ReleaseSecretAsync("hunter@${b}");
+
+        Assert.Equal("a=hunter@db b=db", Delivered());
     }
 }

@@ -112,4 +112,29 @@ public sealed class SecretUseTests : SecretServers
     }
 
     private Task<ConcordServer> StartAsync() => ConcordServer.StartAsync(OptionsIn("data", new() { Key = Key }));
+
+    [Fact]
+    public async Task A_key_is_secret_from_the_start_of_its_rollout_and_in_the_history_from_its_end()
+    {
+        await using var server = await StartAsync();
+        await RunAsync(server, "config put orders/prod a=hunter-1");
+        await RunAsync(server, "config publish orders/prod -m first");
+        await RunAsync(server, "config put orders/prod a=hunter-2 --secret");
+        await RunAsync(server, "rollout start orders/prod -m second");
+        await RunAsync(server, "secrets rotate");
+
+        Assert.DoesNotContain(
+            "hunter",
+            await RunAsync(server, "config put orders/prod a=hunter-3"),
+            StringComparison.Ordinal
+        );
+        Assert.Equal("hunter-1\n", await RunAsync(server, "config get orders/prod a -o value"));
+
+        await RunAsync(server, "rollout promote 2 --full");
+        await Wait.UntilAsync(
+            async () => !(await RunAsync(server, "kv get / --prefix")).Contains("hunter", StringComparison.Ordinal),
+            "the history is encrypted"
+        );
+        Assert.Equal("hunter-2", await DeliveredAsync(server));
+    }
 }

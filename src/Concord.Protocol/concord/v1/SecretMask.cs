@@ -13,17 +13,22 @@ public static partial class SecretMask
     /// <summary>Stands for a secret that has no mask of its own. It cannot be saved.</summary>
     public const string Hidden = "(secret)";
 
+    /// <summary>Most secrets are exactly one mask, and need no objects for matches.</summary>
+    private const int Characters = 21;
+
     /// <summary>True if the text is a secret, or is built from one.</summary>
     public static bool IsIn(string? text) =>
         text?.Contains(Start, StringComparison.Ordinal) == true && Pattern().IsMatch(text);
 
     public static IEnumerable<string> AllIn(string text) =>
-        text.Contains(Start, StringComparison.Ordinal)
-            ? Pattern().Matches(text).Select(static match => match.Value)
-            : [];
+        !IsIn(text) ? []
+        : text.Length == Characters ? [text]
+        : Pattern().Matches(text).Select(static match => match.Value);
 
     public static string Replace(string text, Func<string, string> replacement) =>
-        Pattern().Replace(text, match => replacement(match.Value));
+        text.Length == Characters && IsIn(text)
+            ? replacement(text)
+            : Pattern().Replace(text, match => replacement(match.Value));
 
     /// <summary>The masks are at the odd indexes, and the texts around them at the even ones.</summary>
     public static string[] Split(string text) => Pattern().Split(text);

@@ -43,6 +43,17 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
     private List<FlatSetting> Present =>
         field ??= [.. SecretSealer.SecretsOf(path, Published), .. SecretSealer.SecretsOf(path, Drafted)];
 
+    /// <summary>
+    /// A form sends the present text again when it marks a key. Its references must keep their meaning.
+    /// </summary>
+    private HashSet<string> Referring =>
+        field ??= [
+            .. SecretSealer
+                .ValuesOf(path, Drafted ?? Published)
+                .Select(static one => one.Value.Text)
+                .Where(static text => text.Contains("${", StringComparison.Ordinal)),
+        ];
+
     private HashSet<string> SecretBefore => field ??= _isInUse ? FindSecretKeys() : [];
 
     /// <summary>A mask is only valid in its own configuration. Otherwise an editor could copy a secret to where they
@@ -107,7 +118,8 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
                 return value;
             }
 
-            var isLiteral = _marked.Includes(KeyText.Normalise(key)) && !SecretMask.IsIn(value);
+            var isLiteral =
+                _marked.Includes(KeyText.Normalise(key)) && !SecretMask.IsIn(value) && !Referring.Contains(value);
             if (isLiteral && !keepsReferences && value.Contains("${", StringComparison.Ordinal))
             {
                 _notes.Add($"The secret '{ConfigNames.Shorten(key)}' is stored as it is: its '${{' is no reference.");
@@ -234,6 +246,15 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
                     .Where(static one => SecretSealer.IsPlain(one.Value.Text))
                     .Select(static one => NameOf(one.Key))
             );
+        }
+
+        // A release that is being rolled out is newer than the published one.
+        if (
+            state.At(path, state.LastRelease().Number) is var (release, staged)
+            && release > (state.Head(path)?.Release ?? 0)
+        )
+        {
+            keys.UnionWith(SecretSealer.SecretsOf(path, staged).Select(static one => NameOf(one.Key)));
         }
 
         return keys;

@@ -2,6 +2,7 @@ using Concord.Configuration.Encryption;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Mvcc;
 using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Resolution;
@@ -41,8 +42,25 @@ internal sealed class ViewSecrets
         new(_view, _sources.Where(one => isWanted(one.Value)).ToDictionary());
 
     /// <exception cref="ConfigException">The view would be too large with its secrets.</exception>
-    public void RequireFit(ConfigState state)
+    public void RequireFit(ConfigState state) => Find(state);
+
+    /// <summary>The values by their masks.</summary>
+    public Dictionary<string, string> Open(ConfigState state)
     {
+        using var values = new SecretValues(state);
+        return Find(state)
+            .ToDictionary(
+                static one => one.Key,
+                one => values.Open(one.Value ?? throw SecretValues.Lost(_sources[one.Key], one.Key))
+            );
+    }
+
+    private Dictionary<string, KeyVersion?> Find(ConfigState state)
+    {
+        var stored = _sources.ToDictionary(
+            static one => one.Key,
+            one => state.Store.Get(SecretRecords.Value(one.Value, one.Key))
+        );
         var bytes = _view.Settings.Sum(one =>
             KeyText.Bytes(one.Key) + KeyText.Bytes(one.Value) + SecretMask.AllIn(one.Value).Sum(Growth)
         );
@@ -58,20 +76,9 @@ internal sealed class ViewSecrets
             );
         }
 
-        long Growth(string mask) =>
-            _sources.TryGetValue(mask, out var path) && state.Store.Get(SecretRecords.Value(path, mask)) is { } value
-                ? SecretRecords.PlainBytesOf(value) - mask.Length
-                : 0;
-    }
+        return stored;
 
-    /// <summary>The values by their masks.</summary>
-    public Dictionary<string, string> Open(ConfigState state)
-    {
-        RequireFit(state);
-        using var values = new SecretValues(state);
-        return _sources.ToDictionary(
-            static one => one.Key,
-            one => values.Open(SecretValues.Find(state, one.Value, one.Key))
-        );
+        long Growth(string mask) =>
+            stored.GetValueOrDefault(mask) is { } value ? SecretRecords.PlainBytesOf(value) - mask.Length : 0;
     }
 }

@@ -15,10 +15,19 @@ internal sealed class SecretValues(ConfigState state) : IDisposable
     private readonly Dictionary<string, AesGcm> _ciphers = [];
     private DataKeys? _keys = DataKeys.Of(state.Store);
 
-    /// <exception cref="InvalidDataException">The store has no such value.</exception>
+    /// <exception cref="ConfigException">The store has no such value.</exception>
     public static KeyVersion Find(ConfigState state, ConfigPath path, string mask) =>
-        state.Store.Get(SecretRecords.Value(path, mask))
-        ?? throw new InvalidDataException($"The store has no value for {mask} in {path}. Put the secret again.");
+        state.Store.Get(SecretRecords.Value(path, mask)) ?? throw Lost(path, mask);
+
+    public static ConfigException Lost(ConfigPath path, string mask) =>
+        new(
+            new(
+                ConfigErrorCode.SecretsUnavailable,
+                $"The value of {mask} in {path} was deleted from the store.",
+                "",
+                "Put the secret again, and publish it."
+            )
+        );
 
     public static bool Exists(ConfigState state, ConfigPath path, string mask) =>
         state.Store.Get(SecretRecords.Value(path, mask)) is not null;
