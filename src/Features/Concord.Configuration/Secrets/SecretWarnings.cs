@@ -72,7 +72,8 @@ public sealed class SecretWarnings(FleetInstances fleet, SecretsAdministration a
                     .GroupBy(static one => (one.User, one.Scope), static one => one.Instances)
                     .Take(UsersListed)
                     .Select(static same =>
-                        $"{same.Sum()} connected {(same.Sum() == 1 ? "instance" : "instances")} of the user {same.Key.User} "
+                        $"{same.Sum()} connected {(same.Sum() == 1 ? "instance" : "instances")} "
+                        + $"of the user {same.Key.User} "
                         + $"may not read the secrets of {same.Key.Scope}, and will get no new settings until "
                         + $"'concord role grant-config ROLE read-secrets {same.Key.Scope}'."
                     )
