@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Concord.Cli.Access;
+using Concord.Cli.Approvals;
 using Concord.Cli.Audit;
 using Concord.Cli.Cluster;
 using Concord.Cli.Completion;
@@ -17,6 +18,7 @@ using Concord.Cli.Secrets;
 using Concord.Cli.Services;
 using Concord.Cli.Snapshot;
 using Concord.Cli.Status;
+using Concord.Cli.Webhooks;
 
 namespace Concord.Cli;
 
@@ -40,6 +42,9 @@ internal sealed class ConcordCommand : RootCommand
         Add(SchemaCommands.Create());
         Add(SecretsCommands.Create());
         Add(RolloutCommands.Create());
+        Add(PolicyCommands.Create());
+        Add(ReviewCommands.Create());
+        Add(WebhookCommands.Create());
         Add(ServiceCommands.Create());
         Add(MirrorCommands.Create());
         Add(KvCommands.Create());

@@ -1,3 +1,4 @@
+using Concord.Client.Approvals;
 using Concord.Client.Cluster;
 using Concord.Client.Configs;
 using Concord.Client.Connection;
@@ -9,6 +10,7 @@ using Concord.Client.Routing;
 using Concord.Client.Schemas;
 using Concord.Client.Secrets;
 using Concord.Client.Users;
+using Concord.Client.Webhooks;
 
 namespace Concord.Client;
 
@@ -33,6 +35,12 @@ public sealed partial class ConcordClient
     public CountersClient Counters => field ??= new CountersClient(Turns.Calls);
 
     private TurnQueue Turns => new(new CoordinationCalls(_invoker, Kv, Leases, Options));
+
+    /// <summary>Policies, reviews and scheduled releases.</summary>
+    public ApprovalsClient Approvals => field ??= new(Invoker);
+
+    /// <summary>Notifications of releases, rollouts and reviews.</summary>
+    public WebhooksClient Webhooks => field ??= new(Invoker);
 
     /// <summary>Writing, publishing and inspecting configurations.</summary>
     public ConfigsClient Configs => field ??= new ConfigsClient(Invoker);

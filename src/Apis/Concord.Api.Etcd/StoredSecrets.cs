@@ -30,6 +30,7 @@ public static class StoredSecrets
     /// <summary>Where secrets are, and how they are removed. A value that cannot be read becomes empty.</summary>
     private static readonly Place[] Places =
     [
+        new(KeyRange.Prefix(Bytes("/concord/webhooks/targets/")), static _ => []),
         new(KeyRange.Single(Bytes(FormKeys)), static _ => []),
         new(KeyRange.Single(Bytes(RegionKeys.List)), static value => Without(RegionList.Decode(value)).Encode()),
         // These have the next list of regions, and copies of the releases for all regions.

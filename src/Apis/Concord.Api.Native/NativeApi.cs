@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Concord.Api.Native.Approvals;
 using Concord.Api.Native.Audit;
 using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Registry.Rest;
@@ -6,6 +7,7 @@ using Concord.Api.Native.Rest;
 using Concord.Api.Native.Rollouts;
 using Concord.Api.Native.Rpc;
 using Concord.Api.Native.Secrets;
+using Concord.Api.Native.Webhooks;
 using Scalar.AspNetCore;
 
 namespace Concord.Api.Native;
@@ -23,6 +25,8 @@ public static class NativeApi
             Errors = new RestErrorFormat(),
             ParsesPreconditions = true,
         };
+
+    internal static EndpointPolicy RootRest { get; } = Rest with { Access = AccessLevel.Root };
 
     public static IServiceCollection AddNativeApi(this IServiceCollection services)
     {
@@ -55,6 +59,8 @@ public static class NativeApi
         RegistryRest.Map(v1);
         ConfigsRest.Map(v1);
         SecretsRest.Map(v1);
+        ApprovalsRest.Map(v1);
+        WebhooksRest.Map(v1);
         RolloutsRest.Map(v1);
     }
 

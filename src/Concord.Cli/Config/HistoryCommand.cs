@@ -58,6 +58,11 @@ internal sealed class HistoryCommand : CliCommand
         return ExitCode.Ok;
     }
 
+    internal static string Clearance(Release release) =>
+        release.Emergency is { } reason ? $" (EMERGENCY: {Visible.Of(reason)})"
+        : release.ApprovedBy is { } names ? $" (approved by {Visible.Of(string.Join(", ", names))})"
+        : "";
+
     private static void Write(Invocation call, ReleasePage page)
     {
         var table = new TableView(
@@ -74,6 +79,7 @@ internal sealed class HistoryCommand : CliCommand
                 Moment.Local(release.Time, call.Host.Time),
                 Visible.Of(release.Author),
                 Visible.Of(release.RollbackTo is { } to ? $"{release.Message} (back to {to})" : release.Message)
+                    + Clearance(release)
                     + (release.Status is { } status ? $" ({Visible.Of(status)})" : ""),
                 string.Join(' ', release.Items.Select(item => item.Removed ? $"-{item.Path}" : item.Path.ToString()))
             );

@@ -13,11 +13,17 @@ internal sealed class PublishArguments
     };
 
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show what would change, write nothing" };
+    private readonly Option<string?> _emergency = new("--emergency")
+    {
+        HelpName = "REASON",
+        Description = "Skip approvals, freezes and required rollouts. The release stays marked",
+    };
 
     public void AddTo(Command command)
     {
         command.Add(_message);
         command.Add(_dryRun);
+        command.Add(_emergency);
         command.Validators.Add(result =>
         {
             var hasMessage = result.GetResult(_message)?.Tokens is [var text] && !string.IsNullOrWhiteSpace(text.Value);
@@ -33,6 +39,7 @@ internal sealed class PublishArguments
         {
             Author = call.Author,
             Message = call.Get(_message) ?? "",
+            Emergency = call.Get(_emergency) ?? "",
             DryRun = call.Get(_dryRun),
             WithPreview = call.Get(_dryRun),
         };

@@ -1,8 +1,11 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using Concord.Cli.Approvals;
 using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Cli.Rollouts;
 using Concord.Client;
+using Concord.Client.Approvals;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Config;
@@ -11,6 +14,7 @@ internal sealed class PublishCommand : CliCommand
 {
     private readonly Argument<ReleaseTarget[]> _targets = ConfigArguments.Targets(required: true);
     private readonly PublishArguments _publish = new();
+    private readonly ScheduleOption _at = new();
     private readonly ReleaseWait _wait = new();
     private readonly Option<long?> _expect = NumberOption.Create(
         "--expect",
@@ -37,6 +41,7 @@ internal sealed class PublishCommand : CliCommand
         Add(_targets);
         _publish.AddTo(this);
         _wait.AddTo(this);
+        Add(_at);
         Add(_expect);
         Add(_own);
         Add(Question.YesOption("Do not ask before drafts by others are published"));
@@ -54,6 +59,11 @@ internal sealed class PublishCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var options = _publish.Options(call) with { OwnOnly = call.Get(_own) };
+        if (_at.Of(call) is { } at)
+        {
+            return await ScheduleAsync(call, options, at, stop);
+        }
+
         var isForAll = call.Get(_allRegions);
         if (isForAll && (await call.Client.Regions.ListAsync(stop)).Count == 0)
         {
@@ -96,6 +106,52 @@ internal sealed class PublishCommand : CliCommand
         }
 
         return exit;
+    }
+
+    /// <summary>The dry run checks --own and --expect, and its plan ties the review to what it has checked.</summary>
+    private async Task<ExitCode> ScheduleAsync(
+        Invocation call,
+        PublishOptions options,
+        DateTimeOffset at,
+        CancellationToken stop
+    )
+    {
+        string[] immediate = ["--dry-run", "--emergency", "--all-regions", "--wait"];
+        if (
+            immediate.FirstOrDefault(name => call.Parsed.GetResult(name) is OptionResult { Implicit: false }) is
+            { } other
+        )
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"--at cannot be combined with {other}.",
+                "Leave one of them out."
+            );
+        }
+
+        var planned = await PublishAsync(
+            call.Client.Configs,
+            call.Get(_targets),
+            call.Get(_expect),
+            options with
+            {
+                DryRun = true,
+            },
+            stop
+        );
+        NoteOthers(call, planned);
+        var request = new ReviewRequest
+        {
+            Author = options.Author,
+            Message = options.Message,
+            At = at,
+            IfPlan = planned.Plan,
+        };
+        return ReviewPrinter.Write(
+            call,
+            await call.Client.Approvals.RequestReviewAsync(call.Get(_targets), request, stop),
+            isFull: true
+        );
     }
 
     /// <summary>

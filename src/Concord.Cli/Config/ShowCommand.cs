@@ -66,7 +66,7 @@ internal sealed class ShowCommand : CliCommand
             Moment.Local(release.Time, call.Host.Time),
             Ink.Dim($" ({Moment.Ago(release.Time, call.Host.Time)})")
         );
-        screen.Line(Ink.Dim("why   "), Visible.Of(release.Message));
+        screen.Line(Ink.Dim("why   "), Visible.Of(release.Message), HistoryCommand.Clearance(release));
         if (release.RollbackTo is { } to)
         {
             screen.Line(Ink.Dim("how   "), $"back to the state of release {to}");

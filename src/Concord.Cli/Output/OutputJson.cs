@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Concord.Cli.Access;
+using Concord.Cli.Approvals;
 using Concord.Cli.Cluster;
 using Concord.Cli.Config;
 using Concord.Cli.Engines;
@@ -16,6 +17,8 @@ using Concord.Cli.Secrets;
 using Concord.Cli.Services;
 using Concord.Cli.Snapshot;
 using Concord.Cli.Status;
+using Concord.Cli.Webhooks;
+using Concord.Client.Approvals;
 using Concord.Client.Configs;
 using Concord.Client.Schemas;
 using Concord.Client.Secrets;
@@ -32,6 +35,13 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(Audit.AuditList))]
 [JsonSerializable(typeof(Mvcc.Audit.AuditVerdict))]
 [JsonSerializable(typeof(ConfigurationList))]
+[JsonSerializable(typeof(PublishPolicy))]
+[JsonSerializable(typeof(PolicyListJson))]
+[JsonSerializable(typeof(ReviewDetails))]
+[JsonSerializable(typeof(ReviewPage))]
+[JsonSerializable(typeof(WebhookListJson))]
+[JsonSerializable(typeof(DeliveryListJson))]
+[JsonSerializable(typeof(AddedWebhookJson))]
 [JsonSerializable(typeof(DraftList))]
 [JsonSerializable(typeof(DiscardedDrafts))]
 [JsonSerializable(typeof(ImportResult))]

@@ -245,6 +245,7 @@ public sealed class ConfigsClient
         {
             Author = options.Author,
             Message = options.Message,
+            Emergency = options.Emergency,
             DryRun = options.DryRun,
             WithPreview = options.WithPreview,
             OwnOnly = options.OwnOnly,
@@ -271,6 +272,7 @@ public sealed class ConfigsClient
             ToRelease = toRelease,
             Author = options.Author,
             Message = options.Message,
+            Emergency = options.Emergency,
             DryRun = options.DryRun,
             WithPreview = options.WithPreview,
             IfPlan = options.IfPlan,

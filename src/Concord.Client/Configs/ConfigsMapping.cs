@@ -164,6 +164,9 @@ internal static class ConfigsMapping
             Message = release.Message,
             Status = release.Status.Length == 0 ? null : release.Status,
             RollbackTo = release.RollbackTo == 0 ? null : release.RollbackTo,
+            Review = release.Review == 0 ? null : release.Review,
+            ApprovedBy = release.ApprovedBy.Count == 0 ? null : [.. release.ApprovedBy],
+            Emergency = release.Emergency.Length == 0 ? null : release.Emergency,
             Items =
             [
                 .. release.Items.Select(item => new ReleaseItem

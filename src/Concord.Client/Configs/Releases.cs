@@ -17,6 +17,15 @@ public sealed record Release
     /// <summary>The release whose content a rollback restored. Null for a publish.</summary>
     public required long? RollbackTo { get; init; }
 
+    /// <summary>The review that it came from.</summary>
+    public long? Review { get; init; }
+
+    /// <summary>Null if nobody has approved it.</summary>
+    public IReadOnlyList<string>? ApprovedBy { get; init; }
+
+    /// <summary>The reason if it has skipped the policies.</summary>
+    public string? Emergency { get; init; }
+
     /// <summary>For people: "rolling out", "aborted" or "rejected by 3 instances". Otherwise null.</summary>
     public string? Status { get; init; }
 
@@ -64,6 +73,9 @@ public sealed record PublishOptions
     /// Refuse a release that would contain drafts by others. This has no effect on a rollback, which has no drafts.
     /// </summary>
     public bool OwnOnly { get; init; }
+
+    /// <summary>Skips approvals, freezes and required rollouts for this reason. It needs its own right.</summary>
+    public string Emergency { get; init; } = "";
 
     /// <summary>
     /// The <see cref="PublishResult.Plan"/> of a dry run. The release is refused with the code <c>conflict</c> unless

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Concord.Configuration.Model;
 using Concord.Documents.Formats;
 
 namespace Concord.Regions;
@@ -121,6 +122,9 @@ public sealed record SharedRelease(
 
     /// <summary>The revision at which that region has read the documents.</summary>
     public long Revision { get; init; }
+
+    /// <summary>That of the last release there.</summary>
+    public Clearance? Clearance { get; init; }
 
     /// <summary>Null if the value is not a release. Users who may write keys can write anything there.</summary>
     public static SharedRelease? Decode(ReadOnlySpan<byte> value)

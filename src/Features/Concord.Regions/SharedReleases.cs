@@ -164,6 +164,7 @@ public sealed class SharedReleases(
             Environment = environment,
             RegionId = regions.Here?.Id,
             Revision = view.Revision,
+            Clearance = last?.Clearance,
         };
         var content = JsonSerializer.SerializeToUtf8Bytes(release, RegionJson.Default.SharedRelease);
         if (content.Length > GlobalValues.BytesMax)
@@ -270,7 +271,7 @@ public sealed class SharedReleases(
                                 Document
                             );
                     },
-                    new(release.Author, $"{message}{origin}".TrimStart()),
+                    new(release.Author, $"{message}{origin}".TrimStart()) { OriginClearance = release.Clearance },
                     cancellation
                 )
                 .ConfigureAwait(false);

@@ -84,6 +84,16 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
         }
     }
 
+    /// <summary>Makes any request under the rules of a check, but without redirects. Returns its status.</summary>
+    public async Task<int> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
+    {
+        await using var connections = new CheckConnections(admission, targets);
+        using var http = new HttpMessageInvoker(Handler(connections));
+        using var answer = await http.SendAsync(request, cancellation);
+        await SkipBodyAsync(answer.Content, cancellation);
+        return (int)answer.StatusCode;
+    }
+
     private SocketsHttpHandler Handler(CheckConnections connections) =>
         new()
         {

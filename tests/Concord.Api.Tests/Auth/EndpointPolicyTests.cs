@@ -29,6 +29,12 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
     [
         "concord.v1.Audit/ListAudit",
         "concord.v1.Audit/VerifyAudit",
+        "concord.v1.Approvals/ActOnReview",
+        "concord.v1.Approvals/GetRequirements",
+        "concord.v1.Approvals/GetReview",
+        "concord.v1.Approvals/ListPolicies",
+        "concord.v1.Approvals/ListReviews",
+        "concord.v1.Approvals/RequestReview",
         "concord.v1.Cluster/ListMembers",
         "concord.v1.Gossip/ListGossipMembers",
         "concord.v1.Identities/ChangeOwnPassword",

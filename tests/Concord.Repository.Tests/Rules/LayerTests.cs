@@ -68,7 +68,8 @@ public sealed partial class LayerTests
     [InlineData(
         "Concord.Configuration",
         "Concord.Configuration",
-        "Model Encryption Storage Resolution Drafts Releases Delivery Secrets Retention Rollouts"
+        "Model Encryption Storage Resolution Drafts Webhooks Approvals Releases Reviews "
+            + "Delivery Secrets Retention Rollouts"
     )]
     [InlineData(
         "Concord.Server",

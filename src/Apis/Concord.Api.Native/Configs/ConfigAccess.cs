@@ -1,8 +1,11 @@
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Reviews;
 using Concord.Configuration.Secrets;
 using Concord.Configuration.Storage;
+using Concord.Configuration.Webhooks;
 using Concord.Http;
 
 namespace Concord.Api.Native.Configs;
@@ -25,6 +28,12 @@ public sealed class ConfigAccess(
     public ConfigReader Reader(HttpContext http) => reader.For(http.Context());
 
     public ReleaseHistory History(HttpContext http) => new(Store(http));
+
+    public ConfigPolicies Policies(HttpContext http) => new(Store(http));
+
+    public ConfigReviews Reviews(HttpContext http) => new(Store(http), time, Releases(http));
+
+    public ConfigWebhooks Webhooks(HttpContext http) => new(Store(http), time);
 
     public ConfigDrafts Drafts(HttpContext http) => new(Store(http), time);
 

@@ -71,6 +71,8 @@ public sealed class Visit
 
     public Schemas.SchemasClient Schemas => field ??= new(Api);
 
+    public Approvals.ApprovalsClient Approvals => field ??= new(Api);
+
     public Theme Theme => Themes.Of(Http.Request);
 
     /// <summary>The problem of a write that may have been carried out; null if there was no such write.</summary>

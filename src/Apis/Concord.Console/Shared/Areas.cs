@@ -11,6 +11,8 @@ public static class Areas
 
     public static Area Applications { get; } = new("Applications", "apps");
 
+    public static Area Reviews { get; } = new("Reviews", "reviews");
+
     public static Area Releases { get; } = new("Releases", "releases");
 
     public static Area Rollouts { get; } = new("Rollouts", "rollouts");
@@ -26,5 +28,5 @@ public static class Areas
     public static Area Audit { get; } = new("Audit", "audit");
 
     public static IReadOnlyList<Area> All { get; } =
-    [Home, Applications, Releases, Rollouts, Services, Keys, Cluster, Access, Audit];
+    [Home, Applications, Reviews, Releases, Rollouts, Services, Keys, Cluster, Access, Audit];
 }

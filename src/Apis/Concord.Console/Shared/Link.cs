@@ -11,6 +11,8 @@ internal static class Link
 
     public static string Release(long number) => FormattableString.Invariant($"releases/{number}");
 
+    public static string Review(long number) => FormattableString.Invariant($"reviews/{number}");
+
     /// <param name="of">Only environments that this release touched are rolled back. 0 means no such limit.</param>
     public static string Rollback(long to, string application = "", string environment = "", long of = 0) =>
         With(

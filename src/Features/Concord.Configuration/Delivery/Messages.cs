@@ -101,6 +101,9 @@ public static class Messages
             TimeUnixMs = record.TimeUnixMs,
             Message = record.Message,
             RollbackTo = record.RollbackTo,
+            Review = record.Clearance?.Review ?? 0,
+            ApprovedBy = { record.Clearance?.ApprovedBy ?? [] },
+            Emergency = record.Clearance?.Emergency ?? "",
             Status = record.Status ?? "",
             HasRollout = record.HasRollout,
             Items =

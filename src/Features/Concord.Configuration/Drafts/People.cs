@@ -23,7 +23,7 @@ internal static partial class People
         : isSignedIn ? ("", author)
         : (Name(author), null);
 
-    private static string Name(string given) => Host().Replace(given, "").ToUpperInvariant();
+    public static string Name(string given) => Host().Replace(given, "").ToUpperInvariant();
 
     [GeneratedRegex(@"\A(.+) \(as (.+)\)\z")]
     private static partial Regex WithUser();

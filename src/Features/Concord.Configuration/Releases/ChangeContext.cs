@@ -76,6 +76,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// </summary>
     public bool RequiresRollout { get; set; }
 
+    /// <summary>Null unless the release was reviewed or is an emergency.</summary>
+    public Clearance? Clearance { get; set; }
+
     public IReadOnlyList<Comparison> Comparisons => _comparisons;
 
     public IReadOnlyList<Operation> Writes => _writes;

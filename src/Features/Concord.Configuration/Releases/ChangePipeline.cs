@@ -34,7 +34,15 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
                 new HiddenReferenceValidator(),
                 new SchemaValidator(),
             ],
-            Policies: [new SeenPlanPolicy(), new OwnDraftsPolicy(), new SecretsPolicy(), new RolloutPolicy()]
+            Policies:
+            [
+                new SeenPlanPolicy(),
+                new OwnDraftsPolicy(),
+                new SecretsPolicy(),
+                new ApprovalPolicy(),
+                new RolloutPolicy(),
+                new NotificationPolicy(),
+            ]
         );
 
     public ChangePipeline With(IChangePolicy policy) => this with { Policies = [.. Policies, policy] };

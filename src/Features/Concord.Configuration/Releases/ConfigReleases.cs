@@ -8,8 +8,6 @@ namespace Concord.Configuration.Releases;
 /// <summary>Makes releases. Each kind of change has its own planner, and all share the rest of the way.</summary>
 public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger<ConfigReleases> logger)
 {
-    private readonly ConfigsLog _log = new(logger);
-
     /// <param name="targets">They have the names of environments that this cluster uses.</param>
     private delegate ChangeSet Planner(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor);
 
@@ -26,6 +24,14 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         CancellationToken,
         Task<IReadOnlyList<string>>
     >? WarnOfSecrets { get; init; }
+
+    public ConfigReleases With(IChangePolicy policy) =>
+        new(store, time, logger)
+        {
+            Pipeline = Pipeline.With(policy),
+            TakeCensus = TakeCensus,
+            WarnOfSecrets = WarnOfSecrets,
+        };
 
     public Task<ReleaseOutcome> PublishAsync(
         IReadOnlyList<ReleaseTarget> targets,
@@ -77,7 +83,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         var (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);
         if (!request.DryRun)
         {
-            _log.Released(plan.Number, actor.Author, plan.Paths.Count, plan.Changes.Count);
+            new ConfigsLog(logger).Released(plan.Number, actor.Author, plan.Paths.Count, plan.Changes.Count);
         }
 
         var outcome = new ReleaseOutcome(plan, revision) { Warnings = warnings };

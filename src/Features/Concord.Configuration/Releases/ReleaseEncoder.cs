@@ -92,6 +92,7 @@ public static class ReleaseEncoder
         )
         {
             LimitsViews = true,
+            Clearance = context.Clearance,
         };
     }
 

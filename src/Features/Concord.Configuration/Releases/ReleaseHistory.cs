@@ -199,6 +199,7 @@ public sealed class ReleaseHistory(ConfigStore store)
                 Items = items,
                 Author = "",
                 Message = "",
+                Clearance = null,
             };
     }
 

@@ -21,4 +21,10 @@ public sealed record ReleaseRequest(
 
     /// <summary>Null gives the release to all instances at once.</summary>
     public RolloutPlan? Rollout { get; init; }
+
+    /// <summary>The reason for skipping approvals, freezes and required rollouts; otherwise empty.</summary>
+    public string Emergency { get; init; } = "";
+
+    /// <summary>For an adoption: how the release has passed the policies of its own region.</summary>
+    public Clearance? OriginClearance { get; init; }
 }

@@ -4,6 +4,7 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
+using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 
@@ -157,10 +158,11 @@ public sealed class ConfigRollouts(
                 update = update with
                 {
                     Rights = [.. update.Rights, .. emergency],
-                    Audit = new RolloutEvent("promote", next.IsActive ? "skips a step" : "is completed").ToAudit(
-                        next,
-                        actor
-                    ),
+                    Audit = new RolloutEvent(
+                        "promote",
+                        EventTypes.RolloutAdvanced,
+                        next.IsActive ? "skips a step" : "is completed"
+                    ).ToAudit(next, actor),
                 };
             }
 

@@ -2,7 +2,9 @@ using System.Threading.Channels;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
+using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 
@@ -90,6 +92,23 @@ public sealed class ReleaseOutcomes(
 
         var key = RolloutKeys.Outcome(release);
         List<Operation> writes = [RolloutRecords.Put(release, outcome)];
+        if (stored.Rejected == 0 && outcome.Rejected > 0 && state.Release(release) is var (record, _))
+        {
+            ConfigEvent rejected = new(
+                EventTypes.ReleaseRejected,
+                store.Time.GetUtcNow(),
+                TransitionEncoder.Controller.Author,
+                [],
+                "was rejected by at least one instance."
+            )
+            {
+                Release = release,
+            };
+            writes.AddRange(
+                ReleaseEvents.Enqueue(state, [.. record.Items.Select(static item => item.ConfigPath)], rejected)
+            );
+        }
+
         return new(outcome, new([Unchanged.Key(key, state.Store.Get(key.Span)?.ModRevision ?? 0)], writes, []), [])
         {
             Quota = QuotaRule.Overdraft,

@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Webhooks;
 using Concord.Mvcc;
 
 namespace Concord.Configuration.Rollouts;
@@ -6,18 +7,19 @@ namespace Concord.Configuration.Rollouts;
 /// <summary>A transition that people want to know of.</summary>
 /// <param name="Verb">For the audit log.</param>
 /// <param name="Text">Completes "Rollout 7 …".</param>
-internal sealed record RolloutEvent(string Verb, string Text)
+internal sealed record RolloutEvent(string Verb, string Type, string Text)
 {
     /// <summary>Null for mere progress within a step.</summary>
     public static RolloutEvent? Between(Rollout before, Rollout next) =>
         (before.State, next.State) switch
         {
-            (_, RolloutState.Aborted) => new("abort", "is aborted"),
-            (_, RolloutState.Completed) => new("complete", "is completed"),
-            (RolloutState.Running, RolloutState.Paused) => new("pause", "is paused"),
-            (RolloutState.Paused, RolloutState.Running) => new("resume", "continues"),
+            (_, RolloutState.Aborted) => new("abort", EventTypes.RolloutAborted, "is aborted"),
+            (_, RolloutState.Completed) => new("complete", EventTypes.RolloutCompleted, "is completed"),
+            (RolloutState.Running, RolloutState.Paused) => new("pause", EventTypes.RolloutPaused, "is paused"),
+            (RolloutState.Paused, RolloutState.Running) => new("resume", EventTypes.RolloutResumed, "continues"),
             _ when next.Steps.Count > before.Steps.Count => new(
                 "step",
+                EventTypes.RolloutAdvanced,
                 $"is at step {next.Steps.Count} of {next.Plan.Steps.Count}, "
                     + $"with {next.Steps[^1].Canaries} of {next.Steps[^1].Fleet} instances"
             ),
@@ -31,6 +33,19 @@ internal sealed record RolloutEvent(string Verb, string Text)
             Reason = rollout.Reason,
             Author = actor.Author,
         };
+
+    /// <summary>It leaves out the reason, which may quote an instance or the source of a gate.</summary>
+    public ConfigEvent ToWebhooks(Rollout rollout, Actor actor, DateTimeOffset time)
+    {
+        var failed = rollout
+            .Gates.Where(static gate => gate.Verdict == GateVerdict.Fail)
+            .Select(static gate => $" The gate '{gate.Name}' has failed.");
+        return new(Type, time, actor.Author, [], $"{Text}.{string.Concat(failed)}")
+        {
+            Release = rollout.Release,
+            Rollout = rollout.Release,
+        };
+    }
 
     private static string TargetOf(Rollout rollout) =>
         string.Join(", ", rollout.Scopes().Select(static scope => $"{scope.Application}/{scope.Environment}"));

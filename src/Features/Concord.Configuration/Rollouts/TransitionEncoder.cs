@@ -45,6 +45,11 @@ internal static class TransitionEncoder
 
         writes.Add(RolloutRecords.Put(next));
         var news = RolloutEvent.Between(state.Rollout(next.Release)!, next);
+        if (news is not null)
+        {
+            writes.AddRange(ReleaseEvents.Enqueue(state, [.. next.ConfigPaths()], news.ToWebhooks(next, actor, time)));
+        }
+
         return new(next, new(comparisons, writes, []), ConfigRights.ToPublish(next.ConfigPaths()))
         {
             Audit = news?.ToAudit(next, actor),

@@ -306,15 +306,23 @@ public sealed class ConfigRights(AccessRights rights, string user)
         (string Application, string? Environment) scope,
         ConfigurationRight right
     ) =>
-        new(
-            new ConfigError(
+        right == ConfigurationRight.Publish
+        && scope is (var application, { } environment)
+        && MayEdit(new(application, environment, ConfigNames.DefaultName, Labels.Empty))
+            ? Refusal.Of(
                 ConfigErrorCode.PermissionDenied,
-                $"Permission denied: user {user} may not {verb} {what}.",
-                "",
-                $"Ask for a role with this permission: 'concord role grant-config ROLE {right.Name} "
-                    + $"{scope.Application}{(scope.Environment is null ? "" : $"/{scope.Environment}")}' grants it."
+                $"Request review: user {user} may edit but may not publish {what}.",
+                $"Use 'concord review request {application}/{environment} -m TEXT'."
             )
-        );
+            : new(
+                new ConfigError(
+                    ConfigErrorCode.PermissionDenied,
+                    $"Permission denied: user {user} may not {verb} {what}.",
+                    "",
+                    $"Ask for a role with this permission: 'concord role grant-config ROLE {right.Name} "
+                        + $"{scope.Application}{(scope.Environment is null ? "" : $"/{scope.Environment}")}' grants it."
+                )
+            );
 
     private static KeyRange Head(ConfigPath path) => KeyRange.Single(ConfigKeys.Head(path));
 

@@ -103,6 +103,9 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <inheritdoc cref="ConfigCaches.ValueRead"/>
     internal Action<string>? ValueRead => caches.ValueRead;
 
+    /// <summary>The published state for another caller.</summary>
+    internal ConfigState WithRights(ConfigRights other) => new(store, caches, other) { Checkpoint = Checkpoint };
+
     /// <summary>This state with planned changes.</summary>
     public ConfigState With(IEnumerable<PlannedChange> changes)
     {

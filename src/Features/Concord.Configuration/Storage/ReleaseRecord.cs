@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Concord.Configuration.Model;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -19,6 +20,8 @@ public sealed record ReleaseRecord(
     /// <see cref="ConfigLimits.MergedKeys"/> and the other fixed limits of a view.
     /// </summary>
     public bool LimitsViews { get; init; }
+
+    public Clearance? Clearance { get; init; }
 
     /// <summary>
     /// See <see cref="RolloutRecords.StatusOf"/>. The history adds it, because a record never changes.

@@ -27,6 +27,14 @@ public enum ConfigErrorCode
     NothingToPublish,
     Contention,
 
+    /// <summary>A policy refuses the change, as do the next two.</summary>
+    ReviewRequired,
+    RolloutRequired,
+    Frozen,
+    UnknownPolicy,
+    UnknownReview,
+    UnknownWebhook,
+
     /// <summary>The store holds something that this server cannot read.</summary>
     Unreadable,
 
@@ -78,6 +86,12 @@ public static class ConfigErrorCodes
             ConfigErrorCode.Conflict => ("conflict", ErrorKind.Conflict),
             ConfigErrorCode.NothingToPublish => ("nothing_to_publish", ErrorKind.WrongState),
             ConfigErrorCode.Contention => ("contention", ErrorKind.Conflict),
+            ConfigErrorCode.ReviewRequired => ("review_required", ErrorKind.WrongState),
+            ConfigErrorCode.RolloutRequired => ("rollout_required", ErrorKind.WrongState),
+            ConfigErrorCode.Frozen => ("frozen", ErrorKind.WrongState),
+            ConfigErrorCode.UnknownPolicy => ("unknown_policy", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownReview => ("unknown_review", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownWebhook => ("unknown_webhook", ErrorKind.NotFound),
             ConfigErrorCode.Unreadable => ("unreadable", ErrorKind.Internal),
             ConfigErrorCode.Unauthenticated => ("unauthenticated", ErrorKind.Unauthenticated),
             ConfigErrorCode.PermissionDenied => ("permission_denied", ErrorKind.PermissionDenied),

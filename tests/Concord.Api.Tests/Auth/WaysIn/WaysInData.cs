@@ -110,6 +110,23 @@ internal static class WaysInData
         ["concord.v1.Cluster/ListMembers"] = ("grep", static _ => new ListMembersRequest()),
         ["concord.v1.Gossip/ListGossipMembers"] = ("grep", static _ => new ListGossipMembersRequest()),
 
+        ["concord.v1.Approvals/ListPolicies"] = ("grep", static _ => new ListPoliciesRequest()),
+        ["concord.v1.Approvals/GetRequirements"] = ("ep", static _ => new GetRequirementsRequest
+        {
+            Targets = { ShopTarget },
+        }),
+        ["concord.v1.Approvals/RequestReview"] = ("ep", static _ => new RequestReviewRequest
+        {
+            Targets = { ShopTarget },
+        }),
+        // A review that the caller may not see is reported as missing.
+        ["concord.v1.Approvals/ListReviews"] = ("grep", static _ => new ListReviewsRequest()),
+        ["concord.v1.Approvals/GetReview"] = ("grep", static _ => new GetReviewRequest { Number = 1 }),
+        ["concord.v1.Approvals/ActOnReview"] = ("grep", static _ => new ActOnReviewRequest
+        {
+            Number = 1,
+            Action = "comment",
+        }),
         // Lists contain only what the caller may see.
         ["concord.v1.Configs/ListApplications"] = ("grep", static _ => new ListApplicationsRequest()),
         ["concord.v1.Configs/Search"] = ("grep", static _ => new SearchRequest { Text = "x" }),
@@ -272,6 +289,11 @@ internal static class WaysInData
         ["PromoteRollout"] = ("grep", "", null),
         ["CompleteRollout"] = ("grep", "", null),
         ["AbortRollout"] = ("grep", "", null),
+        ["ListPolicies"] = ("grep", "", null),
+        ["ListReviews"] = ("grep", "", null),
+        ["GetReview"] = ("grep", "", null),
+        ["ActOnReview"] = ("grep", "", null),
+        ["RequestReview"] = ("ep", "", """{"targets":[{"application":"shop","environment":"prod"}]}"""),
         ["ListReleases"] = ("grep", "", null),
         ["GetRelease"] = ("grep", "", null),
         ["Prune"] = ("", "", """{"application":"shop","keep":1,"dryRun":true}"""),
@@ -298,6 +320,10 @@ internal static class WaysInData
     public static readonly Dictionary<string, string> PathValues = new()
     {
         ["app"] = "shop",
+        ["review"] = "1",
+        ["step"] = "comment",
+        ["webhook"] = "chat",
+        ["delivery"] = "1",
         ["env"] = "prod",
         ["name"] = "application",
         ["service"] = "shop",

@@ -162,14 +162,19 @@ internal sealed record PublishBody(
     string? Message = null,
     string? Author = null,
     bool DryRun = false,
-    [property: Description("Refuse the release if it would contain drafts of other people.")] bool OwnOnly = false
+    [property: Description("Refuse the release if it would contain drafts of other people.")] bool OwnOnly = false,
+    [property: Description("Skip approvals, freezes and required rollouts for this reason.")] string? Emergency = null
 )
 {
     [Description("A dry run also returns the effective values that would change.")]
     public bool WithPreview { get; init; }
 
     public ReleaseRequest ToRequest(HttpRequest request) =>
-        new(RestRequests.Author(request, Author), Message ?? "", DryRun, OwnOnly) { WithPreview = WithPreview };
+        new(RestRequests.Author(request, Author), Message ?? "", DryRun, OwnOnly)
+        {
+            WithPreview = WithPreview,
+            Emergency = Emergency ?? "",
+        };
 }
 
 internal sealed record RollbackBody(
@@ -177,14 +182,19 @@ internal sealed record RollbackBody(
         IReadOnlyList<TargetBody>? Targets = null,
     string? Message = null,
     string? Author = null,
-    bool DryRun = false
+    bool DryRun = false,
+    [property: Description("Skip approvals, freezes and required rollouts for this reason.")] string? Emergency = null
 )
 {
     [Description("A dry run also returns the effective values that would change.")]
     public bool WithPreview { get; init; }
 
     public ReleaseRequest ToRequest(HttpRequest request) =>
-        new(RestRequests.Author(request, Author), Message ?? "", DryRun) { WithPreview = WithPreview };
+        new(RestRequests.Author(request, Author), Message ?? "", DryRun)
+        {
+            WithPreview = WithPreview,
+            Emergency = Emergency ?? "",
+        };
 }
 
 internal sealed record DraftedBody(ConfigurationName Id, IReadOnlyList<string> Authors);
@@ -230,6 +240,7 @@ internal sealed record ReleaseBody(
     DateTimeOffset Time,
     string Message,
     long RollbackTo,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Clearance? Clearance,
     [property: Description("Set if it is being rolled out, was aborted, or was rejected by instances.")] string? Status,
     IReadOnlyList<ReleaseItemBody> Items
 )
@@ -242,6 +253,7 @@ internal sealed record ReleaseBody(
             DateTimeOffset.FromUnixTimeMilliseconds(record.TimeUnixMs),
             record.Message ?? "",
             record.RollbackTo,
+            record.Clearance,
             record.Status,
             record
                 .Items.Select(static item => new ReleaseItemBody(

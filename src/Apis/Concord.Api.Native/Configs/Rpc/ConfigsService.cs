@@ -439,12 +439,14 @@ public static class Requests
         new(request.Author, request.Message, request.DryRun, request.OwnOnly, request.IfPlan)
         {
             WithPreview = request.WithPreview,
+            Emergency = request.Emergency,
         };
 
     public static ReleaseRequest Release(RollbackRequest request) =>
         new(request.Author, request.Message, request.DryRun, IfPlan: request.IfPlan)
         {
             WithPreview = request.WithPreview,
+            Emergency = request.Emergency,
         };
 
     public static ViewKey View(ViewId? view, string field) =>

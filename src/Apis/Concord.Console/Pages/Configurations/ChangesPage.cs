@@ -32,6 +32,9 @@ public sealed record ChangesModel(
     /// <summary>The drafts are not those that the visitor wanted to publish.</summary>
     public bool HasMoved { get; init; }
 
+    /// <summary>Null if the visitor can neither publish this nor request a review.</summary>
+    public PolicyRequirements? Requirements { get; init; }
+
     /// <summary>The visitor has tried to publish.</summary>
     public bool WasSent { get; init; }
 }
@@ -61,11 +64,12 @@ internal static class ChangesPage
         var request = Request(head.Application, head.Environment);
         request.Author = Authors.Of(visit);
         request.DryRun = request.WithPreview = true;
+        var requirements = await PublishForm.RequirementsAsync(visit, request.Targets);
         try
         {
             // The page shows the changes of this plan, and the form publishes this plan.
             var plan = await visit.Configs.PublishAsync(request, cancellationToken: visit.Aborted);
-            return new(head, plan.Changes, plan.TextOnly, plan, null, message);
+            return new(head, plan.Changes, plan.TextOnly, plan, null, message) { Requirements = requirements };
         }
         catch (RpcException e)
             when (PageProblem.Of(e) is { Kind: ProblemKind.Refused or ProblemKind.NotAllowed } problem)
@@ -74,7 +78,14 @@ internal static class ChangesPage
                 new() { Targets = { request.Targets } },
                 cancellationToken: visit.Aborted
             );
-            return new(head, difference.Changes, difference.TextOnly, null, problem, message);
+            var model = new ChangesModel(head, difference.Changes, difference.TextOnly, null, problem, message);
+            return requirements is { MayPublish: false }
+                ? model with
+                {
+                    Problem = null,
+                    Requirements = requirements,
+                }
+                : model;
         }
     }
 
@@ -84,7 +95,8 @@ internal static class ChangesPage
         request.Author = Authors.Take(visit);
         request.Message = visit.Form("message");
         request.IfPlan = visit.Form("seen");
-        if (request.IfPlan.Length == 0)
+        request.Emergency = PublishForm.Emergency(visit);
+        if (request.IfPlan.Length == 0 && !PublishForm.AsksForReview(visit))
         {
             throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its changes."));
         }
@@ -92,7 +104,9 @@ internal static class ChangesPage
         string result;
         try
         {
-            result = await RolloutsPage.PublishAsync(visit, request);
+            result = PublishForm.AsksForReview(visit)
+                ? await PublishForm.RequestReviewAsync(visit, request.Targets)
+                : await RolloutsPage.PublishAsync(visit, request);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {

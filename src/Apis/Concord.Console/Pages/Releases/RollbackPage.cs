@@ -33,6 +33,9 @@ public sealed record RollbackModel(
         Plan?.Reaches.Select(static place => place.Environment).FirstOrDefault(Environments.IsProduction)
         ?? Environment;
 
+    /// <summary>Null if the visitor can neither publish this nor request a review.</summary>
+    public PolicyRequirements? Requirements { get; init; }
+
     /// <summary>The visitor has tried to roll back.</summary>
     public bool WasSent { get; init; }
 }
@@ -99,7 +102,12 @@ internal static class RollbackPage
         {
             // The plan comes first, so that it contains no release that is not named.
             var plan = await visit.Configs.RollbackAsync(request, cancellationToken: visit.Aborted);
-            return model with { Plan = plan, Later = model.Of == model.To + 1 ? await LaterAsync(visit, request) : [] };
+            return model with
+            {
+                Plan = plan,
+                Requirements = await PublishForm.RequirementsAsync(visit, request.Targets, request.ToRelease),
+                Later = model.Of == model.To + 1 ? await LaterAsync(visit, request) : [],
+            };
         }
         catch (RpcException e)
             when (PageProblem.Of(e) is { Kind: ProblemKind.Refused or ProblemKind.NotAllowed } problem)
@@ -143,15 +151,18 @@ internal static class RollbackPage
         request.Author = Authors.Take(visit);
         request.DryRun = false;
         request.IfPlan = visit.Form("seen");
-        if (request.IfPlan.Length == 0)
+        request.Emergency = PublishForm.Emergency(visit);
+        if (request.IfPlan.Length == 0 && !PublishForm.AsksForReview(visit))
         {
             throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its changes."));
         }
 
-        PublishResponse release;
+        string result;
         try
         {
-            release = await visit.Configs.RollbackAsync(request, cancellationToken: visit.Aborted);
+            result = PublishForm.AsksForReview(visit)
+                ? await PublishForm.RequestReviewAsync(visit, request.Targets, request.ToRelease)
+                : Link.Release((await visit.Configs.RollbackAsync(request, cancellationToken: visit.Aborted)).Release);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
@@ -159,7 +170,7 @@ internal static class RollbackPage
             return;
         }
 
-        await visit.GoTo(Link.Release(release.Release));
+        await visit.GoTo(result);
     }
 
     /// <summary>Shows what the rollback would change now, and why it was not carried out.</summary>

@@ -1,0 +1,34 @@
+using Concord.Admission;
+using Concord.Api.Native.Rpc;
+using Concord.Configuration.Reviews;
+
+namespace Concord.Api.Native.Approvals;
+
+/// <summary>Registers policies and reviews. Needs the configuration centre.</summary>
+public static class ApprovalsSlice
+{
+    public static void AddApprovals(this IServiceCollection services)
+    {
+        services.AddHostedService<ReviewScheduler>();
+        services.AddSingleton<ApprovalsService>();
+        services
+            .AddGrpc()
+            .AddServiceOptions<ApprovalsService>(static options => options.Interceptors.Add<NativeInterceptor>());
+        services.ConfigureHttpJsonOptions(static json =>
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, ApprovalsJson.Default)
+        );
+    }
+
+    public static void MapApprovals(this LazyRoutes routes) =>
+        routes.AddGrpc<ApprovalsService>("concord.v1.Approvals", static method => method switch
+            {
+                "ListPolicies" or "GetRequirements" or "ListReviews" or "GetReview" => EndpointPolicy.User with
+                {
+                    Work = WorkClass.ConfigRead,
+                    IsReadOnly = true,
+                },
+                "RequestReview" or "ActOnReview" => EndpointPolicy.User with { Work = WorkClass.ConfigEdit },
+                "SetPolicy" or "DeletePolicy" => EndpointPolicy.Root,
+                _ => null,
+            });
+}

@@ -1,0 +1,30 @@
+using Concord.Api.Native.Rpc;
+using Concord.Checks;
+using Concord.Configuration.Webhooks;
+using Concord.Store;
+
+namespace Concord.Api.Native.Webhooks;
+
+/// <summary>Registers webhooks. Needs the configuration centre, and the registry's rules for targets.</summary>
+public static class WebhooksSlice
+{
+    public static void AddWebhooks(this IServiceCollection services)
+    {
+        services.AddHostedService(static all => new WebhookSender(
+            all.GetRequiredService<IStore>(),
+            (request, cancellation) => all.GetRequiredService<HealthProbes>().SendAsync(request, cancellation),
+            all.GetRequiredService<TimeProvider>(),
+            all.GetRequiredService<ILogger<WebhookSender>>()
+        ));
+        services.AddSingleton<WebhooksService>();
+        services
+            .AddGrpc()
+            .AddServiceOptions<WebhooksService>(static options => options.Interceptors.Add<NativeInterceptor>());
+        services.ConfigureHttpJsonOptions(static json =>
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, WebhooksJson.Default)
+        );
+    }
+
+    public static void MapWebhooks(this LazyRoutes routes) =>
+        routes.AddGrpc<WebhooksService>("concord.v1.Webhooks", static _ => EndpointPolicy.Root);
+}

@@ -1,0 +1,94 @@
+using System.Globalization;
+using Concord.Protocol.V1;
+using Concord.WebConsole.Hosting;
+using Concord.WebConsole.Pages.Rollouts;
+using Concord.WebConsole.Shared;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+
+namespace Concord.WebConsole.Pages.Reviews;
+
+public sealed record ReviewsModel(bool WithClosed, ListReviewsResponse Found);
+
+public sealed record ReviewModel(ReviewReport Report, PageProblem? Problem, string Comment);
+
+/// <summary>The list of reviews, and one review with its forms.</summary>
+internal static class ReviewsPage
+{
+    public static void Map(PageRoutes pages)
+    {
+        pages.Get("reviews", ListAsync);
+        pages.Get("reviews/{number:long}", static visit => ShowAsync(visit, null, ""));
+        pages.Post("reviews/{number:long}", ActAsync);
+    }
+
+    private static long Number(Visit visit) => long.Parse(visit.Route("number"), CultureInfo.InvariantCulture);
+
+    private static async Task ListAsync(Visit visit)
+    {
+        var request = new ListReviewsRequest
+        {
+            WithClosed = visit.Query("show") == "all",
+            Before = visit.Number("before"),
+        };
+        var found = await visit.Approvals.ListReviewsAsync(request, cancellationToken: visit.Aborted);
+        await visit.ShowAsync<ReviewList>(new ReviewsModel(request.WithClosed, found));
+    }
+
+    private static async Task ShowAsync(Visit visit, PageProblem? problem, string comment)
+    {
+        var report = await visit.Approvals.GetReviewAsync(
+            new() { Number = Number(visit) },
+            cancellationToken: visit.Aborted
+        );
+        await visit.ShowAsync<ReviewView>(
+            new ReviewModel(report, problem, comment),
+            problem?.Status ?? StatusCodes.Status200OK
+        );
+    }
+
+    private static async Task ActAsync(Visit visit)
+    {
+        var request = new ActOnReviewRequest
+        {
+            Number = Number(visit),
+            Action = visit.Form("step"),
+            Author = Authors.Take(visit),
+            Comment = visit.Form("comment").ReplaceLineEndings("\n"),
+            Plan = visit.Form("seen"),
+            Strategy = visit.Form(RolloutsPage.StrategyField),
+        };
+        if (request.Action == "publish" && visit.Form("at") is { Length: > 0 } text)
+        {
+            // The server refuses a schedule without a time.
+            request.Action = "schedule";
+            request.AtUnixMs = DateTimeOffset.TryParse(
+                text,
+                CultureInfo.InvariantCulture,
+                DateTimeStyles.AssumeUniversal,
+                out var at
+            )
+                ? at.ToUnixTimeMilliseconds()
+                : 0;
+        }
+
+        try
+        {
+            var review = (await visit.Approvals.ActOnReviewAsync(request, cancellationToken: visit.Aborted)).Review;
+            await visit.GoTo(
+                review.IsRollout ? RolloutsPage.Address(review.Release)
+                : review.Release > 0 ? Link.Release(review.Release)
+                : Link.Review(review.Number)
+            );
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
+        {
+            var problem = visit.ProblemOfWrite(e);
+            await ShowAsync(
+                visit,
+                problem.Detail?.Field == "plan" ? problem with { Remedy = "Look at the change below again." } : problem,
+                request.Comment
+            );
+        }
+    }
+}

@@ -1,0 +1,234 @@
+using System.CommandLine;
+using Concord.Cli.Config;
+using Concord.Cli.Output;
+using Concord.Client.Approvals;
+using Concord.Client.Configs;
+
+namespace Concord.Cli.Approvals;
+
+internal static class ReviewCommands
+{
+    public static CommandGroup Create() =>
+        new(
+            "review",
+            "Request, approve and schedule changes.",
+            new RequestCommand(),
+            new ListCommand(),
+            new ShowCommand(),
+            new ActionCommand(ReviewAction.Comment, "Add a comment.", " -m 'Why not 20?'"),
+            new ActionCommand(
+                ReviewAction.Approve,
+                "Approve exactly this change. Its authors cannot.",
+                " -m 'Looks right'"
+            ),
+            new ActionCommand(
+                ReviewAction.Reject,
+                "Reject the change and close the review. The drafts stay.",
+                " -m 'Too high'"
+            ),
+            new ActionCommand(
+                ReviewAction.Publish,
+                "Publish the change, or start the rollout that a policy requires.",
+                " --at '2027-03-01 06:00'"
+            ),
+            new ActionCommand(ReviewAction.Unschedule, "Cancel the schedule. The review stays open.", ""),
+            new ActionCommand(ReviewAction.Withdraw, "Close the review without publishing. The drafts stay.", "")
+        );
+
+    private static Argument<long?> Number() => NumberOption.Positive("REVIEW", "The number of the review");
+
+    private static Option<string?> Message(string description, bool isRequired) =>
+        new("--message", "-m")
+        {
+            HelpName = "TEXT",
+            Description = description,
+            Required = isRequired,
+        };
+
+    private sealed class RequestCommand : CliCommand
+    {
+        private readonly Argument<ReleaseTarget[]> _targets = ConfigArguments.Targets(required: true);
+        private readonly Option<string?> _message = Message(
+            "The reason. It becomes the message of the release",
+            isRequired: true
+        );
+        private readonly Option<long?> _rollbackTo = NumberOption.Create(
+            "--rollback-to",
+            "RELEASE",
+            "Review a rollback to this release instead of the drafts",
+            min: 1
+        );
+
+        public RequestCommand()
+            : base("request", "Ask for a review of drafts. It replaces an earlier review of the same drafts.")
+        {
+            Add(_targets);
+            Add(_message);
+            Add(_rollbackTo);
+            Add(OutputOption.TableOrJson());
+        }
+
+        public override IReadOnlyList<string> Examples { get; } =
+        ["concord review request orders/prod billing/prod -m 'New currency'"];
+
+        protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+        {
+            var request = new ReviewRequest
+            {
+                Author = call.Author,
+                Message = call.Get(_message)!,
+                RollbackTo = call.Get(_rollbackTo),
+            };
+            return ReviewPrinter.Write(
+                call,
+                await call.Client.Approvals.RequestReviewAsync(call.Get(_targets), request, stop),
+                isFull: true
+            );
+        }
+    }
+
+    private sealed class ListCommand : CliCommand
+    {
+        private readonly Option<bool> _all = new("--all") { Description = "Also list closed reviews" };
+        private readonly Option<long?> _before = NumberOption.Create(
+            "--before",
+            "REVIEW",
+            "Only older reviews than this one",
+            min: 1
+        );
+
+        public ListCommand()
+            : base("list", "List the open reviews and scheduled releases, newest first.")
+        {
+            Add(_all);
+            Add(_before);
+            Add(OutputOption.TableOrJson());
+        }
+
+        public override IReadOnlyList<string> Examples { get; } =
+        ["concord review list", "concord review list --all -o json"];
+
+        protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+        {
+            var page = await call.Client.Approvals.ListReviewsAsync(call.Get(_all), call.Get(_before) ?? 0, stop);
+            if (call.WantsJson)
+            {
+                call.WriteJson(page, OutputJson.Pretty.ReviewPage);
+            }
+            else if (page.Reviews.Count == 0)
+            {
+                call.Screen.Line(call.Get(_all) ? "No reviews." : "No open reviews.");
+            }
+            else
+            {
+                Write(call, page);
+            }
+
+            return ExitCode.Ok;
+        }
+
+        private static void Write(Invocation call, ReviewPage page)
+        {
+            var table = new TableView(
+                new("REVIEW", KeepWidth: true, Right: true),
+                new("STATE", KeepWidth: true),
+                new("TARGETS"),
+                new("AUTHOR"),
+                new("MESSAGE"),
+                new("SCHEDULED", KeepWidth: true)
+            );
+            foreach (var review in page.Reviews)
+            {
+                table.Row(
+                    Ink.Strong($"{review.Number}"),
+                    ReviewPrinter.State(review),
+                    string.Join(' ', review.Targets),
+                    Visible.Of(review.Author),
+                    ReviewPrinter.Subject(review),
+                    review.PublishAt is { } at ? Moment.Local(at, call.Host.Time) : "-"
+                );
+            }
+
+            call.Screen.Table(table);
+            if (page.More)
+            {
+                call.Screen.Hint($"Older ones:  --before {page.Reviews[^1].Number}");
+            }
+        }
+    }
+
+    private sealed class ShowCommand : CliCommand
+    {
+        private readonly Argument<long?> _number = Number();
+
+        public ShowCommand()
+            : base("show", "Show a review: its change, its approvals and its comments.")
+        {
+            Add(_number);
+            Add(OutputOption.TableOrJson());
+        }
+
+        public override IReadOnlyList<string> Examples { get; } = ["concord review show 7"];
+
+        protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop) =>
+            ReviewPrinter.Write(
+                call,
+                await call.Client.Approvals.GetReviewAsync(call.Get(_number)!.Value, call.Author, stop),
+                isFull: true
+            );
+    }
+
+    private sealed class ActionCommand : CliCommand
+    {
+        private readonly ReviewAction _action;
+        private readonly Argument<long?> _number = Number();
+        private readonly Option<string?> _comment;
+        private readonly ScheduleOption _at = new();
+        private readonly Option<string?> _plan = new("--plan")
+        {
+            HelpName = "PLAN",
+            Description = "The plan that 'review show' has printed. Needed if the change was edited after the request",
+        };
+        private readonly Option<string?> _strategy = new("--strategy")
+        {
+            HelpName = "NAME",
+            Description = "Roll it out with this strategy. Default: the one that a policy requires, if any",
+        };
+
+        public ActionCommand(ReviewAction action, string description, string example)
+            : base(action.ToString().ToLowerInvariant(), description)
+        {
+            (_action, _comment) = (action, Message("A comment", isRequired: action == ReviewAction.Comment));
+            Examples = [$"concord review {Name} 7{example}"];
+            List<Option> options = action switch
+            {
+                ReviewAction.Publish => [_at, _strategy, _plan],
+                ReviewAction.Approve => [_comment, _plan],
+                _ => [_comment],
+            };
+            Add(_number);
+            options.ForEach(Add);
+            Add(OutputOption.TableOrJson());
+        }
+
+        public override IReadOnlyList<string> Examples { get; }
+
+        protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+        {
+            var options = new ReviewOptions
+            {
+                Author = call.Author,
+                Comment = call.Get(_comment) ?? "",
+                Plan = call.Get(_plan) ?? "",
+                At = _at.Of(call),
+                Strategy = call.Get(_strategy) ?? "",
+            };
+            var action = options.At is null ? _action : ReviewAction.Schedule;
+            return ReviewPrinter.Write(
+                call,
+                await call.Client.Approvals.ActOnReviewAsync(call.Get(_number)!.Value, action, options, stop),
+                isFull: false
+            );
+        }
+    }
+}

@@ -1,0 +1,31 @@
+namespace Concord.Client.Approvals;
+
+/// <summary>What a change needs before it reaches some environments. All policies that match apply.</summary>
+/// <param name="Pattern">APP/ENV. A <c>*</c> stands for any characters.</param>
+/// <param name="Approvals">How many people must approve.</param>
+/// <param name="Approvers">USER or role:ROLE. Empty is everybody with the right to approve.</param>
+/// <param name="Strategy">The required rollout strategy, or empty.</param>
+/// <param name="Freezes">Windows such as <c>Fri 16:00..Mon 08:00</c>.</param>
+/// <param name="TimeZone">The IANA zone of the windows.</param>
+public sealed record PublishPolicy(
+    string Pattern,
+    int Approvals,
+    IReadOnlyList<string> Approvers,
+    string Strategy,
+    IReadOnlyList<string> Freezes,
+    string TimeZone
+);
+
+/// <summary>New settings of a <see cref="PublishPolicy"/>. Null keeps one, and an empty value clears it.</summary>
+public sealed record PolicyEdit
+{
+    public int? Approvals { get; init; }
+
+    public IReadOnlyList<string>? Approvers { get; init; }
+
+    public string? Strategy { get; init; }
+
+    public IReadOnlyList<string>? Freezes { get; init; }
+
+    public string? TimeZone { get; init; }
+}

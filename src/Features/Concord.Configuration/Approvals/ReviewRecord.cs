@@ -1,0 +1,56 @@
+using System.Text.Json.Serialization;
+using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Approvals;
+
+/// <summary>
+/// A request to publish some drafts, or to roll back. It holds no settings: the change is planned again whenever it
+/// is shown, approved or published.
+/// </summary>
+/// <param name="Salt">Keeps people from guessing hidden settings from a fingerprint. No API returns it.</param>
+/// <param name="Timeline">It begins with the request.</param>
+internal sealed record ReviewRecord(
+    long Number,
+    IReadOnlyList<ReviewTarget> Targets,
+    long RollbackTo,
+    string Message,
+    byte[] Salt,
+    IReadOnlyList<ReviewEntry> Timeline
+) : VersionedRecord
+{
+    public ReviewSchedule? Schedule { get; init; }
+
+    public long? Release { get; init; }
+
+    [JsonIgnore]
+    public bool IsOpen => !ReviewStep.All.Any(step => step.Closes && step.Done == Timeline[^1].Step);
+
+    public List<ReleaseTarget> ReleaseTargets() =>
+        [
+            .. Targets.Select(static one => new ReleaseTarget(
+                one.Application,
+                one.Environment,
+                one.Name,
+                Labels.Parse(one.Selector, "targets"),
+                null
+            )),
+        ];
+
+    public ReviewRecord With(ReviewStep step, Actor actor, DateTimeOffset time, string comment, string plan = "") =>
+        this with
+        {
+            Timeline = [.. Timeline, new(step.Done, actor, time, comment, plan)],
+            Schedule = step.Closes || step == ReviewStep.Unschedule ? null : Schedule,
+        };
+}
+
+internal sealed record ReviewTarget(string Application, string Environment, string Selector, string? Name = null);
+
+/// <param name="Plan">For a request or an approval: the fingerprint of the change at that time.</param>
+internal sealed record ReviewEntry(string Step, Actor Actor, DateTimeOffset Time, string Comment, string Plan);
+
+/// <param name="User">The release is made with the rights that this user has then.</param>
+/// <param name="Author">The name that the request gave.</param>
+internal sealed record ReviewSchedule(DateTimeOffset Time, string User, string Author, string Plan, string Strategy);

@@ -1,0 +1,140 @@
+using Concord.Configuration.Approvals;
+using Concord.Configuration.Model;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>
+/// Enforces approvals, freeze windows and required rollouts, and closes the reviews that a release completes. A
+/// preview passes, because people need it before they ask for a review.
+/// </summary>
+public sealed class ApprovalPolicy : IChangePolicy
+{
+    public void Apply(ChangeContext context)
+    {
+        if (context.Request.DryRun)
+        {
+            return;
+        }
+
+        context.Require(ApprovalRecords.SamePolicies(context.Before));
+        var reviews = PolicyCheck.ReviewsOf(context);
+        var check = new PolicyCheck(context, reviews is [var only] ? only : null);
+        var origin = context.Request.OriginClearance;
+        var emergency = origin?.Emergency ?? context.Request.Emergency;
+        if (emergency.Length > 0)
+        {
+            AllowEmergency(check, emergency);
+        }
+        else
+        {
+            RequireApprovals(check);
+            RequireNoFreeze(check, context.Time);
+            RequireRollout(check, context.Request.Rollout);
+        }
+
+        if (check.Review is not null || emergency.Length > 0 || origin is not null)
+        {
+            var approvers = origin?.ApprovedBy ?? [.. check.Approvers.Select(PolicyCheck.NameOf)];
+            context.Clearance = new(check.Review?.Number ?? 0, approvers, emergency);
+            context.Audit = context.Audit with { Detail = $"{context.Clearance}; {context.Audit.Detail}" };
+        }
+
+        foreach (var review in reviews)
+        {
+            var closed = review.With(
+                ReviewStep.Publish,
+                context.Change.Actor,
+                context.Time,
+                emergency.Length == 0 ? "" : $"Emergency: {emergency}"
+            );
+            var save = ApprovalRecords.Save(context.Before, closed with { Release = context.Number });
+            context.Require(save.Comparisons);
+            context.Write(save.Success);
+        }
+    }
+
+    internal static void RequireNoFreeze(PolicyCheck check, DateTimeOffset time)
+    {
+        if (check.FreezeAt(time) is { } freeze)
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.Frozen,
+                freeze,
+                "Choose a time after the freeze (--at), or publish with --emergency REASON."
+            );
+        }
+    }
+
+    private static void AllowEmergency(PolicyCheck check, string reason)
+    {
+        var (context, rights) = (check.Context, check.Context.Before.Rights);
+        RequestText.CheckLength(reason, ConfigLimits.ReasonCharacters, "emergency");
+        if (string.IsNullOrWhiteSpace(reason))
+        {
+            throw Refusal.Invalid("An emergency publish needs a reason.", "emergency", "Say why it cannot wait.");
+        }
+
+        if (check.Protections.FirstOrDefault(one => !one.Grants(rights, ConfigurationRight.Emergency)) is { } denied)
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.PermissionDenied,
+                $"Permission denied: user {context.Change.Actor.User} "
+                    + $"may not skip the policy of {denied.NameFor(rights)}.",
+                "Request a review, or ask for the right: 'concord role grant-config ROLE emergency APP/ENV'."
+            );
+        }
+
+        context.Audit = context.Audit with { Action = "release.emergency", Reason = reason };
+    }
+
+    private static void RequireApprovals(PolicyCheck check)
+    {
+        var context = check.Context;
+        foreach (var protection in check.Protections)
+        {
+            var required = protection.Policy.Approvals;
+            var given = (context.Request.OriginClearance?.ApprovedBy ?? check.ApprovedBy(protection)).Count;
+            if (given < required)
+            {
+                throw Refusal.Of(
+                    ConfigErrorCode.ReviewRequired,
+                    $"A change of {protection.NameFor(context.Before.Rights)} needs {required} "
+                        + $"{(required == 1 ? "approval" : "approvals")}, and this one has {given}.",
+                    check.Review is { } review
+                        ? $"See what is missing: 'concord review show {review.Number}'."
+                        : $"Request review: 'concord review request {Arguments(context.Change)} -m TEXT'."
+                );
+            }
+        }
+    }
+
+    /// <summary>Another region's release is adopted at once. Its rollout has run there.</summary>
+    internal static void RequireRollout(PolicyCheck check, RolloutPlan? plan)
+    {
+        var context = check.Context;
+        if (context.Change.Kind == ChangeKind.Adoption || check.Strategies.FirstOrDefault() is not { } strategy)
+        {
+            return;
+        }
+
+        if (plan is null || !check.Strategies.Any(plan.Satisfies))
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.RolloutRequired,
+                $"A policy requires a rollout with the strategy {strategy}.",
+                check.Review is { } review ? $"Start it with 'concord review publish {review.Number}'."
+                    : context.Change.Kind == ChangeKind.Rollback
+                        ? $"Use 'concord review request {Arguments(context.Change)} -m TEXT', and publish that."
+                    : $"Use 'concord rollout start {Arguments(context.Change)} --strategy {strategy} -m TEXT'."
+            );
+        }
+
+        context.RequiresRollout = true;
+    }
+
+    private static string Arguments(ChangeSet change) =>
+        string.Join(' ', change.Paths.Select(static path => $"{path.Application}/{path.Environment}").Distinct())
+        + (change.RollbackTo > 0 ? $" --rollback-to {change.RollbackTo}" : "");
+}

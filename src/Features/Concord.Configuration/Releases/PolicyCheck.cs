@@ -1,0 +1,100 @@
+using Concord.Configuration.Approvals;
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>Compares one change with the policies. Releases and reviews both ask it, so they cannot disagree.</summary>
+internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
+{
+    public ChangeContext Context => context;
+
+    public ReviewRecord? Review => review;
+
+    public IReadOnlyList<Protection> Protections =>
+        field ??=
+            Protection.Of(context.Before, context.Change.Paths) is { Count: > 0 } found
+            && !PreviousRelease.IsRestoredBy(context)
+                ? found
+                : [];
+
+    /// <summary>Empty without a review.</summary>
+    public string Fingerprint => field ??= review is null ? "" : ReviewFingerprint.Of(context, review.Salt);
+
+    /// <summary>Those who have approved exactly this change, each once.</summary>
+    public IReadOnlyList<Actor> Approvers =>
+        field ??= (review?.Timeline ?? [])
+            .Where(entry =>
+                entry.Step == ReviewStep.Approve.Done && entry.Plan == Fingerprint && !IsAuthor(entry.Actor)
+            )
+            .Select(static entry => entry.Actor)
+            .DistinctBy(static actor => actor.User.Length > 0 ? (actor.User, "") : ("", People.Name(actor.Author)))
+            .ToList();
+
+    /// <summary>A change has one rollout, so any of the required strategies will do.</summary>
+    public IEnumerable<string> Strategies =>
+        Protections.Select(static one => one.Policy.Strategy).Where(static one => one.Length > 0).Distinct();
+
+    /// <summary>The open reviews of which the change leaves nothing to publish.</summary>
+    public static List<ReviewRecord> ReviewsOf(ChangeContext context)
+    {
+        var (state, change) = (context.Before, context.Change);
+        var published = change.Paths.Concat(change.UnchangedDrafts.Select(static draft => draft.Path)).ToHashSet();
+        return change.Kind == ChangeKind.Adoption
+            ? []
+            :
+            [
+                .. ApprovalRecords
+                    .Open(state)
+                    .Where(one => one.RollbackTo == change.RollbackTo && IsDone(one.ReleaseTargets())),
+            ];
+
+        bool IsDone(List<ReleaseTarget> targets) =>
+            targets.Any(target => change.Paths.Any(target.Includes))
+            && targets.All(target =>
+                change.Kind == ChangeKind.Publish
+                    ? state
+                        .DraftPaths(target.Application, target.Environment)
+                        .Where(target.Includes)
+                        .All(published.Contains)
+                    : state
+                        .Heads(target.Application, target.Environment)
+                        .Where(head =>
+                            target.Includes(head.Path)
+                            && head.Release > change.RollbackTo
+                            && !published.Contains(head.Path)
+                        )
+                        .All(head => state.Document(head) == state.At(head.Path, change.RollbackTo).Document)
+            );
+    }
+
+    public List<string> ApprovedBy(Protection protection) =>
+        [.. Approvers.Where(one => protection.Refuses(context.Before, one) is null).Select(NameOf)];
+
+    /// <summary>True for whoever has requested the review or edited one of its drafts.</summary>
+    public bool IsAuthor(Actor actor) =>
+        context
+            .Change.Documents.Select(static one => one.Draft?.Record)
+            .OfType<DraftRecord>()
+            .SelectMany(static draft => (draft.Others ?? []).Append(draft.Author))
+            .Concat(review?.Timeline.Take(1).Select(static request => request.Actor.Author) ?? [])
+            .Any(author =>
+                actor.User.Length > 0
+                    ? author == actor.User || author.EndsWith($" (as {actor.User})", StringComparison.Ordinal)
+                    : People.Name(author) == People.Name(actor.Author)
+            );
+
+    /// <summary>A sentence about the freeze at that time. Null if there is none.</summary>
+    public string? FreezeAt(DateTimeOffset time) =>
+        Protections
+            .DistinctBy(static one => one.Policy)
+            .Select(one =>
+                one.Policy.FreezeAt(time) is { } window
+                    ? $"Changes of {one.NameFor(context.Before.Rights)} are frozen: {window}."
+                    : null
+            )
+            .FirstOrDefault(static sentence => sentence is not null);
+
+    public static string NameOf(Actor actor) => actor.User.Length > 0 ? actor.User : actor.Author;
+}

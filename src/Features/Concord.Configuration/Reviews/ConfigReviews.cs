@@ -1,0 +1,433 @@
+using System.Security.Cryptography;
+using Concord.Admission;
+using Concord.Configuration.Approvals;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+
+namespace Concord.Configuration.Reviews;
+
+/// <param name="Plan">The fingerprint that the caller has seen. Empty means the change as it was requested.</param>
+/// <param name="At">Only to schedule.</param>
+/// <param name="Strategy">To publish or schedule: a rollout strategy. Empty means the required one, if any.</param>
+public sealed record ReviewAction(
+    string Author,
+    string Comment = "",
+    string Plan = "",
+    DateTimeOffset? At = null,
+    string Strategy = ""
+);
+
+/// <summary>Requests, decides and publishes reviews on behalf of one caller.</summary>
+public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigReleases releases)
+{
+    /// <summary>Each release reads the open reviews.</summary>
+    private const int OpenMax = 2_000;
+
+    /// <summary>A review is one value. It can still be closed when it is full.</summary>
+    private const int TimelineCharacters = 100_000;
+    private const int EntryCharacters = 200;
+    private const int PageSize = 50;
+
+    private static readonly UpdateOptions Options = new(
+        "The review",
+        ConfigLimits.PublishAttempts,
+        WorkClass.ConfigEdit,
+        IsDryRun: false
+    );
+
+    /// <summary>
+    /// Opens one review for all targets. It replaces earlier reviews of the same drafts, unless nothing has changed.
+    /// </summary>
+    /// <param name="rollbackTo">0 for the drafts.</param>
+    /// <param name="request">Its comment is the message of the release. With a time, it is also scheduled.</param>
+    public async Task<ReviewReport> RequestAsync(
+        IReadOnlyList<ReleaseTarget> targets,
+        long rollbackTo,
+        ReviewAction request,
+        CancellationToken cancellation
+    )
+    {
+        var actor = store.ActorOf(request.Author);
+        RequestText.CheckLength(request.Comment, ConfigLimits.MessageCharacters, "message");
+        var (number, _) = await store.UpdateAsync(Options, Plan, cancellation);
+        return request.At is null
+            ? await GetAsync(number, request.Author, cancellation)
+            : await ActAsync(number, ReviewStep.Schedule.Verb, request with { Comment = "", Plan = "" }, cancellation);
+
+        Update<long> Plan(ConfigState state)
+        {
+            store.RequireNewFeatures("Reviews");
+            var view = Propose(state, targets, rollbackTo, request.Comment, actor);
+            var context = new ChangeContext(
+                state,
+                view.Check.Context.Change,
+                view.Check.Context.Request with
+                {
+                    IfPlan = request.Plan,
+                },
+                time.GetUtcNow()
+            );
+            new SeenPlanPolicy().Apply(context);
+            foreach (var validator in ChangePipeline.Default.Validators)
+            {
+                validator.Validate(context);
+            }
+
+            if (request.At is not null)
+            {
+                CheckSchedule(view, request);
+            }
+
+            var earlier = Replaced(view);
+            if (earlier is [var same] && same.Timeline[0].Plan == ReviewFingerprint.Of(context, same.Salt))
+            {
+                return new(same.Number, null, []);
+            }
+
+            var review = view.Record.With(ReviewStep.Request, actor, context.Time, "", view.Check.Fingerprint);
+            var replaced = earlier.Select(one =>
+                one.With(ReviewStep.Withdraw, actor, context.Time, $"Review {review.Number} replaces it.")
+            );
+            return Save(
+                view,
+                ReviewStep.Request,
+                request with
+                {
+                    Plan = view.Check.Fingerprint,
+                },
+                [review, .. replaced]
+            );
+        }
+    }
+
+    /// <param name="verb">That of a <see cref="ReviewStep"/>.</param>
+    public async Task<ReviewReport> ActAsync(
+        long number,
+        string verb,
+        ReviewAction action,
+        CancellationToken cancellation
+    )
+    {
+        var steps = ReviewStep.All.Where(static one => one != ReviewStep.Request).ToList();
+        var step = steps.Find(one => one.Verb == verb)
+            ?? throw Refusal.Invalid(
+                $"'{ConfigNames.Shorten(verb)}' is not an action.",
+                "action",
+                $"Use {string.Join(", ", steps.Select(static one => one.Verb))}."
+            );
+        RequestText.CheckLength(action.Comment, ConfigLimits.MessageCharacters, "comment");
+        if (action.At is not null && step != ReviewStep.Schedule)
+        {
+            throw Refusal.Invalid($"The action {verb} takes no time.", "at", "Use the action schedule.");
+        }
+
+        if (step == ReviewStep.Publish)
+        {
+            var outcome = await PublishAsync(number, action, schedule: null, cancellation);
+            return await GetAsync(number, action.Author, cancellation) with { Warnings = outcome.Warnings };
+        }
+
+        await store.UpdateAsync(
+            Options,
+            state => Act(Find(state, number, action.Author).RequireOpen(), step, action),
+            cancellation
+        );
+        return await GetAsync(number, action.Author, cancellation);
+    }
+
+    /// <param name="author">Decides whether the caller may approve, where nobody signs in.</param>
+    public Task<ReviewReport> GetAsync(long number, string author, CancellationToken cancellation) =>
+        store.ReadAsync(state => Find(state, number, author).Report(), cancellation);
+
+    /// <summary>Newest first.</summary>
+    /// <param name="before">Only lower numbers; 0 for all.</param>
+    public Task<ReviewPage> ListAsync(bool withClosed, long before, CancellationToken cancellation) =>
+        store.ReadAsync(
+            state =>
+            {
+                var last = Math.Min(before > 0 ? before - 1 : long.MaxValue, ApprovalRecords.LastNumber(state));
+                var records = withClosed
+                    ? Enumerable
+                        .Sequence(last, 0, -1)
+                        .Select(number => ApprovalRecords.Review(state, number))
+                        .OfType<ReviewRecord>()
+                    : ApprovalRecords.Open(state).Where(one => one.Number <= last).Reverse();
+                var visible = records
+                    .Select(one => new ReviewView(state, one, store.ActorOf(""), time.GetUtcNow()))
+                    .Where(static view => view.Participation.Count > 0)
+                    .Select(static view => view.Summary())
+                    .Take(PageSize + 1)
+                    .ToList();
+                return new ReviewPage([.. visible.Take(PageSize)], visible.Count > PageSize);
+            },
+            cancellation
+        );
+
+    /// <summary>What the policies would ask of a publish or a rollback.</summary>
+    public Task<PolicyRequirements> RequirementsAsync(
+        IReadOnlyList<ReleaseTarget> targets,
+        long rollbackTo,
+        CancellationToken cancellation
+    ) =>
+        store.ReadAsync(
+            state =>
+            {
+                var context = Propose(state, targets, rollbackTo, "", store.ActorOf("")).Check.Context;
+                return PolicyRequirements.Of(new(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null));
+            },
+            cancellation
+        );
+
+    /// <param name="schedule">The release is made only while the review has this schedule. Null for a person.</param>
+    internal async Task<ReleaseOutcome> PublishAsync(
+        long number,
+        ReviewAction action,
+        ReviewSchedule? schedule,
+        CancellationToken cancellation
+    )
+    {
+        var (review, plan, strategy) = await store.ReadAsync(
+            state =>
+            {
+                var view = Find(state, number, action.Author).RequireOpen();
+                return (
+                    view.Record,
+                    PlanToPublish(view, action),
+                    action.Strategy.Length > 0 ? action.Strategy : view.Check.Strategies.FirstOrDefault()
+                );
+            },
+            cancellation
+        );
+        var guarded = releases.With(new SameReview(number, plan, schedule));
+        var request = new ReleaseRequest(action.Author, review.Message)
+        {
+            Rollout = strategy is null ? null : RolloutPlan.Named(strategy),
+        };
+        return await (
+            review.RollbackTo > 0
+                ? guarded.RollbackAsync(review.RollbackTo, review.ReleaseTargets(), request, cancellation)
+                : guarded.PublishAsync(review.ReleaseTargets(), request, cancellation)
+        );
+    }
+
+    /// <summary>Leaves a review to people, unless it was published or scheduled again in the meantime.</summary>
+    internal Task UnscheduleAsync(
+        long number,
+        ReviewSchedule schedule,
+        string reason,
+        CancellationToken cancellation
+    ) =>
+        store.UpdateAsync(
+            Options,
+            state =>
+                Find(state, number, "") is var view && view.Record.Schedule == schedule
+                    ? Act(view, ReviewStep.Unschedule, new("concord", reason))
+                    : new(number, null, []),
+            cancellation
+        );
+
+    private ReviewView Find(ConfigState state, long number, string author) =>
+        ReviewView.Find(state, number, store.ActorOf(author), time.GetUtcNow());
+
+    /// <summary>A review that is not stored yet.</summary>
+    private ReviewView Propose(
+        ConfigState state,
+        IReadOnlyList<ReleaseTarget> targets,
+        long rollbackTo,
+        string message,
+        Actor actor
+    )
+    {
+        if (rollbackTo < 0 || targets.Count > ConfigLimits.TargetsPerRelease)
+        {
+            throw rollbackTo < 0
+                ? Refusal.Invalid($"{rollbackTo} is not a release.", "rollback_to", "See 'concord config history'.")
+                : Refusal.Of(
+                    ConfigErrorCode.TooLarge,
+                    $"A review can have {ConfigLimits.TargetsPerRelease} targets.",
+                    "Request several reviews.",
+                    "targets"
+                );
+        }
+
+        var spelled = state.Spelled(targets);
+        var record = new ReviewRecord(
+            ApprovalRecords.LastNumber(state) + 1,
+            [
+                .. spelled
+                    .Select(static one => new ReviewTarget(
+                        one.Application,
+                        one.Environment,
+                        one.Selector.Text,
+                        one.Name
+                    ))
+                    .Distinct(),
+            ],
+            rollbackTo,
+            message,
+            RandomNumberGenerator.GetBytes(16),
+            []
+        );
+        var view = new ReviewView(state, record, actor, time.GetUtcNow()).RequireMayRequest();
+        TargetCheck.Require(spelled, state);
+        return view;
+    }
+
+    /// <summary>A draft has one open review at most, so a release finds it without being told.</summary>
+    private static List<ReviewRecord> Replaced(ReviewView view)
+    {
+        var open = ApprovalRecords.Open(view.State).ToList();
+        var targets = view.Record.Targets;
+        var overlapping = open.FindAll(one =>
+            one.RollbackTo == view.Record.RollbackTo
+            && one.Targets.Any(old => targets.Any(target => Covers(old, target) || Covers(target, old)))
+        );
+        if (overlapping.Find(one => !one.Targets.All(old => targets.Any(target => Covers(target, old)))) is { } wider)
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.Conflict,
+                $"Review {wider.Number} has a part of this change, and other targets too.",
+                "Publish or withdraw it first, or name all of its targets.",
+                "targets"
+            );
+        }
+
+        return open.Count - overlapping.Count < OpenMax
+            ? overlapping
+            : throw Refusal.Of(ConfigErrorCode.TooLarge, $"{OpenMax} reviews are open.", "Publish or withdraw some.");
+
+        static bool Covers(ReviewTarget outer, ReviewTarget inner) =>
+            outer == inner || outer == inner with { Name = null, Selector = "" };
+    }
+
+    private Update<long> Act(ReviewView view, ReviewStep step, ReviewAction action)
+    {
+        var (review, plan) = (view.Record, "");
+        if (step == ReviewStep.Approve || step == ReviewStep.Reject)
+        {
+            plan =
+                view.RefusesApproval() is { } refusal ? throw refusal
+                : step.Closes ? ""
+                : view.RequireSeen(action.Plan);
+        }
+        else if (step == ReviewStep.Schedule)
+        {
+            var at = CheckSchedule(view, action);
+            plan = PlanToPublish(view, action);
+            review = review with { Schedule = new(at, store.User, action.Author, plan, action.Strategy) };
+            action = action with { Comment = $"For {at:u}. {action.Comment}".TrimEnd() };
+        }
+        else if (step != ReviewStep.Comment)
+        {
+            view.RequireMayRequest();
+        }
+        else if (string.IsNullOrWhiteSpace(action.Comment))
+        {
+            throw Refusal.Invalid("The comment is empty.", "comment", "Write a text.");
+        }
+
+        if (step == ReviewStep.Unschedule && review.Schedule is null)
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.Conflict,
+                $"Review {review.Number} is not scheduled.",
+                "No action is needed."
+            );
+        }
+
+        if (
+            !step.Closes
+            && step != ReviewStep.Unschedule
+            && review.Timeline.Sum(static one => EntryCharacters + one.Comment.Length) > TimelineCharacters
+        )
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.TooLarge,
+                $"Review {review.Number} has too many comments.",
+                "Withdraw it and request a new one."
+            );
+        }
+
+        return Save(
+            view,
+            step,
+            action with
+            {
+                Plan = plan,
+            },
+            [review.With(step, store.ActorOf(action.Author), time.GetUtcNow(), action.Comment, plan)]
+        );
+    }
+
+    /// <summary>Where approvals are required, they vouch for an edited change. Otherwise the publisher must.</summary>
+    private static string PlanToPublish(ReviewView view, ReviewAction action) =>
+        action.Plan.Length == 0 && view.Check.Protections.Any(static one => one.Policy.Approvals > 0)
+            ? view.Check.Fingerprint
+            : view.RequireSeen(action.Plan);
+
+    /// <summary>Refuses now what is certain to fail later. Approvals may still come.</summary>
+    private DateTimeOffset CheckSchedule(ReviewView view, ReviewAction action)
+    {
+        view.State.Rights.RequirePublish(view.Check.Context.Change.Paths, []);
+        var now = time.GetUtcNow();
+        if (action.At is not { } at || at <= now || at > now.AddYears(1))
+        {
+            throw Refusal.Invalid("The time must be within the next year.", "at", $"It is {now:u} on the server.");
+        }
+
+        ApprovalPolicy.RequireNoFreeze(view.Check, at);
+        if (action.Strategy.Length > 0)
+        {
+            ApprovalPolicy.RequireRollout(view.Check, RolloutPlan.Named(action.Strategy));
+        }
+
+        return at;
+    }
+
+    private static Update<long> Save(ReviewView view, ReviewStep step, ReviewAction action, List<ReviewRecord> reviews)
+    {
+        var (number, saves) = (view.Record.Number, reviews.ConvertAll(one => ApprovalRecords.Save(view.State, one)));
+        return new(
+            number,
+            new(
+                [.. saves.SelectMany(static one => one.Comparisons)],
+                [.. saves.SelectMany(static one => one.Success)],
+                []
+            ),
+            view.Participation
+        )
+        {
+            Audit = new AuditEvent($"review.{step.Verb}", string.Join(", ", view.Targets))
+            {
+                Detail = action.Plan.Length > 0 ? $"review {number}, plan {action.Plan}" : $"review {number}",
+                Reason = action.Comment,
+                Author = action.Author,
+            },
+        };
+    }
+
+    /// <summary>Refuses the release if the review or its drafts have changed since they were read.</summary>
+    private sealed class SameReview(long number, string plan, ReviewSchedule? schedule) : IChangePolicy
+    {
+        public void Apply(ChangeContext context)
+        {
+            if (
+                context.Clearance?.Review != number
+                || ApprovalRecords.Review(context.Before, number) is not { } review
+                || (schedule is not null && review.Schedule != schedule)
+                || ReviewFingerprint.Of(context, review.Salt) != plan
+            )
+            {
+                throw Refusal.Of(
+                    ConfigErrorCode.Conflict,
+                    $"Review {number} has just changed.",
+                    "Look at it again.",
+                    "plan"
+                );
+            }
+        }
+    }
+}

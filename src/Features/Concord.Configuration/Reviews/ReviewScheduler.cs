@@ -1,0 +1,97 @@
+using Concord.Admission;
+using Concord.Configuration.Approvals;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Store;
+
+namespace Concord.Configuration.Reviews;
+
+/// <summary>
+/// Publishes scheduled reviews while this member leads. It has no state: the release closes the review in the same
+/// transaction, so two leaders cannot both publish it.
+/// </summary>
+public sealed partial class ReviewScheduler(
+    IStore keys,
+    ConfigStore store,
+    TimeProvider time,
+    ILogger<ConfigReleases> logger
+) : BackgroundService
+{
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
+
+    /// <summary>After an outage, a release must not come as a surprise hours later.</summary>
+    private static readonly TimeSpan DelayMax = TimeSpan.FromMinutes(15);
+
+    internal async Task PublishDueAsync(CancellationToken stopping)
+    {
+        var due = ApprovalRecords
+            .Scheduled(store.State())
+            .Where(one => one.Schedule?.Time <= time.GetUtcNow())
+            .OrderBy(static one => one.Schedule!.Time)
+            .ToList();
+        foreach (var review in due.TakeWhile(_ => keys.Status.Leads))
+        {
+            if (await TryPublishAsync(review.Number, review.Schedule!, stopping) is { } reason)
+            {
+                await Reviews(store)
+                    .UnscheduleAsync(review.Number, review.Schedule!, $"It was not published. {reason}", stopping);
+            }
+        }
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        store.Follower(time, error => LogFailure(logger, error)).RunAsync(TickAsync, stoppingToken);
+
+    private async Task TickAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await time.NextTickAsync(Tick, stopping);
+            stopping.ThrowIfCancellationRequested();
+            await PublishDueAsync(stopping);
+        }
+    }
+
+    /// <summary>Returns why a person is needed, or null. A failure of the store is thrown, and tried again.</summary>
+    private async Task<string?> TryPublishAsync(long number, ReviewSchedule schedule, CancellationToken stopping)
+    {
+        if (time.GetUtcNow() - schedule.Time > DelayMax)
+        {
+            return $"Its time was missed by more than {DelayMax.Minutes} minutes.";
+        }
+
+        using var request = new RequestContext(store.Admission)
+        {
+            Caller = schedule.User.Length > 0 ? new(schedule.User, keys.View.Auth.Revision) : null,
+            Cancellation = stopping,
+        };
+        try
+        {
+            var action = new ReviewAction(schedule.Author, Plan: schedule.Plan, Strategy: schedule.Strategy);
+            await Reviews(store.For(request)).PublishAsync(number, action, schedule, stopping);
+            return null;
+        }
+        catch (ConfigException refused) when (refused.Error.Code != ConfigErrorCode.Contention)
+        {
+            // The message may quote settings, which a review must not store.
+            return refused.Error switch
+            {
+                { Field: "plan" } => "The change is no longer the one that was scheduled.",
+                { Code: ConfigErrorCode.ReviewRequired } => "Approvals were missing.",
+                { Code: ConfigErrorCode.Frozen } => "Its time was in a freeze window.",
+                {
+                    Code: ConfigErrorCode.PermissionDenied
+                        or ConfigErrorCode.Unauthenticated
+                        or ConfigErrorCode.UnknownReview
+                } => "The user who scheduled it may no longer publish it.",
+                var error => $"It was refused ({error.Word}); a dry run shows why.",
+            };
+        }
+    }
+
+    private ConfigReviews Reviews(ConfigStore caller) => new(caller, time, new(caller, time, logger));
+
+    [LoggerMessage(9802, LogLevel.Warning, "Scheduled reviews could not be published; trying again")]
+    private static partial void LogFailure(ILogger logger, Exception error);
+}
