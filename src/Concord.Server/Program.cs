@@ -2,6 +2,7 @@ using System.CommandLine.Invocation;
 using System.Net.Sockets;
 using Concord.Configuration.Encryption;
 using Concord.Http.Tls;
+using Concord.Node;
 using Concord.Server.Administration;
 using Concord.Server.CommandLine;
 using Concord.Server.Demonstration;
@@ -88,7 +89,7 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
 static (string Text, int ExitCode)? Explain(Exception error, ServerOptions options) =>
     error switch
     {
-        StorageDamagedException or StorageMismatchException => (error.Message, ExitCode.Data),
+        StorageDamagedException or StorageMismatchException or UnknownEntryException => (error.Message, ExitCode.Data),
         DiskInUseException => ($"--data-dir: {error.Message}", ExitCode.Data),
         FoundingException => (error.Message, ExitCode.Settings),
         SocketException => ($"--listen-peer-urls: {error.Message}. {BindRemedy(error)}", ExitCode.Settings),

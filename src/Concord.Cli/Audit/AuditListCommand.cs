@@ -8,6 +8,9 @@ internal sealed record AuditList(IReadOnlyList<AuditEntry> Entries, bool More);
 
 internal sealed class AuditListCommand : CliCommand
 {
+    /// <summary>In fewer columns, the table would break its texts into single words.</summary>
+    private const int TableWidthMin = 130;
+
     private readonly AuditFilterOptions _filter = new();
     private readonly Option<long?> _limit = NumberOption.Create(
         "--limit",
@@ -41,15 +44,34 @@ internal sealed class AuditListCommand : CliCommand
         {
             call.Screen.Line("No entries.");
         }
+        else if (call.Screen is { IsTerminal: true, Width: < TableWidthMin })
+        {
+            WriteLines(call, list);
+        }
         else
         {
-            Write(call, list);
+            WriteTable(call, list);
+        }
+
+        if (list.More && !call.WantsJson)
+        {
+            call.Screen.Hint($"Older ones:  --before {list.Entries[^1].Sequence}");
         }
 
         return ExitCode.Ok;
     }
 
-    private static void Write(Invocation call, AuditList list)
+    private static void WriteLines(Invocation call, AuditList list)
+    {
+        foreach (var entry in list.Entries)
+        {
+            var time = Moment.Local(entry.Time, call.Host.Time);
+            call.Screen.Line(Ink.Strong(Visible.Of(entry.Action)), Visible.Of($"  {entry.Target}  {Detail(entry)}".TrimEnd()));
+            call.Screen.Line(Ink.Dim($"  entry {entry.Sequence}  {time}  "), Visible.Of($"{Who(entry)}  {entry.Address}".TrimEnd()));
+        }
+    }
+
+    private static void WriteTable(Invocation call, AuditList list)
     {
         var table = new TableView(
             new("ENTRY", KeepWidth: true, Right: true),
@@ -69,21 +91,20 @@ internal sealed class AuditListCommand : CliCommand
                 Visible.Of(entry.Address),
                 Ink.Strong(Visible.Of(entry.Action)),
                 Visible.Of(entry.Target),
-                Visible.Of(entry.Reason.Length > 0 ? $"{entry.Detail} \"{entry.Reason}\"".TrimStart() : entry.Detail)
+                Visible.Of(Detail(entry))
             );
         }
 
         call.Screen.Table(table);
-        if (list.More)
-        {
-            call.Screen.Hint($"Older ones:  --before {list.Entries[^1].Sequence}");
-        }
     }
+
+    private static string Detail(AuditEntry entry) =>
+        entry.Reason.Length > 0 ? $"{entry.Detail} \"{entry.Reason}\"".TrimStart() : entry.Detail;
 
     /// <summary>Only an authenticated name stands without parentheses.</summary>
     private static string Who(AuditEntry entry) =>
         entry.User.Length > 0 ? entry.User
         : entry.Author.Length > 0 ? $"({entry.Author})"
-        : entry.Address.Length > 0 ? "(anonymous)"
+        : entry.Address.Length > 0 ? "(no user)"
         : "(server)";
 }
