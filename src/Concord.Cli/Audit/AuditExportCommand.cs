@@ -14,7 +14,7 @@ internal sealed class AuditExportCommand : CliCommand
     }
 
     public override IReadOnlyList<string> Examples { get; } =
-    ["concord audit export > audit.jsonl", "concord audit export --after 1200 >> audit.jsonl"];
+    ["concord audit export", "concord audit export --after 1200"];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {

@@ -66,8 +66,14 @@ internal sealed class AuditListCommand : CliCommand
         foreach (var entry in list.Entries)
         {
             var time = Moment.Local(entry.Time, call.Host.Time);
-            call.Screen.Line(Ink.Strong(Visible.Of(entry.Action)), Visible.Of($"  {entry.Target}  {Detail(entry)}".TrimEnd()));
-            call.Screen.Line(Ink.Dim($"  entry {entry.Sequence}  {time}  "), Visible.Of($"{Who(entry)}  {entry.Address}".TrimEnd()));
+            call.Screen.Line(
+                Ink.Strong(Visible.Of(entry.Action)),
+                Visible.Of($"  {entry.Target}  {Detail(entry)}".TrimEnd())
+            );
+            call.Screen.Line(
+                Ink.Dim($"  entry {entry.Sequence}  {time}  "),
+                Visible.Of($"{Who(entry)}  {entry.Address}".TrimEnd())
+            );
         }
     }
 

@@ -20,6 +20,7 @@ public sealed class PageTests
         ["docs/services/gateway.md"] = "curl",
         ["docs/migrate/migrating-from-etcd.md"] = "etcd etcdctl",
         ["docs/connect/redis.md"] = "redis-cli redis-server etcd /usr/lib/python3/dist-packages/redis/__init__.py",
+        ["docs/secure/walkthrough.md"] = "openssl curl",
         ["docs/secure/tls.md"] = "openssl etcdctl curl",
     };
 
