@@ -4,6 +4,8 @@ using Concord.Client.Kv;
 using Concord.Client.Leases;
 using Concord.Client.Subscriptions;
 using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.Logging;
 
 namespace Concord.Client;
 
@@ -18,8 +20,8 @@ namespace Concord.Client;
 /// </example>
 public sealed partial class ConcordClient : IAsyncDisposable
 {
-    private readonly EndpointRing _ring;
-    private readonly ChannelSet _channels;
+    private readonly SharedConnections _shared;
+    private readonly GrpcChannel[] _channels;
     private readonly FailoverInvoker _invoker;
     private readonly ConfigStreams _configStreams;
     private readonly LeaseStream _leaseStream;
@@ -33,19 +35,14 @@ public sealed partial class ConcordClient : IAsyncDisposable
 
     /// <exception cref="ArgumentException">An option is invalid; the message names all that are.</exception>
     public ConcordClient(ConcordClientOptions options)
+        : this(new SharedConnections(options), options) { }
+
+    private ConcordClient(SharedConnections shared, ConcordClientOptions options)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        options.Validate();
-        Options = options;
-        _ring = new EndpointRing(options);
-        _channels = new ChannelSet(options);
-        _ring.Failed += _channels.Drain;
+        (_shared, Options) = (shared, options);
+        _channels = shared.Channels.OpenChannels(options);
         var log = GuardedLogger.Create(options.LoggerFactory, "Concord.Client");
-        var pulse = _ring.Count > 1 ? new EndpointProbe(_ring, at => _channels[at], options, log) : null;
-        var nobody = new FailoverInvoker(_ring, at => _channels[at], tokens: null, pulse, options, log);
-        _invoker = options.Credentials is { } credentials
-            ? new FailoverInvoker(_ring, at => _channels[at], new TokenSource(credentials, nobody), pulse, options, log)
-            : nobody;
+        _invoker = new(shared.Ring, at => _channels[at].CreateCallInvoker(), shared.Tokens, shared.Probe, options, log);
         _configStreams = new ConfigStreams(() => new ConfigStream(_invoker, options));
         _leaseStream = new LeaseStream(_invoker, options);
         _watchStream = new WatchStream(_invoker, options);
@@ -57,7 +54,7 @@ public sealed partial class ConcordClient : IAsyncDisposable
     /// The endpoint that the streams use at present. Single calls use it too, unless they are spread over all endpoints
     /// (<see cref="ConcordClientOptions.SpreadOverEndpoints"/>).
     /// </summary>
-    public Uri CurrentEndpoint => _ring[_ring.CurrentIndex];
+    public Uri CurrentEndpoint => _shared.Ring[_shared.Ring.CurrentIndex];
 
     /// <summary>
     /// The invoker for generated gRPC clients. It fails over, and throws only <see cref="ConcordException"/>s and <see
@@ -74,6 +71,17 @@ public sealed partial class ConcordClient : IAsyncDisposable
         return _configStreams.Add(view, options ?? new ConfigSubscriptionOptions());
     }
 
+    /// <summary>
+    /// Creates another client on the same connections and with the same sign-in. Each ends only its own calls when it
+    /// is disposed, and the last one closes the connections.
+    /// </summary>
+    public ConcordClient ShareConnections(ILoggerFactory loggerFactory)
+    {
+        ArgumentNullException.ThrowIfNull(loggerFactory);
+        ObjectDisposedException.ThrowIf(_disposed != 0, this);
+        return new(_shared.Acquire(), Options with { LoggerFactory = loggerFactory });
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
@@ -85,6 +93,7 @@ public sealed partial class ConcordClient : IAsyncDisposable
         await _watchStream.DisposeAsync().ConfigureAwait(false);
         await _configStreams.DisposeAsync().ConfigureAwait(false);
         _invoker.IsDisposed = true;
-        _channels.Dispose();
+        Array.ForEach(_channels, static channel => channel.Dispose());
+        _shared.Release();
     }
 }

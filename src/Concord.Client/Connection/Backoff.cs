@@ -1,3 +1,6 @@
+using System.Globalization;
+using Grpc.Core;
+
 namespace Concord.Client.Connection;
 
 /// <summary>
@@ -10,6 +13,20 @@ internal static class Backoff
     // 2^20 times any sensible minimum is more than any sensible maximum. This limit keeps the shift far from an
     // overflow.
     private const int DoublingsMax = 20;
+
+    /// <summary>The standard trailer of gRPC for the time after which a refused call may be repeated.</summary>
+    private const string PushbackTrailer = "grpc-retry-pushback-ms";
+
+    /// <summary>
+    /// The wait that a server has asked for, and up to half as much again. Null if it gave no hint. A long hint is
+    /// shortened so that the jitter still fits below <paramref name="max"/>.
+    /// </summary>
+    public static TimeSpan? Hinted(Exception failure, TimeSpan max) =>
+        failure is ConcordServerException { InnerException: RpcException refusal }
+        && int.TryParse(refusal.Trailers.GetValue(PushbackTrailer), CultureInfo.InvariantCulture, out var ms)
+        && ms > 0
+            ? TimeSpan.FromMilliseconds(Math.Min(ms, max.TotalMilliseconds / 1.5)) * (1 + (Random.Shared.NextDouble() / 2))
+            : null;
 
     public static TimeSpan Wait(int failures, int endpoints, TimeSpan min, TimeSpan max) =>
         Bound(failures, endpoints, min, max) * Random.Shared.NextDouble();

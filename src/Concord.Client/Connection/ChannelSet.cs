@@ -57,16 +57,19 @@ internal sealed class ChannelSet : IDisposable
         [
             .. options.Endpoints.Select(_ => new EndpointConnections(() => wrap(CopyTemplate()), options.TimeProvider)),
         ];
-        _channels =
+        _channels = OpenChannels(options);
+        _invokers = [.. _channels.Select(channel => channel.CreateCallInvoker())];
+    }
+
+    public CallInvoker this[int index] => _invokers[index];
+
+    /// <summary>Further channels on the same connections. Disposing them ends only their own calls.</summary>
+    public GrpcChannel[] OpenChannels(ConcordClientOptions options) =>
         [
             .. options.Endpoints.Zip(_connections, (endpoint, handler) =>
                 GrpcChannel.ForAddress(endpoint, ChannelOptions(options, handler))
             ),
         ];
-        _invokers = [.. _channels.Select(channel => channel.CreateCallInvoker())];
-    }
-
-    public CallInvoker this[int index] => _invokers[index];
 
     /// <inheritdoc cref="EndpointConnections.Drain"/>
     public void Drain(int index) => _connections[index].Drain();

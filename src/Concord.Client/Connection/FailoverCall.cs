@@ -85,7 +85,7 @@ internal sealed class FailoverCall<TRequest, TResponse>(
                 if (
                     round++ == RoundsMax
                     || failures.All(one => one is ConcordUnavailableException { NothingSent: true })
-                    || !await PauseAsync().ConfigureAwait(false)
+                    || !await PauseAsync(failures[^1]).ConfigureAwait(false)
                 )
                 {
                     Fail(failures);
@@ -282,9 +282,9 @@ internal sealed class FailoverCall<TRequest, TResponse>(
     }
 
     /// <returns>False if there is no time left.</returns>
-    private async Task<bool> PauseAsync()
+    private async Task<bool> PauseAsync(Exception last)
     {
-        var pause = Backoff.Wait(failures: 1, endpoints: 1, owner.Options.BackoffMin, owner.Options.BackoffMax);
+        var pause = Backoff.Hinted(last, owner.Options.BackoffMax) ?? Backoff.Wait(failures: 1, endpoints: 1, owner.Options.BackoffMin, owner.Options.BackoffMax);
         if (pause >= TimeLeft)
         {
             return false;

@@ -17,6 +17,8 @@ namespace Concord.Client.Connection;
 internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncDisposable
     where T : class
 {
+    private const int AttemptsAtBusyServer = 3;
+
     private StreamAttempt? _visit;
     private OpenStream? _open;
     private CancellationTokenSource? _end;
@@ -180,7 +182,13 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
     private async Task<LostStream> LoseAsync(StreamAttemptResult end)
     {
         var (ring, visit) = (invoker.Ring, _visit!);
-        if (end.IsToBlame)
+        var most = PauseMax;
+        var hinted = Backoff.Hinted(end.Reason, most);
+
+        // A busy server must not get a new handshake for each attempt. It may also stay full, so the client moves on
+        // after a few.
+        var isBusy = hinted is not null && !RetryRules.BlamesEndpoint(end.Reason);
+        if (end.IsToBlame && (!isBusy || (Failures + 1) % AttemptsAtBusyServer == 0))
         {
             ring.MoveOnFrom(visit.At);
         }
@@ -192,11 +200,11 @@ internal abstract class ReconnectingStream<T>(FailoverInvoker invoker) : IAsyncD
 
         // With a new token the stream opens again at once. Meanwhile it looks broken to the server, and so do the
         // instances that are registered on it.
-        var most = PauseMax;
         _pause =
             needsToken && Failures == 1
                 ? TimeSpan.Zero
                 : Backoff.Wait(Failures, ring.Count, most < Options.BackoffMin ? most : Options.BackoffMin, most);
+        _pause = hinted > _pause ? hinted.Value : _pause;
         return new(end.Reason, visit.Endpoint, _pause, HaveAllFailed: Failures >= ring.Count)
         {
             NeedsToken = needsToken,

@@ -1,5 +1,6 @@
 using Concord.Client;
 using Concord.Extensions.Status;
+using Microsoft.Extensions.Logging;
 
 namespace Concord.Extensions.Following;
 
@@ -50,6 +51,15 @@ internal static class FollowerPool
                 ReleaseClient_NeedsGate(settings.Client);
                 throw;
             }
+        }
+    }
+
+    /// <summary>A client on the connection of the followers with this key. Null if there are none.</summary>
+    public static ConcordClient? ShareConnection(ClientKey key, ILoggerFactory logs)
+    {
+        lock (Gate)
+        {
+            return Clients.GetValueOrDefault(key)?.Value.ShareConnections(logs);
         }
     }
 

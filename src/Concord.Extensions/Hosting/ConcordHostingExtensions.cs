@@ -3,6 +3,7 @@ using Concord.Extensions.Following;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 
 // This is the namespace of the extended type, so that people find these methods.
 namespace Microsoft.Extensions.Hosting;
@@ -11,7 +12,7 @@ public static class ConcordHostingExtensions
 {
     /// <summary>
     /// Adds the configuration that Concord holds for this service. Options follow releases and reject bad ones. It also
-    /// adds <see cref="ConcordStatus"/>, and a <see cref="Concord.Client.ConcordClient"/> for the same servers.
+    /// adds <see cref="ConcordStatus"/>, and a <see cref="Concord.Client.ConcordClient"/> on the same connection.
     /// Application and environment are those of the host.
     /// </summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
@@ -51,9 +52,20 @@ public static class ConcordHostingExtensions
         }
 
         builder.Services.AddConcord();
-        builder.Services.TryAddSingleton(ConfiguredEnvironment.Of(settings));
-        builder.Services.AddConcordClient(settings.ToClientOptions());
+        AddClient(builder.Services, settings);
         return builder;
+    }
+
+    private static void AddClient(IServiceCollection services, FollowerSettings settings)
+    {
+        var options = settings.ToClientOptions();
+        options.Validate();
+        services.TryAddSingleton(ConfiguredEnvironment.Of(settings));
+        services.TryAddSingleton(provider =>
+        {
+            var logs = provider.GetRequiredService<ILoggerFactory>();
+            return FollowerPool.ShareConnection(settings.Client, logs) ?? new(options with { LoggerFactory = logs });
+        });
     }
 
     /// <summary>
@@ -100,8 +112,7 @@ public static class ConcordHostingExtensions
             builder.Environment.ApplicationName,
             builder.Environment.EnvironmentName
         );
-        builder.Services.TryAddSingleton(ConfiguredEnvironment.Of(settings));
-        builder.Services.AddConcordClient(settings.ToClientOptions());
+        AddClient(builder.Services, settings);
         return builder;
     }
 }

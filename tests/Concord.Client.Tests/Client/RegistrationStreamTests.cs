@@ -258,6 +258,42 @@ public sealed class RegistrationStreamTests
         Assert.All(waits, wait => Assert.InRange(wait, TimeSpan.Zero, timeToLive / 3));
     }
 
+    [Theory]
+    [InlineData("2000", 2000, 3000)]
+    [InlineData("600000", 6666, 10_000)]
+    [InlineData("-1", 0, 1000)]
+    [InlineData("soon", 0, 1000)]
+    public async Task A_refused_stream_waits_as_long_as_the_server_asks_with_jitter(string hint, int msMin, int msMax)
+    {
+        var waits = new ConcurrentQueue<TimeSpan>();
+        var options = TestClients.Options(new Uri("http://10.0.0.1:2379")) with
+        {
+            TimeProvider = _time,
+            BackoffMin = TimeSpan.FromMilliseconds(1),
+            BackoffMax = TimeSpan.FromSeconds(10),
+            CallTimeout = TimeSpan.FromDays(1),
+            LoggerFactory = new WaitLog(waits, throws: false),
+        };
+        var refusal = new Grpc.Core.RpcException(
+            new(Grpc.Core.StatusCode.ResourceExhausted, "Busy."),
+            new Grpc.Core.Metadata { { "grpc-retry-pushback-ms", hint } }
+        );
+        var invoker = MemoryEndpoint.Invoker(options, _ => [refusal]);
+        await using var stream = new RegistrationStream(invoker, options, new() { Service = "orders", Id = "a" }, TimeSpan.FromMinutes(1));
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(5));
+                return waits.Count >= 5;
+            },
+            "it has tried five times"
+        );
+
+        Assert.All(waits.Take(5), wait => Assert.InRange(wait.TotalMilliseconds, msMin, msMax));
+        Assert.True(waits.Distinct().Count() > 1);
+    }
+
     private RegistrationStream Stream(Func<RegisterRequest, IEnumerable<RegisterResponse>> answer)
     {
         var options = TestClients.Options(new Uri("http://10.0.0.1:2379")) with { TimeProvider = _time };

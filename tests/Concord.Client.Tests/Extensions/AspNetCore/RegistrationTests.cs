@@ -56,6 +56,54 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
     }
 
     [Fact]
+    public async Task Configuration_and_registration_share_one_connection_that_outlives_the_client_of_the_host()
+    {
+        var connections = 0;
+        await PublishAsync("1");
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.AddConcord(options =>
+        {
+            options.Endpoints.Add(server.Url.ToString());
+            (options.Application, options.Environment, options.Cache.Enabled) = ("single", "prod", false);
+            options.ConfigureClient = client => client with { ConnectTimeout = Wait.Bound, ConfigureHandler = Count };
+        });
+        builder.AddConcordRegistration(static options => options.Service = "single");
+        await using var app = builder.Build();
+        await app.StartAsync(Patience);
+        await ThereAsync(_client!, "single", InstanceState.Passing);
+
+        await app.StopAsync(Patience);
+        await app.Services.GetRequiredService<ConcordClient>().DisposeAsync();
+        await PublishAsync("2");
+
+        await Wait.UntilAsync(() => app.Configuration["n"] == "2", "the release arrives");
+        Assert.Equal(1, connections);
+
+        void Count(SocketsHttpHandler handler) =>
+            handler.PlaintextStreamFilter = (context, _) =>
+            {
+                Interlocked.Increment(ref connections);
+                return new(context.PlaintextStream);
+            };
+
+        async Task PublishAsync(string value)
+        {
+            var configs = new Protocol.V1.Configs.ConfigsClient(_client!.Invoker);
+            var draft = new Protocol.V1.PutDraftRequest
+            {
+                Id = new() { Application = "single", Environment = "prod" },
+                Document = new() { Format = Protocol.V1.Format.Yaml, Content = $"n: {value}" },
+                Author = "ann",
+            };
+            await configs.PutDraftAsync(draft, cancellationToken: Patience);
+            var target = new Protocol.V1.Target { Application = "single", Environment = "prod" };
+            await configs.PublishAsync(new() { Targets = { target }, Author = "ann" }, cancellationToken: Patience);
+        }
+    }
+
+    [Fact]
     public async Task An_application_reports_its_health_although_its_logger_throws()
     {
         var health = new Probe();
