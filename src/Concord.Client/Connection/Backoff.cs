@@ -25,7 +25,8 @@ internal static class Backoff
         failure is ConcordServerException { InnerException: RpcException refusal }
         && int.TryParse(refusal.Trailers.GetValue(PushbackTrailer), CultureInfo.InvariantCulture, out var ms)
         && ms > 0
-            ? TimeSpan.FromMilliseconds(Math.Min(ms, max.TotalMilliseconds / 1.5)) * (1 + (Random.Shared.NextDouble() / 2))
+            ? TimeSpan.FromMilliseconds(Math.Min(ms, max.TotalMilliseconds / 1.5))
+                * (1 + (Random.Shared.NextDouble() / 2))
             : null;
 
     public static TimeSpan Wait(int failures, int endpoints, TimeSpan min, TimeSpan max) =>

@@ -284,7 +284,8 @@ internal sealed class FailoverCall<TRequest, TResponse>(
     /// <returns>False if there is no time left.</returns>
     private async Task<bool> PauseAsync(Exception last)
     {
-        var pause = Backoff.Hinted(last, owner.Options.BackoffMax) ?? Backoff.Wait(failures: 1, endpoints: 1, owner.Options.BackoffMin, owner.Options.BackoffMax);
+        var pause = Backoff.Hinted(last, owner.Options.BackoffMax)
+            ?? Backoff.Wait(failures: 1, endpoints: 1, owner.Options.BackoffMin, owner.Options.BackoffMax);
         if (pause >= TimeLeft)
         {
             return false;

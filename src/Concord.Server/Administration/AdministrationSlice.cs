@@ -12,6 +12,9 @@ internal static class AdministrationSlice
     {
         services.AddSingleton<MemberEditor>();
         services.AddSingleton<BackupLimit>();
+        services.AddSingleton<MovableStreams>();
+        services.AddSingleton<Rebalancer>();
+        services.AddHostedService(static provider => provider.GetRequiredService<Rebalancer>());
         services.AddSingleton<RescueAudit>();
         services.AddSingleton<AdministrationService>();
         services.AddSingleton<EngineKeeper>();
@@ -21,7 +24,8 @@ internal static class AdministrationSlice
             Others(
                 provider.GetRequiredService<IStore>(),
                 provider.GetRequiredService<ICluster>(),
-                provider.GetRequiredService<MemberLag>()
+                provider.GetRequiredService<MemberLag>(),
+                provider.GetRequiredService<Rebalancer>()
             )
         );
         return services;
@@ -37,10 +41,10 @@ internal static class AdministrationSlice
 
     private static MemberLag Lag(IStore store) => new(() => store.Status.AppliedIndex);
 
-    private static OtherServers Others(IStore store, ICluster cluster, MemberLag lag) =>
+    private static OtherServers Others(IStore store, ICluster cluster, MemberLag lag, Rebalancer rebalancer) =>
         new(
             cancellation => lag.MeasureAsync(() => cluster.AskOthersAsync("", cancellation)),
-            answer => cluster.Tell(() => lag.AddIndex(answer())),
+            answer => cluster.Tell(() => lag.AddIndex(rebalancer.AddCount(answer()))),
             () =>
             {
                 var seen = default(HashCode);

@@ -387,6 +387,14 @@ internal static class ServerFlags
                 FlagValue.Number(text, 1, 100, ref o, static (o, v) => o with { RegistryExpiryShare = (int)v })
         ),
         new(
+            "rebalance-rate",
+            "N",
+            "Streams a second that this member asks to reconnect if a member has returned and has fewer. 0: none",
+            o => FlagValue.Show(o.RebalanceRate),
+            static (ref o, text) =>
+                FlagValue.Number(text, 0, 100_000, ref o, static (o, v) => o with { RebalanceRate = (int)v })
+        ),
+        new(
             "check-private-targets",
             "NETWORK,…",
             "Private networks that health checks may reach, such as 10.0.0.0/8. Default: none",

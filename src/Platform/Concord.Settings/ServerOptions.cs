@@ -205,6 +205,9 @@ public sealed record ServerOptions
     /// </summary>
     public int RegistryExpiryShare { get; init; } = 20;
 
+    /// <summary>Streams a second that this member sends to others after one has returned. 0 switches it off.</summary>
+    public int RebalanceRate { get; init; } = 250;
+
     /// <summary>The private networks that health checks may reach. Public addresses are always allowed.</summary>
     public IReadOnlyList<System.Net.IPNetwork> CheckPrivateTargets { get; init; } = [];
 

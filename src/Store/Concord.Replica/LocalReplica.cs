@@ -84,6 +84,8 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     public IReadOnlyList<string> GossipAddresses => _engine.Network?.GossipAddresses ?? [];
 
+    long ICluster.PeerConnects => _shared.PeerConnects.Value;
+
     bool ICluster.IsConnected(ulong member) => IsConnected(new(member));
 
     internal bool IsConnected(MemberId member) => _engine.Network?.IsConnected(member) ?? false;

@@ -204,6 +204,7 @@ internal sealed class ReplicaLoop
                 case PeerEvent.Connected:
                     _removal.AcceptedBy(member);
                     _leader.Connected(member);
+                    _shared.PeerConnects.Add(1);
                     _store?.Returned(member);
                     break;
                 case PeerEvent.ConnectionRefused:

@@ -27,6 +27,8 @@ internal sealed class ReplicaSharedState(
     private volatile Exception? _failure;
     private TaskCompletionSource _authChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public SingleWriterCount PeerConnects { get; } = new();
+
     public ReplicaInbox Inbox { get; } = new(messageBytesMax, options);
 
     public CompletionPump<ReplicaRequest> Pump { get; } =

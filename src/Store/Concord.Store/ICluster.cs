@@ -9,6 +9,9 @@ public interface ICluster
     /// <summary>The gossip addresses that the other members have announced.</summary>
     IReadOnlyList<string> GossipAddresses { get; }
 
+    /// <summary>Grows whenever this server connects to a member, for example after that has restarted.</summary>
+    long PeerConnects { get; }
+
     /// <summary>True if this server has a connection to another member.</summary>
     bool IsConnected(ulong member);
 

@@ -77,7 +77,9 @@ internal sealed class MemoryEndpoint(Func<object, IEnumerable<object>> answer) :
         {
             foreach (var one in answer(message!))
             {
-                _ = one is RpcException end ? _answers.Writer.TryComplete(end) : _answers.Writer.TryWrite((TResponse)one);
+                _ = one is RpcException end
+                    ? _answers.Writer.TryComplete(end)
+                    : _answers.Writer.TryWrite((TResponse)one);
             }
 
             return Task.CompletedTask;

@@ -279,7 +279,12 @@ public sealed class RegistrationStreamTests
             new Grpc.Core.Metadata { { "grpc-retry-pushback-ms", hint } }
         );
         var invoker = MemoryEndpoint.Invoker(options, _ => [refusal]);
-        await using var stream = new RegistrationStream(invoker, options, new() { Service = "orders", Id = "a" }, TimeSpan.FromMinutes(1));
+        await using var stream = new RegistrationStream(
+            invoker,
+            options,
+            new() { Service = "orders", Id = "a" },
+            TimeSpan.FromMinutes(1)
+        );
 
         await Wait.UntilAsync(
             () =>

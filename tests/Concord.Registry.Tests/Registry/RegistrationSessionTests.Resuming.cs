@@ -88,6 +88,31 @@ public sealed partial class RegistrationSessionTests
     }
 
     [Fact]
+    public async Task A_stream_learns_of_a_changed_heartbeat_key_before_its_next_renewal()
+    {
+        await _centre.StartHubAsync();
+        await using var call = new Call(this);
+        var request = Put;
+        request.Put.TtlSeconds = 3600;
+        call.Send(request);
+        await call.NextAsync();
+        _centre.Time.Advance(Tick);
+        await call.HeartbeatAsync();
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                _store.Apply(new WriteCommand(new PutOperation(RegistryKeys.Beat("orders", "a"), default)));
+                _centre.Time.Advance(Tick);
+                return !call.Refusals.IsEmpty;
+            },
+            "the client is told"
+        );
+
+        Assert.Equal(0, _store.Renewals);
+    }
+
+    [Fact]
     public async Task An_instance_that_nobody_claims_after_a_reset_becomes_critical()
     {
         _store.IsAlone = false;

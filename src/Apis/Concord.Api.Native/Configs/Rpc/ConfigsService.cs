@@ -21,6 +21,7 @@ public sealed class ConfigsService(
     ConfigHub hub,
     FleetInstances fleet,
     LeaderMonitor leader,
+    MovableStreams movable,
     TimeProvider time
 ) : Protocol.V1.Configs.ConfigsBase
 {
@@ -329,6 +330,7 @@ public sealed class ConfigsService(
         var leaderLost = leader.Lost;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leaderLost);
         var http = context.GetHttpContext();
+        using var tracked = movable.Track(http, ending);
         var connection = new GrpcWatchConnection(
             hub,
             access.Reader(http),
@@ -349,6 +351,11 @@ public sealed class ConfigsService(
                 // The client sends nothing more, but may still listen.
                 await connection.Completion.WaitAsync(ending.Token);
             }
+        }
+        catch (OperationCanceledException) when (tracked.IsMoved)
+        {
+            context.Status = MovableStreams.Moved;
+            return;
         }
         catch (OperationCanceledException)
             when (leaderLost.IsCancellationRequested && !context.CancellationToken.IsCancellationRequested)

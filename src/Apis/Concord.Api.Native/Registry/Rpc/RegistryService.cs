@@ -21,6 +21,7 @@ internal sealed class RegistryService(
     AgentCheckIndex board,
     AgentPresence agents,
     LeaderMonitor leader,
+    MovableStreams movable,
     TimeProvider time,
     IHostApplicationLifetime lifetime,
     RegistrationSessions sessions
@@ -34,6 +35,7 @@ internal sealed class RegistryService(
     {
         var (http, stopping) = (context.GetHttpContext(), lifetime.ApplicationStopping);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
+        using var tracked = movable.Track(http, ending);
         using var requests = new RequestStream<RegisterRequest>(http, requestStream, ending.Token);
         var call = new RegisterCall(http, requests, ending.Token);
         using var session = new RegistrationSession(access.Writer(http), sessions, call, ending, Call(context));
@@ -49,10 +51,10 @@ internal sealed class RegistryService(
             {
                 await session.LeaveAsync();
             }
-            else if (stopping.IsCancellationRequested)
+            else if (tracked.IsMoved || stopping.IsCancellationRequested)
             {
                 // The client resumes its instances at another member.
-                context.Status = Stopping().Status;
+                context.Status = tracked.IsMoved ? MovableStreams.Moved : Stopping().Status;
             }
             else
             {
@@ -211,6 +213,7 @@ internal sealed class RegistryService(
     {
         var leaderLost = leader.Lost;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leaderLost);
+        using var tracked = movable.Track(context.GetHttpContext(), ending);
         try
         {
             var query = RegistryRequests.Query(request.Filter);
@@ -244,6 +247,10 @@ internal sealed class RegistryService(
             when (context.CancellationToken.IsCancellationRequested && e is OperationCanceledException or IOException)
         {
             // The client has disconnected.
+        }
+        catch (OperationCanceledException) when (tracked.IsMoved)
+        {
+            context.Status = MovableStreams.Moved;
         }
         catch (OperationCanceledException) when (hub.Stopping.IsCancellationRequested)
         {
