@@ -16,6 +16,7 @@ var root = new RootCommand("Measures servers that speak the etcd API: Concord an
     ConfigPushCommand.Create(),
     RegistryPushCommand.Create(),
     RegistryHoldCommand.Create(),
+    RolloutCommand.Create(),
     StartCommand.Create(),
     OutageCommand.Create(),
     IdleCommand.Create(),

@@ -1,0 +1,6 @@
+namespace Canary;
+
+internal sealed class PoolOptions
+{
+    public int Size { get; set; }
+}

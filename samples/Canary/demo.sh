@@ -1,0 +1,76 @@
+#!/usr/bin/env bash
+# Starts a server and ten instances of this sample, and shows three rollouts. It fails if one ends unexpectedly.
+#   SKIP_BUILD=1   use what is built already
+set -euo pipefail
+repository=$(cd "$(dirname "$0")/../.." && pwd)
+bin=$repository/artifacts/bin
+work=$(mktemp -d)
+server='' instances=''
+
+# The settings of your own cluster must not reach the demonstration.
+unset "${!CONCORD_@}" ASPNETCORE_ENVIRONMENT DOTNET_ENVIRONMENT
+
+# shellcheck disable=SC2086 # lists of process ids
+finish() {
+    for group in "$instances" "$server"; do
+        if [ -n "$group" ]; then kill $group 2>/dev/null || true; wait $group || true; fi
+    done
+    rm -rf "$work"
+}
+trap finish EXIT
+
+concord() { dotnet "$bin/Concord.Cli/release/concord.dll" "$@"; }
+
+# await TEXT LOG
+await() {
+    for _ in {1..600}; do
+        if grep -qs "$1" "$2"; then return; fi
+        sleep 0.2
+    done
+    cat "$2" >&2
+    return 1
+}
+
+# roll TITLE SIZE EXPECTED
+roll() {
+    printf '\n== %s\n$ concord config put shop/prod Pool:Size=%s\n' "$1" "$2"
+    concord config put shop/prod "Pool:Size=$2" >/dev/null
+    echo "\$ concord rollout start shop/prod -m 'Pool of $2' --steps 10,50,100 --bake 4s --wait"
+    concord rollout start shop/prod -m "Pool of $2" --steps 10,50,100 --bake 4s --wait || echo "(exit code $?)"
+    [[ $(concord rollout status shop/prod) == *"$3"* ]] || { echo "Expected: $3" >&2; return 1; }
+}
+
+if [ -z "${SKIP_BUILD:-}" ]; then
+    for project in src/Concord.Server src/Concord.Cli samples/Canary; do
+        echo "Building $project …"
+        dotnet build "$repository/$project" -c Release -v quiet --nologo >"$work/build" || { cat "$work/build"; exit 1; }
+    done
+fi
+
+echo "Starting a server and ten instances …"
+dotnet "$bin/Concord.Server/release/concord-server.dll" --data-dir "$work/data" \
+    --listen-client-urls http://127.0.0.1:0 >"$work/server" 2>&1 &
+server=$!
+await 'Serving clients on' "$work/server"
+CONCORD_ENDPOINTS=$(grep 'Serving clients on' "$work/server" | grep -o 'http://127.0.0.1:[0-9]*' | sed -n 1p)
+export CONCORD_ENDPOINTS
+concord config put shop/prod Pool:Size=10 >/dev/null
+concord config publish shop/prod -m 'First settings' >/dev/null
+for i in {1..10}; do
+    dotnet "$bin/Canary/release/Canary.dll" --name "shop-$i" --urls http://127.0.0.1:0 --contentRoot "$bin/Canary/release" \
+        --Concord:Cache:Directory "$work/cache-$i" >"$work/shop-$i" 2>&1 &
+    instances+=" $!"
+done
+for i in {1..10}; do await '[Rr]egistered' "$work/shop-$i"; done
+echo "Watch it live at $CONCORD_ENDPOINTS/console/rollouts"
+
+roll 'A good value reaches all instances' 20 'is completed'
+roll 'An invalid value stops at the first instance' 0 '1 of 1 canary rejected'
+roll 'A valid value makes the first instance unhealthy, and is rolled back' 400 '1 of 1 canary became unhealthy'
+
+printf '\n== All instances have the good value\n'
+concord config get shop/prod
+concord config instances shop/prod
+if [ -t 0 ]; then
+    read -rp "The rollouts are at $CONCORD_ENDPOINTS/console/rollouts. Press Enter to stop everything. "
+fi
