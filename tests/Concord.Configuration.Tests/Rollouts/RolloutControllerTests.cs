@@ -99,10 +99,19 @@ public sealed class RolloutControllerTests
         Assert.Equal(end, Run(5));
     }
 
-    private void Start(string step, int tolerance = 0)
+    [Fact]
+    public void A_step_waits_briefly_for_a_silent_member()
+    {
+        Start("50", isComplete: false);
+        Assert.Empty(_rollout.Steps);
+        Run(3, isComplete: false);
+        Assert.Single(_rollout.Steps);
+    }
+
+    private void Start(string step, int tolerance = 0, bool isComplete = true)
     {
         _rollout = new(2, 1, RolloutPlan.From("", new([step], 20_000, 0, tolerance, "", [])), [], "ann", "", 0);
-        Run(1);
+        Run(1, isComplete);
     }
 
     private RolloutState Run(int seconds, bool isComplete = true)

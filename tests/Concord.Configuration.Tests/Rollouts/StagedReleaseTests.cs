@@ -5,23 +5,21 @@ using Concord.Configuration.Rollouts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Store;
 using Concord.Tests.Configs;
+using Concord.Tests.Retention;
 
 namespace Concord.Tests.Rollouts;
 
-public sealed class StagedReleaseTests : IAsyncDisposable
+public sealed class StagedReleaseTests : HistoryTest
 {
-    private readonly ConfigCentre _centre = new();
-
-    public ValueTask DisposeAsync() => _centre.DisposeAsync();
-
     [Theory]
     [InlineData(RolloutState.Completed, "new")]
     [InlineData(RolloutState.Aborted, "old")]
     public async Task Only_the_canary_gets_a_new_overlay_until_the_end(RolloutState end, string mode)
     {
-        await _centre.ReleaseAsync("shop/prod", "mode=old");
-        await _centre.PutAsync("shop/prod@zone=a", "mode=new");
+        await Centre.ReleaseAsync("shop/prod", "mode=old");
+        await Centre.PutAsync("shop/prod@zone=a", "mode=new");
         var release = await StartAsync("shop/prod");
         Assert.Equal(
             ("new", "old", "old"),
@@ -42,17 +40,17 @@ public sealed class StagedReleaseTests : IAsyncDisposable
     public async Task A_release_waits_if_it_shares_a_view_with_a_rollout(string rolled, string other, bool waits)
     {
         await DraftImportAsync();
-        await _centre.PublishAsync("shop/prod");
-        await _centre.PutAsync(rolled, "mode=new");
+        await Centre.PublishAsync("shop/prod");
+        await Centre.PutAsync(rolled, "mode=new");
         var release = await StartAsync(rolled);
-        await _centre.PutAsync(other, "more=1");
+        await Centre.PutAsync(other, "more=1");
         if (waits)
         {
-            await ConfigErrors.Of(() => _centre.PublishAsync(other), ConfigErrorCode.Conflict, "targets");
+            await ConfigErrors.Of(() => Centre.PublishAsync(other), ConfigErrorCode.Conflict, "targets");
             await MoveAsync(release, RolloutState.Aborted);
         }
 
-        await _centre.PublishAsync(other);
+        await Centre.PublishAsync(other);
     }
 
     [Fact]
@@ -60,22 +58,22 @@ public sealed class StagedReleaseTests : IAsyncDisposable
     {
         await DraftImportAsync();
         var release = await StartAsync("shop/prod");
-        await _centre.ReleaseAsync("billing/prod", "a=1");
+        await Centre.ReleaseAsync("billing/prod", "a=1");
         await MoveAsync(release, RolloutState.Completed);
 
-        Assert.Contains(new("shop", "prod"), (await _centre.ReleaseAsync("common/prod", "mode=next")).Plan.Reaches);
+        Assert.Contains(new("shop", "prod"), (await Centre.ReleaseAsync("common/prod", "mode=next")).Plan.Reaches);
     }
 
     [Fact]
     public async Task An_instance_that_overrides_the_change_is_no_candidate()
     {
-        await _centre.PutAsync("shop/prod@zone=b", "mode=own");
-        await _centre.ReleaseAsync("shop/prod", "mode=old");
+        await Centre.PutAsync("shop/prod@zone=b", "mode=own");
+        await Centre.ReleaseAsync("shop/prod", "mode=old");
         foreach (var zone in new[] { "a", "b" })
         {
             var connection = new ChangeWaiter("");
-            _centre.Hub.Add(connection);
-            await _centre.SubscribeAsync(
+            Centre.Hub.Add(connection);
+            await Centre.SubscribeAsync(
                 connection,
                 1,
                 ConfigCentre.Key("shop", "prod", $"zone={zone}"),
@@ -83,22 +81,57 @@ public sealed class StagedReleaseTests : IAsyncDisposable
             );
         }
 
-        await _centre.PutAsync("shop/prod", "mode=new");
-        var census = new MemberCensus(_centre.Store, _centre.Hub, await StartAsync("shop/prod"));
+        await Centre.PutAsync("shop/prod", "mode=new");
+        var census = new MemberCensus(Centre.Store, Centre.Hub, await StartAsync("shop/prod"));
 
         Assert.Equal("a", Assert.Single((await census.ListAsync()).Subscribers!).Id);
     }
 
+    [Fact]
+    public async Task A_prune_keeps_both_sides_and_later_removes_the_record()
+    {
+        await ReleaseAsync(3);
+        await Centre.ReleaseAsync("shop/prod", Padding + "mode=old");
+        await Centre.PutAsync("shop/prod", Padding + "mode=new");
+        var release = await StartAsync("shop/prod");
+        Assert.Equal(3, await PruneAsync(new() { Keep = 1 }));
+        Assert.Equal(("new", "old"), (await ReadAsync("canary"), await ReadAsync(null)));
+
+        await MoveAsync(release, RolloutState.Aborted);
+        await PruneAsync(new() { Keep = 1 });
+        Assert.Equal("old", await ReadAsync("canary"));
+        Assert.Null(Centre.Store.State().Rollout(release));
+    }
+
+    [Fact]
+    public async Task Only_the_canary_gets_a_changed_secret()
+    {
+        await Centre.PutSecretAsync("shop/prod", "password", "old");
+        await Centre.PublishAsync("shop/prod");
+        await Centre.PutSecretAsync("shop/prod", "password", "new");
+        await StartAsync("shop/prod");
+        Assert.Equal(("new", "old"), (await ReadAsync("canary"), await ReadAsync("other")));
+    }
+
+    [Fact]
+    public async Task A_rollout_is_refused_while_a_member_is_outdated()
+    {
+        Centre.Bare.OutdatedMembers = ["old"];
+        await Centre.PutAsync("shop/prod", "mode=new");
+        var refusal = await Assert.ThrowsAsync<StoreException>(() => StartAsync("shop/prod"));
+        Assert.Equal(StoreFailure.MembersOutdated, refusal.Failure);
+    }
+
     private async Task DraftImportAsync()
     {
-        await _centre.ReleaseAsync("common/prod", "mode=shared");
-        await _centre.ReleaseAsync("shop/prod", "mode=old");
-        await _centre.PutAsync("shop/prod/imports", ConfigFormat.Yaml, "- common\n");
+        await Centre.ReleaseAsync("common/prod", "mode=shared");
+        await Centre.ReleaseAsync("shop/prod", "mode=old");
+        await Centre.PutAsync("shop/prod/imports", ConfigFormat.Yaml, "- common\n");
     }
 
     private async Task<long> StartAsync(string target)
     {
-        var started = await _centre.Releases.PublishAsync(
+        var started = await Centre.Releases.PublishAsync(
             [ConfigCentre.Target(target)],
             new("ann", "") { Rollout = RolloutPlan.Named("canary") },
             default
@@ -109,14 +142,14 @@ public sealed class StagedReleaseTests : IAsyncDisposable
     }
 
     private async Task MoveAsync(long release, RolloutState next, CanarySet? canaries = null) =>
-        await _centre.Store.UpdateAsync(
+        await Centre.Store.UpdateAsync(
             ConfigRollouts.Moving,
             state =>
                 TransitionEncoder.Encode(
                     state,
                     new(state.Rollout(release)! with { State = next }, canaries),
                     TransitionEncoder.Controller,
-                    _centre.Time.GetUtcNow()
+                    Centre.Time.GetUtcNow()
                 ),
             default
         );
@@ -127,6 +160,6 @@ public sealed class StagedReleaseTests : IAsyncDisposable
             ConfigCentre.Key("shop", "prod", "zone=a"),
             instance is null ? null : new(instance, "", 0, "")
         );
-        return Assert.Single((await _centre.Reader.GetAsync(query, default)).Settings).Value;
+        return Assert.Single((await Centre.Reader.GetAsync(query, default)).Settings).Value;
     }
 }

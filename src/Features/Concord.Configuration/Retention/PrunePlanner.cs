@@ -135,6 +135,8 @@ internal static class PrunePlanner
             if (left.Count == 0)
             {
                 deletes.Add(new DeleteOperation(KeyRange.Single(ConfigKeys.Release(release))));
+                deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Record(release))));
+                deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Outcome(release))));
             }
         }
 

@@ -27,6 +27,9 @@ internal sealed class RolloutController
     /// <summary>The time that a canary gets to connect to another member.</summary>
     public const long ReconnectMs = 15_000;
 
+    /// <summary>A step waits this long for a silent member. It may only be a moment behind the leader.</summary>
+    private const long CensusMs = 3_000;
+
     /// <summary>A longer time between two observations was not watched, so it counts for no timer.</summary>
     private const long GapMs = 5_000;
 
@@ -38,6 +41,7 @@ internal sealed class RolloutController
     private Streak _blocked;
     private Streak _pending;
     private Streak _disconnected;
+    private Streak _incomplete;
     private long _bakedMs;
 
     /// <summary>Ends the present step, whatever its gates say. The last one completes the rollout.</summary>
@@ -56,7 +60,7 @@ internal sealed class RolloutController
         if (_phase != (stored.Steps.Count, stored.Passed, stored.State))
         {
             _phase = (stored.Steps.Count, stored.Passed, stored.State);
-            _passing = _blocked = _pending = _disconnected = default;
+            _passing = _blocked = _pending = _disconnected = _incomplete = default;
             _bakedMs = stored.BakedMs;
         }
 
@@ -114,6 +118,12 @@ internal sealed class RolloutController
 
     private Transition BeginStep(Rollout rollout, Observation seen)
     {
+        _incomplete.Observe(!seen.IsComplete, seen.NowMs);
+        if (!seen.IsComplete && _incomplete.Ms < CensusMs)
+        {
+            return new(rollout);
+        }
+
         var step = rollout.Plan.Steps[rollout.Passed];
         if (seen.Fleet.Choose(RolloutStep.Parse(step)) is not { } canaries)
         {

@@ -87,6 +87,12 @@ public sealed class RolloutDriver(
             await CommitAsync(state, rollout, transition, stopping);
         }
 
+        if (rollout is { Steps.Count: 0, Reason: "" })
+        {
+            // A follower did not have the release yet.
+            return Pace;
+        }
+
         return TimeSpan.FromTicks(
             Math.Clamp(rollout.Plan.BakeMs * TimeSpan.TicksPerMillisecond / 5, Pace.Ticks, Interval.Ticks)
         );

@@ -1,0 +1,41 @@
+using System.Net;
+using Concord.Tests.Client;
+using Concord.Tests.Configs;
+using Concord.Tests.Configs.Rest;
+
+namespace Concord.Tests.WebConsole;
+
+public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServer>
+{
+    [Fact]
+    public async Task A_rollout_is_started_watched_and_aborted()
+    {
+        using var visitor = new Visitor(server.Url);
+        await server.ReleaseAsync("shop/prod", "yaml", "mode: old\n");
+        await using var fleet = new SampleFleet("shop", _ => TestClients.Options(server.Url));
+        await fleet.AddAsync(3);
+        var page = await visitor.OpenAsync("apps/shop/prod/key?key=mode");
+        page = await visitor.SubmitAsync(
+            page.Form("apps/shop/prod/key"),
+            "Save draft",
+            HttpStatusCode.OK,
+            ("value", "new")
+        );
+
+        await visitor.SubmitAsync(page.Form("apps/shop/prod/changes"), null, HttpStatusCode.OK, ("strategy", "canary"));
+        Assert.Equal("/console/rollouts/2", visitor.Place.AbsolutePath);
+        await Wait.UntilAsync(
+            async () => (page = await visitor.OpenAsync("rollouts/2")).QuerySelectorAll(".plot.good").Length == 4,
+            "all gates pass"
+        );
+        Assert.Equal(["1", "2"], page.QuerySelectorAll("td.number").Select(static cell => cell.TextContent));
+
+        page = await visitor.SubmitAsync(page.Form("rollouts/2"), "Abort", HttpStatusCode.OK);
+        Assert.Equal("Rollout 2 aborted", page.QuerySelector("h1")!.TextContent);
+        await fleet.UntilAsync(3, "old");
+        Assert.Equal(
+            "aborted",
+            (await server.OkAsync(HttpMethod.Get, "/v1/rollouts/2")).GetProperty("state").GetString()
+        );
+    }
+}
