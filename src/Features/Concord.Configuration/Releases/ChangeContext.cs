@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
@@ -13,6 +14,8 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 {
     private readonly List<Comparison> _comparisons = [];
     private readonly List<Operation> _writes = [];
+    private readonly Dictionary<ViewKey, ResolvedView> _views = [];
+    private long _viewBytesLeft = Math.Min(8 << 20, ProcessLimits.MemoryBytes / 128);
     private readonly List<string> _warnings = [];
 
     public ChangeSet Change => change;
@@ -89,8 +92,24 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     internal bool ReachesSecrets { get; set; }
 
     /// <summary>The effective settings after the change, for each of its <see cref="ReachedViews"/>.</summary>
-    public IEnumerable<ResolvedView> AffectedViews() =>
-        ReachedViews.Of(this).Select(key => ResolvedView.Of(After, key));
+    public IEnumerable<ResolvedView> AffectedViews() => ReachedViews.Of(this).Select(ViewAfter);
+
+    /// <summary>
+    /// Several stages need the same views, so the first few megabytes of them are resolved only once.
+    /// </summary>
+    internal ResolvedView ViewAfter(ViewKey key)
+    {
+        if (!_views.TryGetValue(key, out var view))
+        {
+            view = ResolvedView.Of(After, key);
+            if (_viewBytesLeft > 0 && (_viewBytesLeft -= view.HeldBytes) > 0)
+            {
+                _views.Add(key, view);
+            }
+        }
+
+        return view;
+    }
 
     /// <summary>
     /// Reads a key, and requires that it is unchanged at the commit. Use it for everything that is not published

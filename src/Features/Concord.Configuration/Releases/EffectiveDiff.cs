@@ -25,7 +25,7 @@ public static class EffectiveDiff
 
     public static ViewChange Of(ChangeContext context, ViewKey key)
     {
-        var (before, after) = (ResolvedView.Of(context.Baseline, key), ResolvedView.Of(context.After, key));
+        var (before, after) = (ResolvedView.Of(context.Baseline, key), context.ViewAfter(key));
         return new(before, after, [.. Compare(before, after).OrderBy(static one => one.Key, KeyText.ByteOrder)]);
     }
 

@@ -35,9 +35,13 @@ internal static class ReachedViews
             .Prepend(Labels.Empty)
         select plain.With(labels);
 
-    /// <summary>A planned layer has no release yet, so it differs from the one that it replaces.</summary>
-    public static bool IsReached(ChangeContext context, ViewKey key) =>
-        !ViewLayers.Of(context.Baseline, key).Layers.SequenceEqual(ViewLayers.Of(context.After, key).Layers);
+    /// <summary>True if the view has a planned layer, which has no release yet, or other layers than before.</summary>
+    public static bool IsReached(ChangeContext context, ViewKey key)
+    {
+        var after = ViewLayers.Of(context.After, key).Layers;
+        return after.Any(static layer => layer.Head.Release == 0)
+            || !after.SequenceEqual(ViewLayers.Of(context.Baseline, key).Layers);
+    }
 
     /// <summary>APP/ENV[/NAME+NAME][@labels], for people.</summary>
     public static string NameOf(ViewKey key) =>

@@ -28,7 +28,7 @@ public sealed class SchemaValidator : IChangeValidator
                 );
                 foreach (var key in scopes.SelectMany(scope => ReachedViews.Of(context, scope)))
                 {
-                    Validate(context, check, ResolvedView.Of(context.After, key));
+                    Validate(context, check, context.ViewAfter(key));
                 }
             }
         }

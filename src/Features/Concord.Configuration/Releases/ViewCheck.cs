@@ -27,14 +27,15 @@ internal sealed class ViewCheck(
     private readonly TrafficViewCheck _traffic = new(before.Checkpoint);
 
     /// <exception cref="ConfigException">The first new problem, as far as the publisher may see it.</exception>
-    public void Check(Scope scope) => CheckViews(scope, Check);
+    public void Check(Scope scope, Func<ViewKey, ResolvedView> viewAfter) =>
+        CheckViews(scope, key => Check(viewAfter(key)));
 
     /// <summary>
     /// Checks an importer in the environments that only defaults serve. If defaults had problems before, their authors
     /// expect environments to complete them. The same may be true for a new shared setting. But a setting that was
     /// filled in must stay so, and an import that was found too.
     /// </summary>
-    /// <inheritdoc cref="Check(Scope)"/>
+    /// <inheritdoc cref="Check(Scope, Func{ViewKey, ResolvedView})"/>
     public void CheckDefaults(string importer) =>
         CheckViews(new(importer, ConfigNames.DefaultEnvironment), key => CheckUsable(CheckImporter(key)));
 
@@ -42,7 +43,7 @@ internal sealed class ViewCheck(
     /// Checks an application whose own defaults change, in the environments that only defaults serve. Defaults may
     /// leave keys to the environments, so only losses and the size count.
     /// </summary>
-    /// <inheritdoc cref="Check(Scope)"/>
+    /// <inheritdoc cref="Check(Scope, Func{ViewKey, ResolvedView})"/>
     public void CheckOwnDefaults(Scope scope) =>
         CheckViews(scope, key => CheckUsable(CheckLost(ResolvedView.Of(after, key))));
 
@@ -240,9 +241,9 @@ internal sealed class ViewCheck(
 
     private DocumentChange? ChangeOf(ConfigPath path) => changes.FirstOrDefault(change => change.Path.Equals(path));
 
-    private ResolvedView Check(ViewKey key)
+    private ResolvedView Check(ResolvedView view)
     {
-        var view = ResolvedView.Of(after, key);
+        var key = view.Key;
         CheckImports(view);
         var seen = Seen(view);
         if (!ReferenceEquals(seen, view))

@@ -14,7 +14,7 @@ public sealed class ViewValidator : IChangeValidator
         var views = new ViewCheck(before, context.After, changes, context.Visibility);
         foreach (var scope in context.Affected)
         {
-            views.Check(scope);
+            views.Check(scope, context.ViewAfter);
         }
 
         foreach (var (importer, _) in AffectedScopes.OfImportedDefaults(before, changes, except: context.Affected))
