@@ -46,7 +46,13 @@ public sealed class SafeChangeTests : IAsyncLifetime
 
         await RollOutAsync("good", "completed");
         await fleet.UntilAsync(10, "good");
-        foreach (var (mode, reason) in new[] { ("invalid", "mode must not be invalid"), ("unhealthy", "critical") })
+        foreach (
+            var (mode, reason) in new[]
+            {
+                ("invalid", "mode must not be invalid"),
+                ("unhealthy", "the database refuses"),
+            }
+        )
         {
             await RollOutAsync(mode, "aborted");
             await ShowsAsync(max, reason);
@@ -138,7 +144,7 @@ public sealed class SafeChangeTests : IAsyncLifetime
     private static async Task EditAsync(IPage page, string mode)
     {
         await page.GotoAsync("apps/orders/prod/documents/application/edit");
-        await page.Locator("#text").FillAsync($$"""{ "limit": 3, "mode": "{{mode}}" }""");
+        await page.Locator("#text").FillAsync($"limit=3\nmode={mode}\n");
         await ClickAsync(page, "Save draft");
         await ShowsAsync(page, "Saved as a draft");
         await page.GotoAsync("apps/orders/prod/changes");

@@ -27,7 +27,7 @@ public sealed record Review
     /// <summary>Its release was started as a rollout, which has the same number.</summary>
     public bool IsRollout { get; init; }
 
-    /// <summary>Why it is blocked.</summary>
+    /// <summary>Why it or its schedule is blocked.</summary>
     public string? Problem { get; init; }
 
     /// <summary>Empty if it is closed or blocked, or if no policy requires any.</summary>

@@ -238,6 +238,7 @@ public sealed class ReviewTests : IAsyncLifetime
         await TickAsync(minutesLate);
 
         await _team.ShowsAsync("amy", "review show 1", reason);
+        await _team.RefusedAsync("amy", "review unschedule 1", "is not scheduled");
         Assert.Equal("3", await _team.LimitAsync());
     }
 

@@ -48,7 +48,7 @@ public sealed class RightsTests
     }
 
     [Fact]
-    public async Task An_editor_who_may_not_publish_sees_the_difference_but_no_button()
+    public async Task An_editor_who_may_not_publish_sees_the_difference_and_can_request_a_review()
     {
         await using var server = await AuthServer.EnabledAsync();
         using var root = await SignedInAsync(server, "root");
@@ -66,8 +66,8 @@ public sealed class RightsTests
         );
 
         Assert.Equal("2", page.QuerySelector(".diff ins")!.TextContent.Trim());
-        Assert.Empty(page.QuerySelectorAll("form.publish"));
-        Assert.Contains("root", page.QuerySelector("[role=alert]")!.TextContent, StringComparison.Ordinal);
+        Assert.Equal("Request review", Assert.Single(page.QuerySelectorAll("form.publish button")).TextContent);
+        Assert.Empty(page.QuerySelectorAll("main [role=alert]"));
     }
 
     internal static async Task<Visitor> SignedInAsync(AuthServer server, string user)

@@ -27,7 +27,7 @@ internal static class ApprovalsRest
             .WithName("DeletePolicy")
             .WithMetadata(NativeApi.RootRest)
             .ProducesWriteProblems()
-            .WithSummary("Deletes a policy");
+            .WithSummary("Deletes a policy, and returns the remaining ones");
 
         var reviews = v1.MapGroup("/reviews").WithTags("Approvals").WithMetadata(ConfigsRest.Read);
         reviews.MapGet("", ListAsync).WithName("ListReviews").WithSummary("The open reviews, newest first");
@@ -62,7 +62,7 @@ internal static class ApprovalsRest
         return TypedResults.Ok(await access.Policies(http).SetAsync($"{app}/{env}", edit, http.RequestAborted));
     }
 
-    private static async Task<NoContent> DeletePolicyAsync(
+    private static async Task<Ok<PolicyListBody>> DeletePolicyAsync(
         string app,
         string env,
         ConfigAccess access,
@@ -70,7 +70,7 @@ internal static class ApprovalsRest
     )
     {
         await access.Policies(http).DeleteAsync($"{app}/{env}", http.RequestAborted);
-        return TypedResults.NoContent();
+        return await ListPoliciesAsync(access, http);
     }
 
     private static async Task<Ok<ReviewPage>> ListAsync(

@@ -21,7 +21,7 @@ internal static class WebhooksRest
         all.MapDelete("/{webhook}", RemoveAsync)
             .WithName("RemoveWebhook")
             .ProducesWriteProblems()
-            .WithSummary("Removes a webhook and its deliveries");
+            .WithSummary("Removes a webhook with its deliveries, and returns the remaining ones");
         all.MapPost("/{webhook}/test", TestAsync)
             .WithName("TestWebhook")
             .ProducesWriteProblems()
@@ -53,10 +53,10 @@ internal static class WebhooksRest
         );
     }
 
-    private static async Task<NoContent> RemoveAsync(string webhook, ConfigAccess access, HttpContext http)
+    private static async Task<Ok<WebhookList>> RemoveAsync(string webhook, ConfigAccess access, HttpContext http)
     {
         await access.Webhooks(http).RemoveAsync(webhook, http.RequestAborted);
-        return TypedResults.NoContent();
+        return await ListAsync(access, http);
     }
 
     private static async Task<Ok<QueuedDelivery>> TestAsync(string webhook, ConfigAccess access, HttpContext http) =>
@@ -68,7 +68,7 @@ internal static class WebhooksRest
         HttpContext http
     ) => TypedResults.Ok(new DeliveryList(await access.Webhooks(http).DeliveriesAsync(webhook, http.RequestAborted)));
 
-    private static async Task<NoContent> RedeliverAsync(
+    private static async Task<Ok<QueuedDelivery>> RedeliverAsync(
         string webhook,
         string delivery,
         ConfigAccess access,
@@ -76,7 +76,7 @@ internal static class WebhooksRest
     )
     {
         await access.Webhooks(http).RedeliverAsync(webhook, delivery, http.RequestAborted);
-        return TypedResults.NoContent();
+        return TypedResults.Ok(new QueuedDelivery(delivery));
     }
 }
 

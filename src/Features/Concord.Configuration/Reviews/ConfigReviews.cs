@@ -320,11 +320,11 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             review = review with { Schedule = new(at, store.User, action.Author, plan, action.Strategy) };
             action = action with { Comment = $"For {at:u}. {action.Comment}".TrimEnd() };
         }
-        else if (step != ReviewStep.Comment)
+        else if (step == ReviewStep.Withdraw)
         {
             view.RequireMayRequest();
         }
-        else if (string.IsNullOrWhiteSpace(action.Comment))
+        else if (step == ReviewStep.Comment && string.IsNullOrWhiteSpace(action.Comment))
         {
             throw Refusal.Invalid("The comment is empty.", "comment", "Write a text.");
         }

@@ -5,7 +5,7 @@ namespace Concord.Configuration.Reviews;
 
 /// <summary>A review as one caller may see it.</summary>
 /// <param name="State">Open: waiting, ready, scheduled or blocked. Closed: published, rejected or withdrawn.</param>
-/// <param name="Problem">Why it is blocked; otherwise empty.</param>
+/// <param name="Problem">Why it or its schedule is blocked; otherwise empty.</param>
 /// <param name="Requirements">Null if it is closed or blocked.</param>
 public sealed record ReviewSummary(
     long Number,

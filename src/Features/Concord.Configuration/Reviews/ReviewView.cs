@@ -121,7 +121,13 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
     {
         try
         {
-            return Summary(record.IsOpen ? PolicyRequirements.Of(Check) : null, "");
+            var summary = Summary(record.IsOpen ? PolicyRequirements.Of(Check) : null, "");
+            return record.Schedule is { } schedule && schedule.Plan != Check.Fingerprint
+                ? summary with
+                {
+                    Problem = "The change is no longer the one that was scheduled. Schedule it again.",
+                }
+                : summary;
         }
         catch (ConfigException blocked)
         {
