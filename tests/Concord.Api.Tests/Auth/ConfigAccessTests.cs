@@ -285,8 +285,8 @@ public sealed class ConfigAccessTests : IAsyncLifetime
                     new() { Author = "x", DryRun = true }
                 )
             );
-            Assert.DoesNotContain("hunter2", error.ToString(), StringComparison.Ordinal);
-            Assert.DoesNotContain("prod/db", error.ToString(), StringComparison.Ordinal);
+            Assert.DoesNotContain("hunter2", TextOf(error), StringComparison.Ordinal);
+            Assert.DoesNotContain("prod/db", TextOf(error), StringComparison.Ordinal);
             answers.Add(System.Text.RegularExpressions.Regex.Replace(error.Message, "'[^']*'", "'…'"));
         }
 
@@ -508,7 +508,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         );
 
         Assert.Equal(StatusCode.PermissionDenied, error.Status);
-        Assert.DoesNotContain("vault", error.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("vault", TextOf(error), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -527,8 +527,8 @@ public sealed class ConfigAccessTests : IAsyncLifetime
 
         Assert.Equal("unresolved_reference", error.Code);
         Assert.Contains("'host'", error.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", error.ToString(), StringComparison.Ordinal);
-        Assert.DoesNotContain("vault", error.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", TextOf(error), StringComparison.Ordinal);
+        Assert.DoesNotContain("vault", TextOf(error), StringComparison.Ordinal);
     }
 
     /// <summary>
@@ -551,7 +551,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         );
 
         Assert.Contains("'port'", error.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("vault", error.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("vault", TextOf(error), StringComparison.Ordinal);
         await GrantAsync(KeyAccess.Read, Heads + "vault/");
         error = await Assert.ThrowsAsync<ConcordServerException>(() =>
             Alice.Configs.PublishAsync([new ReleaseTarget("shared", "default")], new() { Author = "x", Message = "m" })
@@ -605,7 +605,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
             errors.Add(await Assert.ThrowsAsync<ConcordServerException>(call));
         }
 
-        Assert.All(errors, error => Assert.DoesNotContain("hidden-names", error.ToString(), StringComparison.Ordinal));
+        Assert.All(errors, error => Assert.DoesNotContain("hidden-names", TextOf(error), StringComparison.Ordinal));
     }
 
     [Fact]
@@ -629,8 +629,8 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         );
 
         Assert.Equal("conflict", error.Code);
-        Assert.DoesNotContain("carol", error.ToString(), StringComparison.Ordinal);
-        Assert.DoesNotContain("rotated", error.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("carol", TextOf(error), StringComparison.Ordinal);
+        Assert.DoesNotContain("rotated", TextOf(error), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -777,4 +777,8 @@ public sealed class ConfigAccessTests : IAsyncLifetime
 
     private static async Task<string?> CodeAsync(HttpResponseMessage answer) =>
         JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement.GetProperty("code").GetString();
+
+    /// <summary>All that the error says. Stack traces are left out: they contain the path of the checkout.</summary>
+    private static string TextOf(Exception? error) =>
+        error is null ? "" : $"{error.Message}\n{TextOf(error.InnerException)}";
 }
