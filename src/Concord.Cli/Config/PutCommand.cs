@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 

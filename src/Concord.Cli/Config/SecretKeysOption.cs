@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Concord.Cli.Errors;
 using Concord.Client;
 using Concord.Client.Configs;
 

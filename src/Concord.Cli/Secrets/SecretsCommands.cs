@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
-using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client.Secrets;
 

@@ -2,7 +2,6 @@ using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Store;
-using Concord.Tests.Contract;
 
 namespace Concord.Tests.Configs;
 

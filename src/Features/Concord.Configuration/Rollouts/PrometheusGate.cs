@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Concord.Configuration.Model;
-using Concord.Documents.Model;
 
 namespace Concord.Configuration.Rollouts;
 

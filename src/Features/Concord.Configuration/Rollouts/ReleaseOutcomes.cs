@@ -5,7 +5,6 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
-using Concord.Documents.Model;
 using Concord.Mvcc;
 
 namespace Concord.Configuration.Rollouts;

@@ -1,8 +1,6 @@
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Storage;
 using Concord.Store;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Concord.Configuration.Secrets;
 

@@ -31,7 +31,7 @@ internal sealed class RegisterCall(
     public async ValueTask WriteAsync(RegisterResponse response) =>
         await RegistryAnswers.WriteAsync(_output, Frame(response), _memory, cancellation);
 
-    private static byte[] Frame(IMessage message)
+    private static byte[] Frame(RegisterResponse message)
     {
         var frame = new byte[LeanCall.PrefixBytes + message.CalculateSize()];
         BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), frame.Length - LeanCall.PrefixBytes);
