@@ -50,7 +50,7 @@ public sealed class SafeChangeTests : IAsyncLifetime
             var (mode, reason) in new[]
             {
                 ("invalid", "mode must not be invalid"),
-                ("unhealthy", "the database refuses"),
+                ("unhealthy", "1 of 1 canary became unhealthy"),
             }
         )
         {
