@@ -2,18 +2,20 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Rollouts;
 using Concord.Registry;
 using Concord.Registry.Model;
-using Concord.Registry.Views;
+using Concord.Registry.Push;
 using Concord.Store;
 
 namespace Concord.Api.Native.Rollouts;
 
 /// <summary>Joins two features that do not know each other.</summary>
-internal sealed class RolloutRegistry(RegistryStore registry) : IRolloutRegistry
+internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals signals) : IRolloutRegistry
 {
     /// <summary>The start of a rollout and the state of an instance are dated by different members.</summary>
     private const long ClockSkewMs = 5_000;
 
-    public (long Count, long Revision) VersionOf(string service) => ServiceVersion.Of(registry.View(), service);
+    public long VersionOf(string service) => signals.VersionOf(service);
+
+    public bool HasInstances(string service) => registry.State().CountInstances(service) > 0;
 
     public IEnumerable<RegisteredInstance> InstancesOf(string service, long sinceRevision, long sinceUnixMs) =>
         from one in registry.State().Instances(service)

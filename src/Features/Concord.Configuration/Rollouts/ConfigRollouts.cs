@@ -52,7 +52,7 @@ public sealed class ConfigRollouts(
         request = request with { Rollout = plan };
         if (
             plan.Service.Length > 0
-            && !(registry.MaySee(store.Context, plan.Service) && registry.VersionOf(plan.Service).Count > 0)
+            && !(registry.MaySee(store.Context, plan.Service) && registry.HasInstances(plan.Service))
         )
         {
             throw RolloutPlan.Invalid(

@@ -10,7 +10,7 @@ internal static class DefaultGates
     public static GateReading Accepted(Fleet fleet) =>
         Count("accepted", fleet, fleet.Counts.Rejected, 0, GateVerdict.Fail, "rejected the release") with
         {
-            Findings = [.. fleet.Canaries.Select(static one => one.Rejection).OfType<Finding>().Take(Finding.KeptMax)],
+            Findings = [.. fleet.Rejections.Take(Finding.KeptMax)],
         };
 
     public static GateReading Applied(Fleet fleet, bool isOverdue) =>
@@ -21,7 +21,7 @@ internal static class DefaultGates
 
     public static GateReading Healthy(Fleet fleet, int limit)
     {
-        var failures = fleet.Watched.Select(static one => one.Failure).OfType<Finding>().ToList();
+        var failures = fleet.Failures;
         return failures.Count <= limit && !fleet.Watched.Any(static one => one.IsHealthy)
             ? new(HealthName, GateVerdict.NoData, null, limit, "no canary has a healthy registration")
             : Count(HealthName, fleet, failures.Count, limit, GateVerdict.Fail, "became unhealthy") with

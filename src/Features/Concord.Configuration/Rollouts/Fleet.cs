@@ -81,6 +81,12 @@ internal sealed class Fleet
                 ? [.. RegistrationsOf(Canaries)]
                 : [.. Registered.Except(RegistrationsOf(Rest)).Union(RegistrationsOf(Canaries))];
 
+    public IReadOnlyList<Finding> Rejections =>
+        field ??= [.. Canaries.Select(static one => one.Rejection).OfType<Finding>()];
+
+    public IReadOnlyList<Finding> Failures =>
+        field ??= [.. Watched.Select(static one => one.Failure).OfType<Finding>()];
+
     public IEnumerable<RegisteredInstance> RegistrationsOf(IEnumerable<Subscriber> subscribers) =>
         subscribers.Select(static one => one.Host).Distinct().SelectMany(host => _byHost[host]).Distinct();
 

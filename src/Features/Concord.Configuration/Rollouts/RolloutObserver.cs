@@ -14,7 +14,7 @@ internal sealed class RolloutObserver(
     private readonly long _origin = time.GetTimestamp();
     private Fleet? _fleet;
     private IReadOnlyList<string> _services = [];
-    private List<(long, long)> _versions = [];
+    private List<long> _versions = [];
     private int _step = -1;
     private GateReading[] _readings = [];
     private Task<GateReading[]>? _asking;

@@ -11,6 +11,10 @@ public sealed class RegistrySignals
     private readonly Lock _lock = new();
     private readonly HashSet<(string Service, string Id)> _ended = [];
     private readonly HashSet<(string Service, string Id)> _changed = [];
+
+    /// <summary>Services share these counters by their hash, so a name leaves nothing behind.</summary>
+    private readonly long[] _versions = new long[256];
+    private long _resets;
     private bool _membershipChanged = true;
     private bool _agentsChanged;
 
@@ -39,6 +43,7 @@ public sealed class RegistrySignals
         lock (_lock)
         {
             _changed.Add((service, id));
+            CounterOf(service)++;
         }
 
         Checks.Signal();
@@ -50,6 +55,7 @@ public sealed class RegistrySignals
         lock (_lock)
         {
             _membershipChanged = true;
+            _resets++;
         }
 
         Checks.Signal();
@@ -64,6 +70,15 @@ public sealed class RegistrySignals
         }
 
         Checks.Signal();
+    }
+
+    /// <summary>Grows after each change of a record of the service, and sometimes without one.</summary>
+    public long VersionOf(string service)
+    {
+        lock (_lock)
+        {
+            return _resets + CounterOf(service);
+        }
     }
 
     public bool TakeAgentsChanged()
@@ -96,4 +111,7 @@ public sealed class RegistrySignals
             return taken;
         }
     }
+
+    private ref long CounterOf(string service) =>
+        ref _versions[service.GetHashCode(StringComparison.Ordinal) & (_versions.Length - 1)];
 }
