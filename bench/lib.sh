@@ -4,7 +4,7 @@ set -euo pipefail
 ROOT="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 SYSTEM="linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')"
 CONCORD="${CONCORD:-$ROOT/artifacts/publish/Concord.Server/release_$SYSTEM/concord-server}"
-BENCH="$ROOT/artifacts/publish/Concord.Benchmarks/release_$SYSTEM/concord-bench"
+BENCH="${BENCH:-$ROOT/artifacts/publish/Concord.Benchmarks/release_$SYSTEM/concord-bench}"
 WORK="$(mktemp -d "${TMPDIR:-/tmp}/concord-bench.XXXXXX")"
 SERVERS=()
 SCHEME=http

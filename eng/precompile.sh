@@ -23,13 +23,19 @@ unset "${!CONCORD_@}" "${!ETCD@}"
 declare -A PORT PEER GOSSIP PIDS
 for name in one a b c; do PORT[$name]=$(free_port) PEER[$name]=$(free_port) GOSSIP[$name]=$(free_port); done
 
-# serve NAME FLAG…: without compiled code, .NET compiles each method that runs, and writes it into its map.
+# Without compiled code, .NET compiles each method that runs, and writes it into its map.
 # Without optimisation, no method is hidden inside its caller.
+cat >recorded <<END
+#!/bin/sh
+export DOTNET_ReadyToRun=0 DOTNET_JITMinOpts=1 DOTNET_PerfMapEnabled=3 DOTNET_PerfMapJitDumpPath="$WORK"
+DOTNET_STARTUP_HOOKS="$RECORDER.dll" exec "$BIN/Concord.Server/release/concord-server" "\$@"
+END
+chmod +x recorded
+
+# serve NAME FLAG…
 serve() {
   URL=$SCHEME://127.0.0.1:${PORT[$1]}
-  DOTNET_ReadyToRun=0 DOTNET_JITMinOpts=1 DOTNET_PerfMapEnabled=3 DOTNET_PerfMapJitDumpPath=$WORK \
-    DOTNET_STARTUP_HOOKS=$RECORDER.dll \
-    "$BIN/Concord.Server/release/concord-server" --name "$1" --data-dir "$1" --listen-client-urls "$URL" \
+  ./recorded --name "$1" --data-dir "$1" --listen-client-urls "$URL" \
     --listen-peer-urls "$SCHEME://127.0.0.1:${PEER[$1]}" --snapshot-count 200 --snapshot-catchup-entries 10 \
     --check-private-targets 127.0.0.1/32 "${@:2}" >"$1.log" 2>&1 &
   PIDS[$1]=$!
@@ -99,6 +105,21 @@ etcd_call compact 100
 etcd_call snapshot save backup 2>&1
 finish one
 
+say "imports, a schema, a secret and a rollout"
+export CONCORD_SECRETS_KEY=$(concord secrets keygen)
+serve one
+echo '- orders' | concord config put shop/prod/imports --file - --format yaml
+echo '{"required": ["limit"], "properties": {"limit": {"type": "integer", "minimum": 0}}}' >schema.json
+concord schema put shop --file schema.json
+concord config put shop/prod password=1 --secret
+concord config publish shop/prod -m "An import"
+concord config get shop/prod --reveal
+concord config put orders/prod limit=1
+concord rollout start orders/prod -m "A canary"
+concord rollout abort orders/prod
+concord audit list
+finish one
+
 say "a restart, and access control"
 serve one
 etcd_call user add root:secret
@@ -132,5 +153,9 @@ for pair in a:b b:c c:a; do
   retry etcd_call get a
 done
 for name in a b c; do finish "$name"; done
+
+say "a fleet in a rolling restart"
+CONCORD=$WORK/recorded BENCH=$BIN/Concord.Benchmarks/release/concord-bench SKIP_BUILD=1 OUT=$WORK/fleet \
+  SYSTEMS=concord INSTANCES=60 MODES=secure MEMBERS=3 "$ROOT/bench/fleet.sh"
 
 "$RECORDER" "$WORK" "$ROOT/src/Concord.Server/precompiled.mibc" >&4
