@@ -9,6 +9,6 @@ internal static class FleetSettings
         Enumerable
             .Range(0, 499)
             .Select(static i => (Key: $"part{i / 25:d2}:option{i:d3}", Value: $"the present value of option {i:d3}"))
-            .Append((Counter, "0"))
+            .Prepend((Counter, "0"))
             .ToDictionary();
 }
