@@ -10,6 +10,8 @@ SYSTEMS="${SYSTEMS:-concord etcd consul}"
 OUT="${OUT:-$ROOT/bench/results/fleet}"
 export MEMBERS="${MEMBERS:-1}" PASSWORD=5b0e7c1a-8d43-4f69-9c27-0a1f3e6d8b54 CHECKPOINT_DISABLE=1 CONCORD WORK
 export SSL_CERT_FILE="$WORK/cert.pem" ETCDCTL_CACERT="$WORK/cert.pem" CURL_CA_BUNDLE="$WORK/cert.pem"
+# .NET would load all authorities of the system for each handshake.
+mkdir "$WORK/authorities" && export SSL_CERT_DIR="$WORK/authorities"
 need etcdctl etcd-client
 need openssl openssl
 ulimit -n "$(ulimit -Hn)"
@@ -89,7 +91,8 @@ done; done; done
 
 \`bench/fleet.sh\`, one run with $MEMBERS member(s). The generator shares the processors, and all instances have one address.
 Each instance has its own connection, reads and follows 500 keys, and stays registered with a time to live of 10 s.
-*Secure* adds TLS and a sign-in for each instance. A row ends at the first step that took over ${LIMIT:-60} s.
+*Secure* adds TLS and a sign-in for each instance; the generator's side of the handshakes then limits start and restart.
+A row ends at the first step that took over ${LIMIT:-60} s.
 
 Only Concord's instances have timeouts and report each change as applied. Consul's instances do not register and share one
 token, so its idle cost is not comparable. etcd hashes passwords at its lowest cost, and this version is slow with TLS.

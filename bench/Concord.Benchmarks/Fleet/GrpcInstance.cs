@@ -19,6 +19,9 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
     /// <summary>All instances get the same first message, and parsing it for each would slow the server down.</summary>
     private static readonly ConcurrentDictionary<int, (byte[] Bytes, IMessage Message)> Parsed = [];
 
+    /// <summary>The client's side of a handshake costs most. With more, they would time out in the generator.</summary>
+    private static readonly SemaphoreSlim Handshakes = new(64);
+
     private string? _token;
 
     protected string Name { get; } = $"pod-{Guid.NewGuid():n}"[..20];
@@ -39,10 +42,7 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
 
     protected sealed override async Task ServeAsync(DnsEndPoint member, CancellationToken cancellation)
     {
-        using var connecting = new CancellationTokenSource(
-            member is TlsEndPoint ? Timeouts.Handshake : Timeouts.Response
-        );
-        await using var connection = await Http2Connection.ConnectAsync(member, isOneOfMany: true, connecting.Token);
+        await using var connection = await ConnectAsync(member);
         _token = await SignInAsync(connection, "service", _token);
         var watch = await SubscribeAsync(connection);
         var (registration, heartbeat) = await RegisterAsync(connection);
@@ -94,6 +94,21 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
         }
 
         return stream;
+    }
+
+    private async Task<Http2Connection> ConnectAsync(DnsEndPoint member)
+    {
+        var permits = member is TlsEndPoint ? Handshakes : null;
+        await (permits?.WaitAsync() ?? Task.CompletedTask);
+        try
+        {
+            using var timeout = new CancellationTokenSource(permits is null ? Timeouts.Response : Timeouts.Handshake);
+            return await Http2Connection.ConnectAsync(member, isOneOfMany: true, timeout.Token);
+        }
+        finally
+        {
+            permits?.Release();
+        }
     }
 
     private async Task<string?> SignInAsync(Http2Connection connection, string user, string? token)
