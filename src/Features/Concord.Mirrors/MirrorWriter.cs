@@ -134,6 +134,15 @@ internal sealed class MirrorWriter(
             );
         }
 
+        if (view.Access.HasSecretsOutside(key.Application))
+        {
+            // An import needs only the right to read, and a mirror reads with the rights of the server.
+            throw new MirrorException(
+                $"{record.Application}/{record.Environment} imports secrets; the mirror is not changed.",
+                "Override those keys or remove the import. Only an application's own mirror gets its secrets."
+            );
+        }
+
         if (view.Secrets.Count > 0 && !record.WithSecrets)
         {
             // Without its password, a service would be worse off than with the release before.

@@ -56,6 +56,12 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
 
     private HashSet<string> SecretBefore => field ??= _isInUse ? FindSecretKeys() : [];
 
+    private HashSet<string> SecretInAnyElement =>
+        field ??= SecretBefore.Select(SecretSealer.WithoutIndexes).ToHashSet(KeyText.Identity);
+
+    private HashSet<string> PlainBefore =>
+        field ??= SecretSealer.PlainKeys(path, Drafted ?? Published).Select(NameOf).ToHashSet(KeyText.Identity);
+
     /// <summary>A mask is only valid in its own configuration. Otherwise an editor could copy a secret to where they
     /// may read it.</summary>
     /// <param name="added">Masks whose values are not stored yet.</param>
@@ -210,7 +216,11 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
     private bool IsSecret(string key) =>
         _marked.Includes(key)
         || _marked.Includes(NameOf(key))
-        || (SecretBefore.Contains(NameOf(key)) && !_plain.Includes(NameOf(key)));
+        || (WasSecret(NameOf(key)) && !_plain.Includes(NameOf(key)));
+
+    private bool WasSecret(string name) =>
+        SecretBefore.Contains(name)
+        || (SecretInAnyElement.Contains(SecretSealer.WithoutIndexes(name)) && !PlainBefore.Contains(name));
 
     /// <summary>Decrypts only the secrets that get a value. So other edits need no master key.</summary>
     private void ReuseFor(IEnumerable<(string Key, string Text)> written)
@@ -233,19 +243,21 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
             .Distinct()
             .Where(lower => !lower.Equals(path) && state.Rights.MayRead(lower))
             .SelectMany(lower =>
-                SecretSealer.SecretsOf(lower, state.Head(lower) is { } head ? state.Document(head) : null)
+                SecretSealer
+                    .SecretsOf(lower, state.Head(lower) is { } head ? state.Document(head) : null)
+                    .Concat(
+                        SecretSealer.SecretsOf(
+                            lower,
+                            state.Rights.MayReadDraft(lower) ? state.Draft(lower)?.Record.Document : null
+                        )
+                    )
             )
             .Concat(Present)
             .Select(static one => NameOf(one.Key))
             .ToHashSet(KeyText.Identity);
         if (keys.Count > 0)
         {
-            keys.ExceptWith(
-                SecretSealer
-                    .ValuesOf(path, Drafted ?? Published)
-                    .Where(static one => SecretSealer.IsPlain(one.Value.Text))
-                    .Select(static one => NameOf(one.Key))
-            );
+            keys.ExceptWith(PlainBefore);
         }
 
         // A release that is being rolled out is newer than the published one.

@@ -569,7 +569,9 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         if (mark.DraftRevision != 0)
         {
             var drafted = state.Rights.MayReadDraft(path) ? state.DraftAt(path, mark.DraftRevision) : null;
-            return drafted is null ? throw Collision([], mark.Release, MatchField) : drafted.Document;
+            return drafted is null || HasClearSecret(drafted.Document)
+                ? throw Collision([], mark.Release, MatchField)
+                : drafted.Document;
         }
 
         if (mark.Release > state.LastRelease().Number)
@@ -589,6 +591,16 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
 
         return mark.Release == 0 ? null : state.At(path, mark.Release).Document;
     }
+
+    /// <summary>Marking a key cannot rewrite old revisions of the draft, and a collision would quote them.</summary>
+    private bool HasClearSecret(ConfigDocument? old) =>
+        SecretSealer
+            .SecretsOf(path, Published)
+            .Concat(SecretSealer.SecretsOf(path, _draft?.Record.Document))
+            .Select(static one => one.Key)
+            .ToHashSet(KeyText.Identity)
+            is { Count: > 0 } secret
+        && secret.Overlaps(SecretSealer.PlainKeys(path, old));
 
     private IReadOnlyList<string> Contributors(ConfigDocument? written) =>
         _draft is null ? [] : DraftAuthors.Remaining(state, _draft, written, author);

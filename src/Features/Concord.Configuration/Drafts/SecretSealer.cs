@@ -36,10 +36,20 @@ internal sealed class SecretSealer(ConfigPath path)
             ? ValuesOf(path, document).Where(static one => SecretMask.IsIn(one.Value.Text))
             : [];
 
+    public static IEnumerable<string> PlainKeys(ConfigPath path, ConfigDocument? document) =>
+        ValuesOf(path, document).Where(static one => IsPlain(one.Value.Text)).Select(static one => one.Key);
+
     /// <summary>False also for a text of references alone, which has nothing to hide.</summary>
     public static bool IsPlain(string text) =>
         text.Length == 0
         || (!SecretMask.IsIn(text) && References(text).Sum(static one => one.End - one.Start) < text.Length);
+
+    /// <summary>The same text for a key in all elements of a list, because an insertion moves their values.</summary>
+    public static string WithoutIndexes(string key) =>
+        string.Join(
+            KeyText.Separator,
+            key.Split(KeyText.Separator).Select(static part => part.All(char.IsAsciiDigit) ? "0" : part)
+        );
 
     /// <summary>Keeps the masks of these secrets for their values.</summary>
     public void Reuse(ConfigState state, IEnumerable<FlatSetting> secrets)

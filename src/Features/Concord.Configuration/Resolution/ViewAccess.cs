@@ -21,6 +21,8 @@ public sealed class ViewAccess
         Array.TrueForAll(_sources, rights.MayRead)
         && (Secrets.Length == 0 || Array.TrueForAll(Secrets, rights.MayReadSecrets));
 
+    public bool HasSecretsOutside(string application) => Array.Exists(Secrets, one => one.Application != application);
+
     /// <summary>The rights for both views.</summary>
     public ViewAccess And(ViewAccess? other) =>
         other is null ? this : new(_sources.Union(other._sources)) { Secrets = [.. Secrets.Union(other.Secrets)] };

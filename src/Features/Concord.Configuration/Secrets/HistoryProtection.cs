@@ -32,11 +32,16 @@ internal static class HistoryProtection
         }
 
         var published = head is null ? null : state.Document(head);
-        var keys = SecretRecords.Decode(request, SecretsJson.Default.StringArray)!.ToHashSet(KeyText.Identity);
-        keys.ExceptWith(PlainKeys(path, published));
+        var keys = SecretRecords
+            .Decode(request, SecretsJson.Default.StringArray)!
+            .Select(SecretSealer.WithoutIndexes)
+            .ToHashSet(KeyText.Identity);
+
+        // Only a release may make these secret, because instances then need another right.
+        var plain = SecretSealer.PlainKeys(path, published).ToHashSet(KeyText.Identity);
 
         var sealer = new SecretSealer(path);
-        sealer.Reuse(state, SecretSealer.SecretsOf(path, published).Where(one => keys.Contains(one.Key)));
+        sealer.Reuse(state, SecretSealer.SecretsOf(path, published).Where(one => IsSecret(one.Key)));
         ConfigException? failure = null;
         var documents = versions.Select(release => state.Document(path, release));
         var changed = documents.OfType<ConfigDocument>().Count(document => Seal(document) != document);
@@ -77,12 +82,14 @@ internal static class HistoryProtection
             cancellation
         );
 
+        bool IsSecret(string key) => keys.Contains(SecretSealer.WithoutIndexes(key)) && !plain.Contains(key);
+
         ConfigDocument Seal(ConfigDocument document)
         {
             cancellation.ThrowIfCancellationRequested();
             try
             {
-                return sealer.Seal(document, keys.Contains);
+                return sealer.Seal(document, IsSecret);
             }
             catch (ConfigException e)
             {
@@ -118,11 +125,4 @@ internal static class HistoryProtection
                 )
                 : new(false, null, []);
     }
-
-    /// <summary>Only a release may make these secret, because instances then need another right.</summary>
-    public static IEnumerable<string> PlainKeys(ConfigPath path, ConfigDocument? published) =>
-        SecretSealer
-            .ValuesOf(path, published)
-            .Where(static one => SecretSealer.IsPlain(one.Value.Text))
-            .Select(static one => one.Key);
 }

@@ -87,7 +87,7 @@ public sealed class SecretsAdministration(ICluster cluster, SecretsKeeper keeper
                 .ToHashSet(KeyText.Identity);
             patterns.RequireIn(found, $"{own} or its history", "keys");
             var published = state.Head(own) is { } head ? state.Document(head) : null;
-            if (HistoryProtection.PlainKeys(own, published).FirstOrDefault(found.Contains) is { } live)
+            if (SecretSealer.PlainKeys(own, published).FirstOrDefault(found.Contains) is { } live)
             {
                 throw new ConfigException(
                     new(
