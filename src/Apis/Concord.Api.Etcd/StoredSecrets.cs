@@ -31,6 +31,8 @@ public static class StoredSecrets
     private static readonly Place[] Places =
     [
         new(KeyRange.Prefix(Bytes("/concord/webhooks/targets/")), static _ => []),
+        // The URL of a gate may hold a token.
+        new(KeyRange.Prefix(Bytes("/concord/config/rollouts/records/")), static _ => []),
         new(KeyRange.Single(Bytes(FormKeys)), static _ => []),
         new(KeyRange.Single(Bytes(RegionKeys.List)), static value => Without(RegionList.Decode(value)).Encode()),
         // These have the next list of regions, and copies of the releases for all regions.

@@ -210,6 +210,33 @@ public sealed class ReviewTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_laxer_strategy_of_another_target_does_not_replace_that_of_production()
+    {
+        await _team.OkAsync("root", "policy set */dev --strategy quick", "policy set */prod --strategy canary");
+        await _team.OkAsync("pat", "config put orders/dev a=1");
+        await _team.ApproveAsync("orders/dev orders/prod");
+        await _team.RefusedAsync(
+            "pat",
+            "rollout start orders/dev orders/prod -m m --strategy quick",
+            "strategy canary"
+        );
+        await _team.OkAsync("pat", "review publish 1");
+    }
+
+    [Fact]
+    public async Task Skipping_steps_needs_the_emergency_right_where_the_policy_applies()
+    {
+        await _team.OkAsync(
+            "root",
+            "policy set */prod --approvals 0 --strategy canary",
+            "role grant-config pat emergency orders/default"
+        );
+        await _team.OkAsync("pat", "config put orders/default a=1", "rollout start orders/default -m m");
+        await _team.RefusedAsync("pat", "rollout promote 4 --full", "policy of orders/prod");
+        await _team.OkAsync("sam", "rollout promote 4 --full");
+    }
+
+    [Fact]
     public async Task A_scheduled_release_is_made_once_at_its_time_even_by_two_leaders()
     {
         await _team.RefusedAsync("eve", $"{Publish} --at {_tomorrow:O}", "may not publish");

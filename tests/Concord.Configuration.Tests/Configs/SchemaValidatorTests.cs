@@ -64,6 +64,17 @@ public sealed class SchemaValidatorTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Going_back_to_the_previous_release_only_warns()
+    {
+        await _centre.ReleaseAsync("orders/prod", "port=1");
+        await _centre.ReleaseAsync("orders/prod", "host=h\nport=2");
+        await PutAsync();
+
+        var outcome = await _centre.Releases.RollbackAsync(1, [], new("ann", ""), Stop);
+        Assert.Contains("violates the schema", Assert.Single(outcome.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Configurations_complete_each_other_but_hide_no_mistake_and_can_be_deleted()
     {
         await PutAsync();

@@ -1,14 +1,21 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Concord.Configuration.Model;
 using Concord.Configuration.Rollouts;
+using Concord.Tests.Approvals;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
 using Concord.Tests.Redis;
+using Concord.Tests.Tls;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Permission = Concord.Protocol.Etcd.Permission.Types.Type;
 
 namespace Concord.Tests.Rollouts;
 
@@ -58,6 +65,52 @@ public sealed class RemoteGateTests
 
         await cluster.RollAsync("new", exitCode, shows, $"--steps 50 --bake 1s --wait --webhook {hook.Urls.Single()}");
         await cluster.Fleet.UntilAsync(2, "old");
+    }
+
+    [Fact]
+    public async Task No_issuer_is_loaded_for_the_certificate_of_a_gate()
+    {
+        var stop = TestContext.Current.CancellationToken;
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);
+        using var issuer = new TcpListener(IPAddress.Loopback, 0);
+        issuer.Start();
+        using var authority = new TestAuthority();
+        var link = new X509AuthorityInformationAccessExtension(null, [$"http://{issuer.LocalEndpoint}/ca.cer"]);
+        var issued = authority.Issue("gate", extension: link);
+        using var own = X509Certificate2.CreateFromPemFile(issued.File, issued.KeyFile);
+        var shown = SslStreamCertificateContext.Create(own, null, offline: true);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+
+        var starting = cluster.RollAsync("new", 2, "does not work", $"--webhook https://{listener.LocalEndpoint}");
+        using var client = await listener.AcceptTcpClientAsync(stop);
+        await using var gate = new SslStream(client.GetStream());
+        await Task.WhenAny(gate.AuthenticateAsServerAsync(new() { ServerCertificateContext = shown }, stop));
+        await starting;
+
+        Assert.False(issuer.Pending());
+    }
+
+    [Fact]
+    public async Task Only_root_reads_the_token_of_a_gate_in_the_stored_record()
+    {
+        const string Read = "kv get /concord/config/rollouts/records/0000000004";
+        await using var hook = await ServeAsync(static _ => "{}");
+        await using var team = await Team.StartAsync(static options =>
+            options with
+            {
+                CheckPrivateTargets = [new(IPAddress.Loopback, 32)],
+            }
+        );
+        await team.OkAsync(
+            "root",
+            "config put orders/dev a=1",
+            $"rollout start orders/dev -m m --webhook {hook.Urls.Single()}/t0ken"
+        );
+        await team.Server.GrantAsync(Permission.Read, Read.Split(' ')[^1]);
+
+        await team.ShowsAsync("root", Read, "t0ken");
+        Assert.DoesNotContain("t0ken", await team.OkAsync("alice", Read), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Concord.Client.Cache;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
+using Concord.Tests.Configs;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Rollouts;
@@ -22,6 +23,19 @@ public sealed class RolloutClusterTests
         await cluster.RunAsync(0, $"{mode} (aborted)", "config history shop/prod");
         await cluster.RunAsync(0, "release 2, which was aborted", "config rollback shop/prod --to 2 --dry-run");
         await cluster.RunAsync(3, "aborted already", "rollout resume 2");
+    }
+
+    [Fact]
+    public async Task Another_service_does_not_replace_the_health_gate_of_a_required_rollout()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);
+        await cluster.RunAsync(0, "", "config put other/prod mode=old");
+        await cluster.RunAsync(0, "", "config publish other/prod -m first");
+        await using var other = new SampleFleet("other", _ => cluster.Fleet.Instances[0].Client.Options);
+        await other.AddAsync(1);
+        await cluster.RunAsync(0, "", "policy set shop/prod --strategy quick");
+
+        await cluster.RollAsync("unhealthy", 1, "the database refuses", "--strategy quick --service other --wait");
     }
 
     [Fact]

@@ -53,6 +53,27 @@ public sealed class StagedReleaseTests : HistoryTest
         await Centre.PublishAsync(other);
     }
 
+    [Theory]
+    [InlineData(RolloutState.Completed, "new")]
+    [InlineData(RolloutState.Aborted, "old")]
+    public async Task A_release_made_meanwhile_includes_only_a_completed_rollout(RolloutState end, string mode)
+    {
+        await Centre.ReleaseAsync("shop/prod", "mode=old");
+        await Centre.PutAsync("shop/prod", "mode=new");
+        var release = await StartAsync("shop/prod");
+        var meanwhile = (await Centre.ReleaseAsync("billing/prod", "a=1")).Plan.Number;
+        Assert.Equal(("new", "old"), (await ReadAsync("canary"), await ReadAsync(null, meanwhile)));
+
+        await MoveAsync(release, end);
+        Assert.Equal((mode, "new"), (await ReadAsync(null, meanwhile), await ReadAsync(null, release)));
+
+        await PinAsync(meanwhile);
+        await Centre.ReleaseAsync("shop/prod", "mode=later");
+        await PruneAsync(new() { Keep = 1 });
+        await RollbackAsync(meanwhile);
+        Assert.Equal(mode, await ReadAsync(null));
+    }
+
     [Fact]
     public async Task An_import_that_was_rolled_out_is_reached_by_later_releases()
     {
@@ -154,10 +175,10 @@ public sealed class StagedReleaseTests : HistoryTest
             default
         );
 
-    private async Task<string> ReadAsync(string? instance)
+    private async Task<string> ReadAsync(string? instance, long release = 0)
     {
         var query = new ConfigQuery(
-            ConfigCentre.Key("shop", "prod", "zone=a"),
+            ConfigCentre.Key("shop", "prod", "zone=a", release),
             instance is null ? null : new(instance, "", 0, "")
         );
         return Assert.Single((await Centre.Reader.GetAsync(query, default)).Settings).Value;

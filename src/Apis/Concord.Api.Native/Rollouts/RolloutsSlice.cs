@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Concord.Admission;
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Rpc;
@@ -53,6 +54,16 @@ public static class RolloutsSlice
             AllowAutoRedirect = false,
             UseCookies = false,
             UseProxy = false,
+
+            // A certificate can name any address for its issuer, and .NET would load it without these rules.
+            SslOptions = new()
+            {
+                CertificateChainPolicy = new()
+                {
+                    RevocationMode = X509RevocationMode.NoCheck,
+                    DisableCertificateDownloads = true,
+                },
+            },
             ConnectCallback = async (to, cancellation) =>
                 new NetworkStream(
                     await targets.ConnectAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation),

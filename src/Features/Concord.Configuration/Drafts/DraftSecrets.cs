@@ -262,7 +262,7 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
 
         // A release that is being rolled out is newer than the published one.
         if (
-            state.At(path, state.LastRelease().Number) is var (release, staged)
+            state.At(path, state.LastRelease(path.Application, path.Environment)) is var (release, staged)
             && release > (state.Head(path)?.Release ?? 0)
         )
         {

@@ -32,6 +32,7 @@ public sealed record RolloutPlan(
         ["quick"] = Of(10_000, "10%", "50%"),
     };
 
+    /// <summary>The most careful one comes first.</summary>
     public static IReadOnlyList<string> Strategies => ByName.Keys;
 
     /// <exception cref="ConfigException">There is no such strategy.</exception>

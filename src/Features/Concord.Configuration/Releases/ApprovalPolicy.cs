@@ -1,5 +1,6 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 
@@ -67,25 +68,29 @@ public sealed class ApprovalPolicy : IChangePolicy
         }
     }
 
+    /// <summary>The right is needed where the policies apply, which may be an importer of what is changed.</summary>
+    internal static void RequireMaySkip(IEnumerable<Protection> protections, ConfigRights rights, Actor actor)
+    {
+        if (protections.FirstOrDefault(one => !one.Grants(rights, ConfigurationRight.Emergency)) is { } denied)
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.PermissionDenied,
+                $"Permission denied: user {actor.User} may not skip the policy of {denied.NameFor(rights)}.",
+                "Follow the policy, or ask for the right: 'concord role grant-config ROLE emergency APP/ENV'."
+            );
+        }
+    }
+
     private static void AllowEmergency(PolicyCheck check, string reason)
     {
-        var (context, rights) = (check.Context, check.Context.Before.Rights);
+        var context = check.Context;
         RequestText.CheckLength(reason, ConfigLimits.ReasonCharacters, "emergency");
         if (string.IsNullOrWhiteSpace(reason))
         {
             throw Refusal.Invalid("An emergency publish needs a reason.", "emergency", "Say why it cannot wait.");
         }
 
-        if (check.Protections.FirstOrDefault(one => !one.Grants(rights, ConfigurationRight.Emergency)) is { } denied)
-        {
-            throw Refusal.Of(
-                ConfigErrorCode.PermissionDenied,
-                $"Permission denied: user {context.Change.Actor.User} "
-                    + $"may not skip the policy of {denied.NameFor(rights)}.",
-                "Request a review, or ask for the right: 'concord role grant-config ROLE emergency APP/ENV'."
-            );
-        }
-
+        RequireMaySkip(check.Protections, context.Before.Rights, context.Change.Actor);
         context.Audit = context.Audit with { Action = "release.emergency", Reason = reason };
     }
 
@@ -114,12 +119,12 @@ public sealed class ApprovalPolicy : IChangePolicy
     internal static void RequireRollout(PolicyCheck check, RolloutPlan? plan)
     {
         var context = check.Context;
-        if (context.Change.Kind == ChangeKind.Adoption || check.Strategies.FirstOrDefault() is not { } strategy)
+        if (context.Change.Kind == ChangeKind.Adoption || check.Strategy is not { } strategy)
         {
             return;
         }
 
-        if (plan is null || !check.Strategies.Any(plan.Satisfies))
+        if (plan is null || !plan.Satisfies(strategy))
         {
             throw Refusal.Of(
                 ConfigErrorCode.RolloutRequired,

@@ -32,9 +32,9 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             .DistinctBy(static actor => actor.User.Length > 0 ? (actor.User, "") : ("", People.Name(actor.Author)))
             .ToList();
 
-    /// <summary>A change has one rollout, so any of the required strategies will do.</summary>
-    public IEnumerable<string> Strategies =>
-        Protections.Select(static one => one.Policy.Strategy).Where(static one => one.Length > 0).Distinct();
+    /// <summary>A change has one rollout, so it needs the most careful of the required strategies.</summary>
+    public string? Strategy =>
+        RolloutPlan.Strategies.FirstOrDefault(name => Protections.Any(one => one.Policy.Strategy == name));
 
     /// <summary>The open reviews of which the change leaves nothing to publish.</summary>
     public static List<ReviewRecord> ReviewsOf(ChangeContext context)

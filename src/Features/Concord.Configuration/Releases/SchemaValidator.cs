@@ -28,18 +28,34 @@ public sealed class SchemaValidator : IChangeValidator
                 );
                 foreach (var key in scopes.SelectMany(scope => ReachedViews.Of(context, scope)))
                 {
-                    Validate(context, check, context.ViewAfter(key));
+                    var view = context.ViewAfter(key);
+                    if (NewViolations(context, check, view) is [_, ..] violations)
+                    {
+                        RefuseOrWarn(context, Refusal(context.Visibility, view, violations));
+                        return;
+                    }
                 }
             }
         }
     }
 
-    private static void Validate(ChangeContext context, SchemaCheck check, ResolvedView view)
+    /// <summary>A schema often comes with the release that fits it, and must not prevent undoing that.</summary>
+    private static void RefuseOrWarn(ChangeContext context, ConfigException refusal)
+    {
+        if (!PreviousRelease.IsRestoredBy(context))
+        {
+            throw refusal;
+        }
+
+        context.Warn(refusal.Error.Message);
+    }
+
+    private static List<ViewViolation> NewViolations(ChangeContext context, SchemaCheck check, ResolvedView view)
     {
         var violations = check.Of(context.After, view);
         if (violations.Count == 0)
         {
-            return;
+            return violations;
         }
 
         // A schema may be newer than the settings. An old violation may stay as long as its value is not changed.
@@ -52,10 +68,7 @@ public sealed class SchemaValidator : IChangeValidator
         violations.RemoveAll(one =>
             old.Contains((one.Violation.Key, one.Violation.Demand)) && !changed.Contains(one.Violation.Key)
         );
-        if (violations.Count > 0)
-        {
-            throw Refusal(context.Visibility, view, violations);
-        }
+        return violations;
     }
 
     private static ConfigException Refusal(

@@ -68,6 +68,13 @@ public sealed class SourceVersion
         if (key.Release != 0 && state.RevisionOf(key.Release) is not null)
         {
             yield return new(KeyRange.Single(ConfigKeys.Release(key.Release)));
+
+            // An earlier rollout becomes a part of this state when it is completed.
+            foreach (var staged in state.ActiveRollouts().Where(release => release < key.Release))
+            {
+                yield return new(KeyRange.Single(RolloutKeys.Active(staged)));
+            }
+
             yield break;
         }
 

@@ -50,7 +50,7 @@ internal static class PrunePlanner
             .Select(static pin => pin.Release)
             .Concat(followed)
             .Append(state.Draft(path)?.Record.BaseRelease ?? 0)
-            .Select(IndexAt)
+            .SelectMany(NeededFor)
             .Concat(Enumerable.Range(recent, items.Count - recent))
             .Where(index => index >= 0 && !ReleaseContent.IsPruned(items[index].ValueSpan))
             .SelectMany(index => (int[])[index, IndexAt(state.Origin(path, releases[index]))])
@@ -62,6 +62,11 @@ internal static class PrunePlanner
             .Where(static gap => gap.Versions > 0);
 
         int IndexAt(long release) => releases.BinarySearch(release) is var found && found >= 0 ? found : ~found - 1;
+
+        int[] NeededFor(long release) =>
+            IndexAt(release) is var index && index > 0 && state.IsWithheld(releases[index], release)
+                ? [index, index - 1]
+                : [index];
 
         bool IsOld(long release) =>
             rule.Age == TimeSpan.Zero

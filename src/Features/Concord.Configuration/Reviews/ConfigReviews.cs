@@ -196,7 +196,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
                 return (
                     view.Record,
                     PlanToPublish(view, action),
-                    action.Strategy.Length > 0 ? action.Strategy : view.Check.Strategies.FirstOrDefault()
+                    action.Strategy.Length > 0 ? action.Strategy : view.Check.Strategy
                 );
             },
             cancellation

@@ -79,7 +79,7 @@ public sealed record PolicyRequirements(
             .OrderBy(static one => one.ApprovedBy.Count >= one.Required);
         return new(
             [.. approvals.Take(ApprovalsListed)],
-            check.Strategies.FirstOrDefault(""),
+            check.Strategy ?? "",
             check.FreezeAt(check.Context.Time) ?? "",
             check.Review?.Number,
             mayPublish,

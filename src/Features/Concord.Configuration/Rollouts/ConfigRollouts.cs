@@ -1,4 +1,5 @@
 using Concord.Admission;
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
@@ -6,7 +7,6 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
-using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -152,12 +152,12 @@ public sealed class ConfigRollouts(
             var update = TransitionEncoder.Encode(state, new(next), actor, now);
             if (command is RolloutCommand.Promote or RolloutCommand.Complete)
             {
-                var emergency = (rollout.IsRequired ? rollout.Scopes() : []).Select(scope =>
-                    state.Rights.ToUse(ConfigurationRight.Emergency, scope.Application, scope.Environment)
-                );
+                var required = Protection
+                    .Of(state, rollout.IsRequired ? rollout.ConfigPaths() : [])
+                    .Where(static one => one.Policy.Strategy.Length > 0);
+                ApprovalPolicy.RequireMaySkip(required, state.Rights, actor);
                 update = update with
                 {
-                    Rights = [.. update.Rights, .. emergency],
                     Audit = new RolloutEvent(
                         "promote",
                         EventTypes.RolloutAdvanced,

@@ -33,10 +33,10 @@ internal sealed class RolloutObserver(
     {
         if (subscribers != _fleet?.Subscribers)
         {
-            _services =
-                rollout.Plan.Service.Length > 0
-                    ? [rollout.Plan.Service]
-                    : [.. _services.Union(subscribers.Select(static one => one.Application))];
+            // Naming another service must not switch off the health gate that a policy requires.
+            string[] named = rollout.Plan.Service.Length > 0 ? [rollout.Plan.Service] : [];
+            var own = named.Length == 0 || rollout.IsRequired ? subscribers : [];
+            _services = [.. _services.Union(named).Union(own.Select(static one => one.Application))];
         }
 
         var versions = _services.Select(registry.VersionOf).ToList();

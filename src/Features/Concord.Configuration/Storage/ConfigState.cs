@@ -427,6 +427,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
 
     /// <summary>
     /// The configuration after a release: the last release up to that one that changed it, and its document.
+    /// An earlier rollout counts only if it is completed.
     /// </summary>
     public (long Release, ConfigDocument? Document) At(ConfigPath path, long release)
     {
@@ -436,7 +437,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         }
 
         var touched = ConfigKeys.NumberOf(newest);
-        return (touched, Document(path, touched));
+        return this.IsWithheld(touched, release) ? At(path, touched - 1) : (touched, Document(path, touched));
     }
 
     public StoredDraft? Draft(ConfigPath path)

@@ -78,9 +78,9 @@ public sealed class ImportIndex
         ConfigState[] states = state.After(0) is var newest && newest != state ? [state, newest] : [state];
 
         // The end of a rollout is no release, so its lists are indexed while they are staged.
-        if ((_unread is not null || _release < release) && state.ActiveRollouts().Count > 0)
+        if (_unread is not null || _release < release)
         {
-            states = [.. states, state.After(release)];
+            states = [.. states, .. state.ActiveRollouts().Select(state.After)];
         }
 
         while (_unread?.TryPeek(out var list) == true)

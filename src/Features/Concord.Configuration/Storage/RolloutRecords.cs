@@ -41,9 +41,9 @@ internal static class RolloutRecords
             ? new(release, marker.ModRevision, state.Canaries(release))
             : null;
 
-    /// <summary>The heads that a scope will have, if it has a staged release that is not after this one.</summary>
-    public static List<PublishedHead> StagedHeads(this ConfigState state, Scope scope, long upTo) =>
-        state.StagedIn(scope) is { } staged && staged.Release <= upTo
+    /// <summary>The heads that a scope will have, if this is its staged release.</summary>
+    public static List<PublishedHead> StagedHeads(this ConfigState state, Scope scope, long release) =>
+        state.StagedIn(scope) is { } staged && staged.Release == release
             ?
             [
                 .. from item in state.Release(staged.Release)?.Record.Items ?? []
@@ -52,6 +52,13 @@ internal static class RolloutRecords
                 select new PublishedHead(path, staged.Release, item.Format, item.Removed, staged.Revision),
             ]
             : [];
+
+    /// <summary>
+    /// True if a later release was made during the rollout of this one, and the rollout has not succeeded. All
+    /// applications share the numbers, so whoever names the later release has not asked for the canaries' settings.
+    /// </summary>
+    public static bool IsWithheld(this ConfigState state, long release, long later) =>
+        release < later && state.Rollout(release) is { } rollout && (rollout.IsActive || later < rollout.RevertedBy);
 
     public static IEnumerable<ConfigPath> StagedPaths(this ConfigState state) =>
         state.ActiveRollouts().SelectMany(release => state.Rollout(release)?.ConfigPaths() ?? []);
