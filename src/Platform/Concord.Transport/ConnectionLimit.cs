@@ -42,6 +42,7 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
     private readonly HashSet<string> _barred = [];
     private long _barredSince;
     private int _open;
+    private int _inReserve;
     private long _refused;
 
     public int Most { get; } = most;
@@ -82,23 +83,25 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
                 return false;
             }
 
-            if (_open >= Most + Reserve)
+            // The reserve comes last. Otherwise one host at the limit would leave all others only short requests.
+            var isReserve = _open - _inReserve >= Most && (displaced = Replaceable(address, orReserve: false)) is null;
+            if (isReserve && _inReserve >= Reserve)
             {
-                displaced = LongestOf(_silent, SilenceMax) ?? LongestOf(_idle, IdleMin) ?? NewestOfCrowd(address);
+                displaced = Reserve > 0 ? Replaceable(address, orReserve: true) : null;
                 if (displaced is null)
                 {
                     Interlocked.Increment(ref _refused);
                     log.Refused(connection.RemoteEndPoint?.ToString() ?? "?", Most);
                     return false;
                 }
+            }
 
+            if (displaced is not null)
+            {
                 Unlist(displaced);
             }
 
-            var place = new ConnectionSlot(this, connection, address, time.GetTimestamp())
-            {
-                IsReserve = Reserve > 0 && (displaced?.IsReserve ?? _open >= Most),
-            };
+            var place = new ConnectionSlot(this, connection, address, time.GetTimestamp()) { IsReserve = isReserve };
             if (!_ofAddress.TryGetValue(address, out var own))
             {
                 _ofAddress.Add(address, own = []);
@@ -108,6 +111,7 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
             place.InAddress = own.AddLast(place);
             connection.Features.Set(place);
             _open++;
+            _inReserve += isReserve ? 1 : 0;
         }
 
         if (displaced is not null)
@@ -221,6 +225,7 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
         {
             Unlist(place);
             _open--;
+            _inReserve -= place.IsReserve ? 1 : 0;
         }
     }
 
@@ -232,9 +237,15 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
 
     private bool IsBarring() => time.GetElapsedTime(_barredSince) < BarTime;
 
-    private ConnectionSlot? LongestOf(LinkedList<ConnectionSlot> quiet, TimeSpan least)
+    private ConnectionSlot? Replaceable(string newcomer, bool orReserve) =>
+        LongestOf(_silent, SilenceMax, orReserve)
+        ?? LongestOf(_idle, IdleMin, orReserve)
+        ?? NewestOfCrowd(newcomer, orReserve);
+
+    private ConnectionSlot? LongestOf(LinkedList<ConnectionSlot> quiet, TimeSpan least, bool orReserve)
     {
-        if (quiet.First?.Value is not { } place || time.GetElapsedTime(place.Since) < least)
+        var place = quiet.FirstOrDefault(one => orReserve || !one.IsReserve);
+        if (place is null || time.GetElapsedTime(place.Since) < least)
         {
             return null;
         }
@@ -243,7 +254,7 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
         return place;
     }
 
-    private ConnectionSlot? NewestOfCrowd(string newcomer)
+    private ConnectionSlot? NewestOfCrowd(string newcomer, bool orReserve)
     {
         var own = _ofAddress.GetValueOrDefault(newcomer)?.Count ?? 0;
 
@@ -254,8 +265,16 @@ public sealed class ConnectionLimit(int most, TimeProvider time, IConnectionLimi
             return null;
         }
 
-        log.Crowded(address, crowd.Count, Most);
-        return crowd.Last!.Value;
+        for (var node = crowd.Last; node is not null; node = node.Previous)
+        {
+            if (orReserve || !node.Value.IsReserve)
+            {
+                log.Crowded(address, crowd.Count, Most);
+                return node.Value;
+            }
+        }
+
+        return null;
     }
 
     private void Unlist(ConnectionSlot place)

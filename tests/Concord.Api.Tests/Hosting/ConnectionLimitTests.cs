@@ -32,6 +32,33 @@ public sealed class ConnectionLimitTests
         Assert.True(limit.TryAdmit(third));
     }
 
+    [Theory]
+    [InlineData(6, "10.0.0.2", 0)]
+    [InlineData(8, "10.0.0.2", 0)]
+    [InlineData(6, "10.0.0.1", 5)]
+    public void A_flood_does_not_push_a_service_into_the_reserve(int count, string service, int silentSeconds)
+    {
+        var limit = new ConnectionLimit(6, _time, _log) { Reserve = 2 };
+        var flood = new Queue<ConnectionSlot>(Enumerable.Range(0, count).Select(_ => Admit("10.0.0.1")));
+        for (var i = 0; i < count; i++)
+        {
+            flood.Dequeue().Leave();
+            flood.Enqueue(Admit("10.0.0.1"));
+        }
+
+        _time.Advance(TimeSpan.FromSeconds(silentSeconds));
+
+        Assert.False(Admit(service).IsReserve);
+        Assert.False(Assert.Single(flood, static one => one.IsLost).IsReserve);
+
+        ConnectionSlot Admit(string address)
+        {
+            var connection = Connection(address);
+            Assert.True(limit.TryAdmit(connection));
+            return connection.Features.Get<ConnectionSlot>()!;
+        }
+    }
+
     [Fact]
     public void The_busiest_address_loses_its_connections_and_cannot_return_at_once()
     {

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Net;
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Concord.Admission;
 using Concord.Api;
@@ -131,15 +130,16 @@ public sealed class FleetTransportTests : IAsyncLifetime
     [Fact]
     public async Task An_operator_connects_when_services_hold_all_connections()
     {
-        var fleet = Enumerable.Range(0, ConnectionsMax).Select(_ => new TcpClient(Url.Host, Url.Port)).ToList();
+        var fleet = await Task.WhenAll(Enumerable.Range(0, ConnectionsMax).Select(_ => ConnectAsync(Url)));
         try
         {
+            await Task.WhenAll(fleet.Select(static one => one.PingAsync()));
             await AssertOnlySubscriptionsAreRefusedAsync();
             Assert.Equal(0, _server.Services.GetRequiredService<ConnectionLimit>().Refused);
         }
         finally
         {
-            fleet.ForEach(static one => one.Dispose());
+            Array.ForEach(fleet, static one => one.Dispose());
         }
     }
 
