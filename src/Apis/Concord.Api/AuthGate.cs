@@ -111,10 +111,19 @@ public sealed class AuthGate(IStore store, NewMember newMember, CallerAuthentica
     }
 
     /// <summary>Runs a call, and ends it when its caller loses the right to it.</summary>
-    private Task RunAsync(HttpContext http, CallerDelegate next, Caller? caller, AccessLevel access) =>
-        access == AccessLevel.Open || http.Policy().HandlesRevocation
+    private Task RunAsync(HttpContext http, CallerDelegate next, Caller? caller, AccessLevel access)
+    {
+        // A caller may have given up while its request was queued. The abort rules out an empty "200 OK".
+        if (http.RequestAborted.IsCancellationRequested)
+        {
+            http.Abort();
+            return Task.CompletedTask;
+        }
+
+        return access == AccessLevel.Open || http.Policy().HandlesRevocation
             ? next(http, caller)
             : RunRevocableAsync(http, next, caller, access);
+    }
 
     private async Task RunRevocableAsync(HttpContext http, CallerDelegate next, Caller? caller, AccessLevel access)
     {

@@ -11,7 +11,7 @@ namespace Concord.Transport;
 /// </summary>
 /// <remarks>
 /// Messages are of one kind if they have the same category and the same id. Debug messages and critical messages are
-/// always written. So are audit entries, which are JSON in plain ASCII.
+/// always written. So are audit entries, which are JSON in plain ASCII. <see cref="AbortedCalls"/> never are.
 /// </remarks>
 [ProviderAlias("Console")]
 internal sealed class RateLimitedLoggerProvider : ILoggerProvider, ISupportExternalScope
@@ -77,6 +77,11 @@ internal sealed class RateLimitedLoggerProvider : ILoggerProvider, ISupportExter
             Func<TState, Exception?, string> formatter
         )
         {
+            if (AbortedCalls.IsReport(category, exception))
+            {
+                return;
+            }
+
             if (
                 logLevel is LogLevel.Trace or LogLevel.Debug or LogLevel.Critical
                 || provider
