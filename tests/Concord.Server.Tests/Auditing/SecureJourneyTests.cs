@@ -15,7 +15,9 @@ using Microsoft.Extensions.Configuration;
 
 namespace Concord.Tests.Auditing;
 
-/// <summary>The steps of docs/secure/walkthrough.md with a .NET service. Each command goes to the next member.</summary>
+/// <summary>
+/// The steps of docs/secure/walkthrough.md with a .NET service. Each command goes to the next member.
+/// </summary>
 [SystemTest]
 public sealed class SecureJourneyTests : EngineServers, IDisposable
 {
