@@ -220,11 +220,9 @@ internal sealed class MirrorRemoveCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var name = call.Get(_name);
-        var removed = await call.Client.Kv.DeleteAsync(
-            KeyRange.Single(MirrorCommands.KeyOf(name)),
-            cancellationToken: stop
-        );
-        if (removed.Deleted == 0)
+        var key = MirrorCommands.KeyOf(name);
+        var removal = await call.Client.Kv.Transaction().When(KvCondition.Exists(key)).Then(KvOperation.Delete(KeyRange.Single(key)), KvOperation.Delete(KeyRange.Single(MirrorRecords.StatePrefix + name))).CommitAsync(stop);
+        if (!removal.Succeeded)
         {
             throw new CommandException(
                 ExitCode.NotFound,
@@ -233,7 +231,6 @@ internal sealed class MirrorRemoveCommand : CliCommand
             );
         }
 
-        await call.Client.Kv.DeleteAsync(KeyRange.Single(MirrorRecords.StatePrefix + name), cancellationToken: stop);
         call.Screen.Line("Removed; the other store keeps what it has.");
         return ExitCode.Ok;
     }
