@@ -29,6 +29,9 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
     /// <summary>The instance of the request in progress. Its claim may be out of date.</summary>
     private InstanceKey? _writing;
 
+    /// <summary>The forbidden instance that is being removed. Its loss is reported with the refusal instead.</summary>
+    private InstanceKey? _removing;
+
     /// <summary>The lease of all instances that this stream has written.</summary>
     private LeaseId _ownLease;
 
@@ -163,7 +166,7 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
             _verifiedRevision = state.Revision;
             foreach (var (key, claim) in _held)
             {
-                if (key != _writing && LossOf(state, key, claim) is { } reason)
+                if (key != _writing && key != _removing && LossOf(state, key, claim) is { } reason)
                 {
                     losses.Add(new(key.Service, key.Id, reason));
                     if (reason.Code != RegistryErrorCode.Expired)
@@ -196,7 +199,16 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
                 throw new RegistryException(refusal);
             }
 
-            await RemoveIfOwnAsync(key, claim, cancellation);
+            SetRemoving(key);
+            try
+            {
+                await RemoveIfOwnAsync(key, claim, cancellation);
+            }
+            finally
+            {
+                SetRemoving(null);
+            }
+
             removed(new(key.Service, key.Id, refusal));
         }
 
@@ -393,6 +405,14 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
         if (_held.GetValueOrDefault(key)?.Lease == _resumedLease)
         {
             _resumedLease = LeaseId.None;
+        }
+    }
+
+    private void SetRemoving(InstanceKey? key)
+    {
+        lock (_lock)
+        {
+            (_removing, _isInvalidated) = (key, true);
         }
     }
 
