@@ -221,7 +221,14 @@ internal sealed class MirrorRemoveCommand : CliCommand
     {
         var name = call.Get(_name);
         var key = MirrorCommands.KeyOf(name);
-        var removal = await call.Client.Kv.Transaction().When(KvCondition.Exists(key)).Then(KvOperation.Delete(KeyRange.Single(key)), KvOperation.Delete(KeyRange.Single(MirrorRecords.StatePrefix + name))).CommitAsync(stop);
+        var removal = await call
+            .Client.Kv.Transaction()
+            .When(KvCondition.Exists(key))
+            .Then(
+                KvOperation.Delete(KeyRange.Single(key)),
+                KvOperation.Delete(KeyRange.Single(MirrorRecords.StatePrefix + name))
+            )
+            .CommitAsync(stop);
         if (!removal.Succeeded)
         {
             throw new CommandException(

@@ -180,10 +180,11 @@ public sealed class ChangePipelineTests : IAsyncLifetime
     [Fact]
     public void Every_stage_of_the_feature_is_in_the_default_pipeline()
     {
+        // A private stage belongs to one operation, which adds it to the pipeline of its own call.
         var stages = typeof(ChangePipeline)
             .Assembly.GetTypes()
             .Where(static type =>
-                type.IsClass
+                type is { IsClass: true, IsNestedPrivate: false }
                 && (type.IsAssignableTo(typeof(IChangeValidator)) || type.IsAssignableTo(typeof(IChangePolicy)))
             );
         object[] listed = [.. ChangePipeline.Default.Validators, .. ChangePipeline.Default.Policies];
