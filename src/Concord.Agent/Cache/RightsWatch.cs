@@ -91,7 +91,7 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
         catch (ConcordServerException refusal) when (refusal.Status == StatusCode.PermissionDenied)
         {
             List<Etcd.Permission> permissions = [];
-            var own = await UserNameAsync(client, stop) ?? "";
+            var own = await UserNameAsync(client, client.Options.Credentials, client.Options.Tls, stop) ?? "";
             var user = await _auth.UserGetAsync(new() { Name = own }, cancellationToken: stop).ResponseAsync;
             foreach (var name in user.Roles)
             {
@@ -104,10 +104,10 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
     }
 
     /// <summary>Only the servers know whom a token stands for.</summary>
-    public static async Task<string?> UserNameAsync(ConcordClient client, CancellationToken stop) =>
-        client.Options.Credentials is { IsToken: true }
+    public static async Task<string?> UserNameAsync(ConcordClient client, ConcordCredentials? credentials, ConcordTlsOptions tls, CancellationToken stop) =>
+        credentials is { IsToken: true }
             ? (await client.Identities.WhoAmIAsync(stop)).User
-            : UserName(client.Options.Credentials, client.Options.Tls);
+            : UserName(credentials, tls);
 
     /// <summary>Without a password, the servers know the user by the common name of its certificate.</summary>
     private static string? UserName(ConcordCredentials? credentials, ConcordTlsOptions tls)

@@ -223,7 +223,7 @@ internal sealed class AgentGossip(
     {
         try
         {
-            return await RightsWatch.UserNameAsync(client, CancellationToken.None);
+            return await RightsWatch.UserNameAsync(client, options.Credentials, options.Tls, CancellationToken.None);
         }
         catch (Exception e)
             when (e is IOException or UnauthorizedAccessException or CryptographicException or ConcordException)
