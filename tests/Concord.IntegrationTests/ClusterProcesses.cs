@@ -189,8 +189,12 @@ internal sealed class ClusterProcesses : IAsyncDisposable
                 deadline: DateTime.UtcNow.AddSeconds(2)
             );
         }
-        catch (RpcException error) when (error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
+        catch (RpcException error)
+            when (error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded
+                || error.Status.DebugException is ObjectDisposedException
+            )
         {
+            // The gRPC client reports a disposed response if the deadline passes just as the response arrives.
             return null;
         }
     }

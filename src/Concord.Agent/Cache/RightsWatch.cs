@@ -104,7 +104,12 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
     }
 
     /// <summary>Only the servers know whom a token stands for.</summary>
-    public static async Task<string?> UserNameAsync(ConcordClient client, ConcordCredentials? credentials, ConcordTlsOptions tls, CancellationToken stop) =>
+    public static async Task<string?> UserNameAsync(
+        ConcordClient client,
+        ConcordCredentials? credentials,
+        ConcordTlsOptions tls,
+        CancellationToken stop
+    ) =>
         credentials is { IsToken: true }
             ? (await client.Identities.WhoAmIAsync(stop)).User
             : UserName(credentials, tls);
