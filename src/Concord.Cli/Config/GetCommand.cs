@@ -79,10 +79,11 @@ internal sealed class GetCommand : CliCommand
         var settings = Settings.Below(snapshot.Settings, call.GetOptional(_key));
         if (
             format is not (OutputFormat.Table or OutputFormat.Value)
-            && settings.Pairs.Any(static one => SecretMask.IsIn(one.Value))
+            && !call.Get(_reveal)
+            && settings.Pairs.FirstOrDefault(static one => SecretMask.IsIn(one.Value)).Key is { } secret
         )
         {
-            PublishReport.Warn(call, ["The document has masks for its secrets. For a service, add --reveal."]);
+            throw Masked(secret);
         }
 
         switch (format)
@@ -112,6 +113,10 @@ internal sealed class GetCommand : CliCommand
 
         return ExitCode.Ok;
     }
+
+    /// <summary>A script would use the mask as the value.</summary>
+    private static CommandException Masked(string key) =>
+        new(ExitCode.Usage, $"'{key}' is secret.", "Add --reveal, or leave -o out for a table with masks.");
 
     private static DocumentFormat RenderOf(OutputFormat format) =>
         format switch
@@ -153,8 +158,7 @@ internal sealed class GetCommand : CliCommand
 
         if (SecretMask.IsIn(exact[0].Value))
         {
-            // A script would use the mask as the value.
-            throw new CommandException(ExitCode.Usage, $"'{settings.Key}' is secret.", "Add --reveal.");
+            throw Masked(exact[0].Key);
         }
 
         call.Host.Out.Write(call.Host.OutIsTerminal ? Visible.Lines(exact[0].Value) : exact[0].Value);

@@ -123,7 +123,7 @@ public sealed class SecretLeakTests : SecretServers
         string[] lines =
         [
             "config get orders/prod",
-            "config get orders/prod -o yaml --release 2",
+            "config get orders/prod --release 2",
             "config explain orders/prod",
             "config diff orders/prod",
             "config publish orders/prod --dry-run",
