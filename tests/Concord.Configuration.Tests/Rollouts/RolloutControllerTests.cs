@@ -99,6 +99,18 @@ public sealed class RolloutControllerTests
         Assert.Equal(end, Run(5));
     }
 
+    [Theory]
+    [InlineData(1, 0, RolloutState.Paused)]
+    [InlineData(1, 10, RolloutState.Completed)]
+    [InlineData(0, 0, RolloutState.Completed)]
+    public void A_healthy_canary_does_not_hide_a_vanished_registration(int vanished, int tolerance, RolloutState end)
+    {
+        _registered.AddRange(new(["h0"], [], "", true, null), new(["h1"], [], "", true, null));
+        Start("100", tolerance);
+        _registered.RemoveRange(0, vanished);
+        Assert.Equal(end, Run(200));
+    }
+
     [Fact]
     public void A_step_waits_briefly_for_a_silent_member()
     {

@@ -1,6 +1,7 @@
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Protocol.V1;
+using Concord.Tests.Approvals;
 using Concord.Tests.Auth;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
@@ -49,6 +50,42 @@ public sealed class RolloutRightsTests
             ]);
             Assert.True(run.ExitCode == 0, run.Error);
         }
+    }
+
+    [Fact]
+    public async Task A_blocked_publisher_may_only_abort_and_learns_nothing_of_the_rollout()
+    {
+        using var directory = new TemporaryDirectory();
+        var imports = directory.Write("imports.json", """["shared"]""");
+        await using var team = await Team.StartAsync();
+        await team.OkAsync(
+            "root",
+            "config put shared/dev a=1",
+            "config publish shared/dev -m m",
+            $"config put shop/dev/imports --file \"{imports}\"",
+            "config put shop/dev b=1",
+            "config publish shop/dev -m m",
+            "config put shop/dev b=2",
+            "config publish shop/dev -m m",
+            "config put shared/dev a=2",
+            "rollout start shared/dev -m private --steps instance:private",
+            "role add tom",
+            "user add tom:tom --role tom",
+            "role grant-config tom publish shop/test"
+        );
+        await team.RefusedAsync("tom", "rollout abort 7", "ermission");
+        await team.RefusedAsync("eve", "rollout abort 7", "may not publish");
+
+        await team.OkAsync("root", "role grant-config tom publish shop/dev");
+        await team.RefusedAsync("tom", "config rollback shop/dev --to 5 -m back", "concord rollout abort 7");
+        foreach (var command in (string[])["status", "pause", "resume", "promote", "promote --full"])
+        {
+            await team.RefusedAsync("tom", $"rollout {command} 7", "ermission");
+        }
+
+        Assert.DoesNotMatch("shared|private|root", await team.OkAsync("tom", "rollout abort 7 -o json"));
+        await team.ShowsAsync("root", "rollout status 7", "(as tom)");
+        await team.OkAsync("tom", "config rollback shop/dev --to 5 -m back");
     }
 
     private static async Task DeniedAsync(Task call) =>

@@ -140,8 +140,8 @@ public sealed class ConfigRollouts(
 
         Update<Rollout> Plan(ConfigState state)
         {
-            var (rollout, now) = (Require(state, release), store.Time.GetUtcNow());
-            state.Rights.RequirePublish(rollout.ConfigPaths(), []);
+            var (rollout, entitling) = RequireControl(state, release, command);
+            var now = store.Time.GetUtcNow();
             var by = $"by {actor.Author}{(reason.Length > 0 ? $": {reason}" : ".")}";
             var next = Apply(rollout, command, by, now.ToUnixTimeMilliseconds());
             if (next == rollout)
@@ -168,7 +168,10 @@ public sealed class ConfigRollouts(
 
             return update with
             {
-                Result = Visible(state.Rights, update.Result),
+                Result = MaySee(state.Rights, rollout.ConfigPaths())
+                    ? Visible(state.Rights, update.Result)
+                    : OnlyState(update.Result),
+                Rights = ConfigRights.ToPublish(entitling),
             };
         }
     }
@@ -253,9 +256,53 @@ public sealed class ConfigRollouts(
         return rollout;
     }
 
+    /// <summary>
+    /// Whoever may publish what a rollout blocks may abort it. Otherwise it could prevent another team's rollback.
+    /// </summary>
+    /// <returns>The rollout, and the configurations whose right to publish allows the command.</returns>
+    private static (Rollout Rollout, IEnumerable<ConfigPath> Entitling) RequireControl(
+        ConfigState state,
+        long release,
+        RolloutCommand command
+    )
+    {
+        if (
+            command == RolloutCommand.Abort
+            && BlockedBy(state, release).Where(state.Rights.MayPublish).Take(1).ToList() is [_] blocked
+        )
+        {
+            return (state.Rollout(release)!, blocked);
+        }
+
+        var rollout = Require(state, release);
+        state.Rights.RequirePublish(rollout.ConfigPaths(), []);
+        return (rollout, rollout.ConfigPaths());
+    }
+
+    private static IEnumerable<ConfigPath> BlockedBy(ConfigState state, long release) =>
+        state
+            .SourcesOf(release)
+            .SelectMany(scope =>
+                state
+                    .Heads(scope.Application, scope.Environment)
+                    .Select(static head => head.Path)
+                    .Prepend(new(scope.Application, scope.Environment, ConfigNames.DefaultName, Labels.Empty))
+            );
+
+    private static bool MaySee(ConfigRights rights, IEnumerable<ConfigPath> paths) =>
+        paths.Any(path => rights.MayRead(path) || rights.MayPublish(path));
+
+    /// <summary>All that somebody learns who aborts a rollout without the right to see it.</summary>
+    private static Rollout OnlyState(Rollout rollout) =>
+        new(rollout.Release, 0, new([], 0, 0, 0, "", []), [], "", "", 0)
+        {
+            State = rollout.State,
+            RevertedBy = rollout.RevertedBy,
+        };
+
     private static void RequireVisible(ConfigState state, IEnumerable<ConfigPath> paths)
     {
-        if (!paths.Any(path => state.Rights.MayRead(path) || state.Rights.MayPublish(path)))
+        if (!MaySee(state.Rights, paths))
         {
             throw ConfigRights.Refused(Mvcc.StoreError.PermissionDenied);
         }

@@ -19,9 +19,15 @@ internal static class DefaultGates
     public static GateReading Connected(Fleet fleet, int limit, bool isOverdue) =>
         Count("connected", fleet, fleet.Counts.Disconnected, limit, FailIf(isOverdue), "disconnected");
 
-    public static GateReading Healthy(Fleet fleet, int limit)
+    public static GateReading Healthy(Fleet fleet, int limit, int unregistered)
     {
         var failures = fleet.Failures;
+        if (failures.Count <= limit && failures.Count + unregistered > limit)
+        {
+            // An outage also ends registrations, so this is not held against the release.
+            return new(HealthName, GateVerdict.NoData, null, limit, "a connected canary has lost its registration");
+        }
+
         return failures.Count <= limit && !fleet.Watched.Any(static one => one.IsHealthy)
             ? new(HealthName, GateVerdict.NoData, null, limit, "no canary has a healthy registration")
             : Count(HealthName, fleet, failures.Count, limit, GateVerdict.Fail, "became unhealthy") with

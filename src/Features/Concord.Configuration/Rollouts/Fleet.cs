@@ -77,7 +77,7 @@ internal sealed class Fleet
     /// </summary>
     public IReadOnlyList<RegisteredInstance> Watched =>
         field ??=
-            Counts.Disconnected == 0 && Canaries.All(one => _byHost.Contains(one.Host))
+            Counts.Disconnected == 0 && Canaries.All(IsRegistered)
                 ? [.. RegistrationsOf(Canaries)]
                 : [.. Registered.Except(RegistrationsOf(Rest)).Union(RegistrationsOf(Canaries))];
 
@@ -86,6 +86,8 @@ internal sealed class Fleet
 
     public IReadOnlyList<Finding> Failures =>
         field ??= [.. Watched.Select(static one => one.Failure).OfType<Finding>()];
+
+    public bool IsRegistered(Subscriber one) => _byHost.Contains(one.Host);
 
     public IEnumerable<RegisteredInstance> RegistrationsOf(IEnumerable<Subscriber> subscribers) =>
         subscribers.Select(static one => one.Host).Distinct().SelectMany(host => _byHost[host]).Distinct();

@@ -19,8 +19,8 @@ internal sealed record Observation(
 internal sealed record Transition(Rollout Next, CanarySet? Canaries = null);
 
 /// <summary>
-/// Decides how one rollout continues. It is a pure state machine. Its own state is only timers, and a new leader starts
-/// them again, so a leader change can delay a decision but never hasten one.
+/// Decides how one rollout continues. It is a pure state machine. A new leader starts its timers again, so they
+/// can delay a decision but never hasten one. It also does not know of registrations that vanished before its term.
 /// </summary>
 internal sealed class RolloutController
 {
@@ -36,6 +36,8 @@ internal sealed class RolloutController
     /// <summary>The points of a plot. Each is a write, so this also limits what a healthy rollout stores.</summary>
     private const int SamplesMax = 60;
 
+    private readonly HashSet<string> _onceRegistered = [];
+    private (Fleet? Fleet, int Count) _unregistered;
     private (int Begun, int Passed, RolloutState State) _phase;
     private Streak _passing;
     private Streak _blocked;
@@ -76,6 +78,7 @@ internal sealed class RolloutController
     private IEnumerable<GateReading> Measure(Rollout rollout, Observation seen)
     {
         var (fleet, plan) = (seen.Fleet, rollout.Plan);
+        var unregistered = CountUnregistered(fleet);
         if (fleet.Chosen.Count == 0)
         {
             yield break;
@@ -94,13 +97,26 @@ internal sealed class RolloutController
             || rollout.Gates.Any(static gate => gate.Name == DefaultGates.HealthName)
         )
         {
-            yield return DefaultGates.Healthy(fleet, tolerated);
+            yield return DefaultGates.Healthy(fleet, tolerated, unregistered);
         }
 
         foreach (var reading in seen.Remote)
         {
             yield return reading;
         }
+    }
+
+    /// <summary>The connected canaries whose registration has vanished. Some instances never register.</summary>
+    private int CountUnregistered(Fleet fleet)
+    {
+        if (_unregistered.Fleet != fleet)
+        {
+            _onceRegistered.UnionWith(fleet.Subscribers.Where(fleet.IsRegistered).Select(static one => one.Id));
+            var count = fleet.Canaries.Count(one => !fleet.IsRegistered(one) && _onceRegistered.Contains(one.Id));
+            _unregistered = (fleet, count);
+        }
+
+        return _unregistered.Count;
     }
 
     private Transition Decide(Rollout rollout, Observation seen)
