@@ -64,6 +64,27 @@ public sealed class FleetInstancesTests
         async Task<WeakReference> AskAsync() => new(await fleet.OthersAsync());
     }
 
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(60, 0)]
+    public async Task A_list_with_a_silent_member_is_reused_only_while_it_is_recent(int seconds, int silent)
+    {
+        await using var centre = new ConfigCentre();
+        var answer = new TaskCompletionSource<IReadOnlyList<(string, ReadOnlyMemory<byte>?)>>();
+        var clock = new FakeTimeProvider();
+        var twin = new OtherServers(_ => answer.Task, static _ => { }, static () => 0);
+        var fleet = new FleetInstances(centre.Hub, centre.Store, twin, clock);
+        answer.SetResult([("twin", default(ReadOnlyMemory<byte>?))]);
+        await fleet.OthersAsync();
+
+        answer = new();
+        clock.Advance(TimeSpan.FromSeconds(seconds));
+        var asking = fleet.OthersAsync();
+        answer.SetResult([("twin", ReadOnlyMemory<byte>.Empty)]);
+
+        Assert.Equal(silent, (await asking).Silent.Count);
+    }
+
     [Fact]
     public async Task The_answer_for_other_members_fits_into_a_frame_also_with_long_reasons()
     {

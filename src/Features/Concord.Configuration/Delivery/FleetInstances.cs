@@ -19,6 +19,9 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// <summary>An answer is reused for this time, because open pages often ask for the same list.</summary>
     private static readonly TimeSpan IsFresh = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>While a member is silent, answers up to this age spare callers the wait for it.</summary>
+    private static readonly TimeSpan StaleMax = TimeSpan.FromSeconds(10);
+
     /// <summary>How long a member may take to answer. A frozen member must not delay a page.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(1);
 
@@ -42,6 +45,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     private Task<Others>? _asked;
     private volatile Others? _last;
     private long _askedAt;
+    private bool _isLastRecent;
 
     /// <param name="Silent">Members that did not answer.</param>
     /// <param name="Mark">It changes if the list has changed.</param>
@@ -140,10 +144,13 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         {
             if (_asked is null || (_asked.IsCompleted && time.GetElapsedTime(_askedAt) > IsFresh))
             {
+                _isLastRecent = time.GetElapsedTime(_askedAt) <= StaleMax;
                 (_asked, _askedAt) = (AskAsync(), time.GetTimestamp());
             }
 
-            return !_asked.IsCompleted && _last is { Silent.Count: > 0 } last ? Task.FromResult(last) : _asked;
+            return !_asked.IsCompleted && _isLastRecent && _last is { Silent.Count: > 0 } last
+                ? Task.FromResult(last)
+                : _asked;
         }
     }
 
