@@ -25,7 +25,7 @@ public sealed class AbortedCallTests
         var read = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var server = await StartAsync(http =>
         {
-            var reading = http.Request.BodyReader.ReadAsync(CancellationToken.None).AsTask();
+            Task reading = http.Request.BodyReader.ReadAsync(CancellationToken.None).AsTask();
             read.SetResult(reading);
             return reading;
         });

@@ -22,6 +22,7 @@ public sealed class PageTests
         ["docs/connect/redis.md"] = "redis-cli redis-server etcd /usr/lib/python3/dist-packages/redis/__init__.py",
         ["docs/secure/walkthrough.md"] = "openssl curl",
         ["docs/secure/tls.md"] = "openssl etcdctl curl",
+        ["docs/secure/tokens.md"] = "curl",
     };
 
     private static readonly string[] Long = ["docs/reference/command-line.md", "docs/operate/operating.md"];
