@@ -77,14 +77,42 @@ internal sealed class AgentConfigsService(
             context
         );
 
-    public override Task<EffectiveConfiguration> GetEffective(GetEffectiveRequest request, ServerCallContext context) =>
-        upstream.ReadAsync(
-            "GetEffective",
-            request,
-            EffectiveConfiguration.Parser,
-            options => _servers.GetEffectiveAsync(request, options),
-            context
-        );
+    public override async Task<EffectiveConfiguration> GetEffective(
+        GetEffectiveRequest request,
+        ServerCallContext context
+    )
+    {
+        try
+        {
+            return await upstream.ReadAsync(
+                "GetEffective",
+                request,
+                EffectiveConfiguration.Parser,
+                options => _servers.GetEffectiveAsync(request, options),
+                context
+            );
+        }
+        catch (RpcException outage)
+            when (request.Secrets == SecretAccess.Mask
+                && outage.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded
+            )
+        {
+            // A view without secrets is the same for people and services. Earlier versions saved only the latter.
+            var forService = new GetEffectiveRequest(request) { Secrets = SecretAccess.Deliver };
+            var saved = await store.RecallAsync(
+                "GetEffective",
+                forService,
+                EffectiveConfiguration.Parser,
+                context.CancellationToken
+            );
+            if (saved is null || saved.Settings.Any(static one => one.Mask.Length > 0))
+            {
+                throw;
+            }
+
+            return saved;
+        }
+    }
 
     public override Task<ExplainResponse> Explain(ExplainRequest request, ServerCallContext context) =>
         upstream.ReadAsync(

@@ -18,6 +18,53 @@ public sealed class AgentOutageTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Fact]
+    public async Task A_masked_read_gets_the_saved_answer_of_a_service_unless_that_has_secrets()
+    {
+        using var patience = new CancellationTokenSource(Wait.Bound);
+        var options = Options(TestClients.Dead()) with { SaveSecrets = true };
+        foreach (var (application, mask) in new[] { ("plain", ""), ("hidden", "a mask") })
+        {
+            _folder.Save(
+                options,
+                "GetEffective",
+                new GetEffectiveRequest
+                {
+                    View = new() { Application = application, Environment = "prod" },
+                },
+                new EffectiveConfiguration
+                {
+                    Settings =
+                    {
+                        new Setting
+                        {
+                            Key = "a",
+                            Value = "1",
+                            Mask = mask,
+                        },
+                    },
+                }
+            );
+        }
+
+        await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, patience.Token);
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress($"http://{agent.Address}");
+
+        var hidden = ReadAsync("hidden");
+        Assert.Equal("1", (await ReadAsync("plain")).Settings.Single().Value);
+        await Assert.ThrowsAsync<Grpc.Core.RpcException>(() => hidden);
+
+        async Task<EffectiveConfiguration> ReadAsync(string application) =>
+            await new Protocol.V1.Configs.ConfigsClient(channel).GetEffectiveAsync(
+                new()
+                {
+                    View = new() { Application = application, Environment = "prod" },
+                    Secrets = SecretAccess.Mask,
+                },
+                cancellationToken: patience.Token
+            );
+    }
+
     /// <summary>Otherwise a process without an answer would wait until a server is back.</summary>
     [Fact]
     public async Task Processes_get_saved_views_and_an_error_for_unknown_ones()
