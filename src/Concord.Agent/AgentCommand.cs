@@ -71,9 +71,9 @@ internal static class AgentCommand
         var user = Text(
             "--user",
             "NAME:PASSWORD",
-            $"The user for all its calls, including those of the processes on this host [default: "
-                + $"${ConcordCredentials.TokenVariable}, ${ConcordCredentials.TokenFileVariable} or "
-                + $"${ConcordCredentials.UserVariable}]"
+            "The user for all its calls, including those of the processes on this host. A token in "
+                + $"${ConcordCredentials.TokenVariable} or ${ConcordCredentials.TokenFileVariable} "
+                + $"replaces the default [default: ${ConcordCredentials.UserVariable}]"
         );
         var privateTargets = Text(
             "--check-private-targets",
