@@ -150,11 +150,9 @@ internal sealed class SchemaReader
             ("allOf" or "anyOf" or "oneOf" or "prefixItems" or "items", JsonValueKind.Array) => value
                 .EnumerateArray()
                 .Select((one, i) => new Located(i.ToString(CultureInfo.InvariantCulture), one, at.Combine(i))),
-
-            ("not" or "if" or "then" or "else" or "contentSchema", _)
-            or
-            ("items" or "additionalItems" or "unevaluatedItems" or "contains", _)
-            or ("additionalProperties" or "unevaluatedProperties" or "propertyNames", _) => [new(null, value, at)],
+            ("not" or "if" or "then" or "else" or "contentSchema", _) => [new(null, value, at)],
+            ("items" or "additionalItems" or "unevaluatedItems" or "contains", _) => [new(null, value, at)],
+            ("additionalProperties" or "unevaluatedProperties" or "propertyNames", _) => [new(null, value, at)],
             _ => [],
         };
     }
