@@ -9,6 +9,8 @@ namespace Concord.IntegrationTests.Chaos;
 /// call may fail, and every reachable instance must have the newest release. The usual run has a few faults. With
 /// CONCORD_LONG=1, all faults occur in a random order for ten minutes, and the use of resources must not grow.
 /// </summary>
+/// <remarks>It runs alone, because its many processes make the calls of other tests time out.</remarks>
+[Collection(nameof(ChaosTests))]
 [SystemTest]
 public sealed class ChaosTests(ITestOutputHelper output)
 {
@@ -114,3 +116,6 @@ public sealed class ChaosTests(ITestOutputHelper output)
         } while (Tier.IsLong && (++rounds < 2 || Stopwatch.GetElapsedTime(begun) < Length));
     }
 }
+
+[CollectionDefinition(nameof(ChaosTests), DisableParallelization = true)]
+public sealed class ChaosRunsAlone;
