@@ -16,6 +16,7 @@ public sealed class HelpReaderTests
                 "concord role grant",
                 "concord role grant-config",
                 "concord role list",
+                "concord role list-config",
                 "concord role revoke",
                 "concord role revoke-config",
                 "concord role show",
