@@ -1,6 +1,6 @@
 #!/bin/bash
 # Concord's main job beside etcd and Consul: a fleet starts at once, follows a change, and survives a restart.
-# Writes bench/results/fleet.md in about ten minutes. Needs etcd, etcdctl, openssl, curl and Consul (conda-forge).
+# Writes bench/results/fleet.md in about twenty minutes. Needs etcd, etcdctl, openssl, curl and Consul (conda-forge).
 #
 # Variables: SYSTEMS ("concord etcd consul"), INSTANCES ("1000 10000"), MODES ("plain secure"), LIMIT (60 seconds for
 # each step), SIGNAL (TERM or KILL), MEMBERS (1; more are restarted one by one, not for Consul), OUT, SKIP_BUILD.
@@ -91,7 +91,7 @@ done; done; done
 
 \`bench/fleet.sh\`, one run with $MEMBERS member(s). The generator shares the processors, and all instances have one address.
 Each instance has its own connection, reads and follows 500 keys, and stays registered with a time to live of 10 s.
-*Secure* adds TLS and a sign-in for each instance; the generator's side of the handshakes then limits start and restart.
+*Secure* adds TLS and a sign-in for each instance; the handshakes on both sides then limit start and restart.
 A row ends at the first step that took over ${LIMIT:-60} s.
 
 Only Concord's instances have timeouts and report each change as applied. Consul's instances do not register and share one
