@@ -47,8 +47,10 @@ public sealed class PageTests
         // FirstStartTests runs the first line.
         "README.md: the second line is what runs this, and the first line builds for a minute",
         // CommandsOnPagesTests reads these.
+        "docs/operate/operating.md: needs two more servers",
         "docs/reference/command-line.md: operating.md runs these",
         "docs/reference/command-line.md: needs these shells",
+        "docs/secure/workload-identity.md: it needs a Kubernetes cluster",
         // PackageTests installs the tools, PublishedFileTests makes the file, DebianPackageTests the package,
         // ImageTests the image. ManifestTests reads the manifests.
         "docs/start/install.md: it builds for minutes",
@@ -56,7 +58,6 @@ public sealed class PageTests
         "docs/start/install.md: it installs for the whole machine",
         "docs/start/install.md: it needs a container engine",
         "docs/start/install.md: it needs Kubernetes",
-        "docs/operate/operating.md: needs two more servers",
         // AspireTests has the same calls.
         "src/Concord.Aspire.Hosting/README.md: Aspire's SDK writes the class Projects.Orders",
     ];
