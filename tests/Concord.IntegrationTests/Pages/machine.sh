@@ -16,6 +16,8 @@ dotnet() {
       case $project in
         src/Concord.Server) program=Concord.Server/release/concord-server ;;
         src/Concord.Cli) program=Concord.Cli/release/concord ;;
+        src/Concord.Agent) program=Concord.Agent/release/concord-agent ;;
+        src/Concord.Gateway) program=Concord.Gateway/release/concord-gateway ;;
         samples/*) program=${project#samples/}/release/${project#samples/} ;;
         *) echo "the tests did not build $project" >&2; return 1 ;;
       esac
