@@ -56,7 +56,10 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
         log.Serving(
             string.Join(
                 ' ',
-                server.ClientUrls.Concat(server.RedisUrls).Select(url => url.GetLeftPart(UriPartial.Authority))
+                server
+                    .ClientUrls.Concat(server.RedisUrls)
+                    .Concat(options.Compatible.Listeners.SelectMany(one => server.UrlsOf(one.Name)))
+                    .Select(url => url.GetLeftPart(UriPartial.Authority))
             )
         );
         if (options.Dev)
@@ -98,6 +101,7 @@ static (string Text, int ExitCode)? Explain(Exception error, ServerOptions optio
         DiskException or StorageFailedException => ($"--data-dir '{options.DataDir}': {error.Message}", ExitCode.Data),
         IOException => (
             $"--listen-client-urls{(options.ListenRedisUrls.Count > 0 ? " or --listen-redis-urls" : "")}"
+                + string.Concat(options.Compatible.Listeners.Select(one => $" or {one.Flag}"))
                 + $"{(options.ListenMetricsUrls.Count > 0 ? " or --listen-metrics-urls" : "")}: "
                 + $"{error.Message} {BindRemedy(error)}",
             ExitCode.Settings

@@ -22,6 +22,9 @@ public sealed class ProtocolListener(
     /// <summary>It speaks only HTTP/1 without TLS. Otherwise it speaks what the client port does.</summary>
     public bool IsPlainHttp1 { get; init; }
 
+    /// <summary>Serves the connections of a protocol without HTTP, within the limits on all connections.</summary>
+    public ConnectionDelegate? ServeConnection { get; init; }
+
     public LazyRoutes CreateRoutes(IServiceProvider services)
     {
         var routes = new LazyRoutes(services, unmatched);

@@ -11,7 +11,7 @@ public delegate RequestCredentials? CredentialReader(HttpRequest request);
 public abstract class RequestCredentials
 {
     /// <summary>No valid token or pair of name and password is longer.</summary>
-    internal const int CharactersMax = 8 * 1024;
+    public const int CharactersMax = 8 * 1024;
 
     private const string Basic = "Basic ";
     private const string Bearer = "Bearer ";

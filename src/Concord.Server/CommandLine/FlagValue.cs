@@ -172,8 +172,9 @@ internal static class FlagValue
     public static string? ListenUrls(
         string text,
         ref ServerOptions options,
-        Func<ServerOptions, IReadOnlyList<Uri>, ServerOptions> set
-    ) => Urls(text, isListening: true, ref options, set);
+        Func<ServerOptions, IReadOnlyList<Uri>, ServerOptions> set,
+        string scheme = "http"
+    ) => Urls(text, isListening: true, ref options, set, scheme);
 
     public static string? ListenClearTextUrls(
         string text,
@@ -186,12 +187,6 @@ internal static class FlagValue
             ? $"'{secure}' asks for TLS, which these addresses do not support; "
                 + $"write http://, or read metrics from an https:// address of --listen-client-urls"
             : ListenUrls(text, ref options, set);
-
-    public static string? ListenRedisUrls(
-        string text,
-        ref ServerOptions options,
-        Func<ServerOptions, IReadOnlyList<Uri>, ServerOptions> set
-    ) => Urls(text, isListening: true, ref options, set, "redis");
 
     /// <summary>Unlike the other URLs, this one may be https and may have a path.</summary>
     public static string? Collector(string text, ref ServerOptions options, Func<ServerOptions, Uri, ServerOptions> set)

@@ -15,7 +15,7 @@ internal static class RedisFlags
                 + "redis:// or rediss:// (with TLS), such as redis://127.0.0.1:6379; none if not set",
             o => FlagValue.Show(o.ListenRedisUrls),
             static (ref o, text) =>
-                FlagValue.ListenRedisUrls(text, ref o, static (o, v) => o with { ListenRedisUrls = v })
+                FlagValue.ListenUrls(text, ref o, static (o, v) => o with { ListenRedisUrls = v }, "redis")
         ),
         new(
             "redis-environment",

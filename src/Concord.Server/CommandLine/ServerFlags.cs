@@ -419,6 +419,7 @@ internal static class ServerFlags
         .. AuditFlags.All,
         .. GossipFlags.All,
         .. RedisFlags.All,
+        .. CompatibleFlags.All,
         new(
             "listen-metrics-urls",
             "URL,…",

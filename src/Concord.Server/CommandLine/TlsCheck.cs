@@ -70,10 +70,19 @@ internal static class TlsCheck
     private static IEnumerable<OptionProblem> CheckClientUrls(ServerOptions options)
     {
         var secure = options.ListenClientUrls.FirstOrDefault(url => url.Scheme == "https");
+        var secureFlag = "--listen-client-urls";
+        foreach (var listener in options.Compatible.Listeners)
+        {
+            if (secure is null && listener.Urls.FirstOrDefault(url => url.Scheme == "https") is { } found)
+            {
+                (secure, secureFlag) = (found, listener.Flag);
+            }
+        }
+
         if (secure is not null && !options.ClientTls.IsOn)
         {
             yield return new(
-                "--listen-client-urls",
+                secureFlag,
                 $"has {FlagValue.Show(secure)}, which needs a certificate; "
                     + $"set --cert-file and --key-file, or --auto-tls, or write http"
             );

@@ -61,6 +61,12 @@ internal static class ClientPort
 
         void Configure(ListenOptions listen)
         {
+            if (listener?.ServeConnection is { } serve)
+            {
+                listen.Use(_ => serve);
+                return;
+            }
+
             if (listener is not null)
             {
                 listen.Use(listener.Mark);

@@ -79,17 +79,11 @@ internal sealed class ConcordServer : IAsyncDisposable
         // They are in the order of the options.
         var (clients, redis) = (options.ListenClientUrls.Count, options.ListenRedisUrls.Count);
         ClientUrls = bound[..clients];
-        RedisUrls =
-        [
-            .. bound[clients..(clients + redis)]
-                .Zip(options.ListenRedisUrls, static (real, asked) =>
-                    new UriBuilder(real) { Scheme = asked.Scheme }.Uri
-                ),
-        ];
+        RedisUrls = WithSchemes(bound[clients..], options.ListenRedisUrls);
         var others = bound[(clients + redis)..];
         foreach (var listener in app.Services.GetServices<ProtocolListener>())
         {
-            _listenerUrls.Add(listener.Name, others[..listener.Urls.Count]);
+            _listenerUrls.Add(listener.Name, WithSchemes(others, listener.Urls));
             others = others[listener.Urls.Count..];
         }
 
@@ -487,6 +481,10 @@ internal sealed class ConcordServer : IAsyncDisposable
 
         kestrel.Listen(InProcessEndPoint.Instance, InProcessListener.Configure);
     }
+
+    /// <summary>The web server reports each of its addresses as HTTP.</summary>
+    private static Uri[] WithSchemes(Uri[] bound, IReadOnlyList<Uri> asked) =>
+        [.. bound.Zip(asked, static (real, url) => new UriBuilder(real) { Scheme = url.Scheme }.Uri)];
 
     private static void DeleteTemporary(string? directory)
     {

@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using Concord.Admission;
 using Concord.Api;
+using Concord.Api.Compatible;
 using Concord.Api.Etcd;
 using Concord.Api.Etcd.Json;
 using Concord.Api.Native;
@@ -77,6 +79,11 @@ internal static class Slices
         services.AddRollouts();
         services.AddApprovals();
         services.AddWebhooks();
+        if (options.Compatible.Listeners.Length > 0)
+        {
+            AddCompatibleApis(services, options);
+        }
+
         services.AddConsole();
         services.AddTelemetry(telemetry, options);
         services.AddGrpcHealthChecks().AddCheck<ReplicaHealthCheck>("");
@@ -121,6 +128,11 @@ internal static class Slices
         app.MapConfigs(routes);
         app.MapRollouts(routes);
     }
+
+    /// <summary>A method of its own, so that a server without these APIs does not load their assembly.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void AddCompatibleApis(IServiceCollection services, ServerOptions options) =>
+        services.AddCompatibleApis(options);
 
     private static HeapGuard GuardHeap(IServiceProvider services)
     {

@@ -37,6 +37,18 @@ public static class Exposure
             );
         }
 
+        foreach (var listener in options.Compatible.Listeners)
+        {
+            if (listener.Urls.FirstOrDefault(static url => IsReachable(url) && url.Scheme == "http") is { } plain)
+            {
+                yield return new(
+                    listener.Flag,
+                    $"{UrlText.Of(plain)} is open to other hosts and does not use TLS: "
+                        + $"credentials and data can be read in transit; use https with --cert-file and --key-file"
+                );
+            }
+        }
+
         if (
             options.HasPeerPort
             && !options.PeerTls.DemandsCertificate
@@ -91,15 +103,28 @@ public static class Exposure
                     + $"anybody who connects can read all published settings; use 'concord auth enable'"
             );
         }
+
+        foreach (var listener in options.Compatible.Listeners)
+        {
+            if (listener.Urls.FirstOrDefault(url => IsOpenForAll(url, options)) is { } api)
+            {
+                yield return new(
+                    listener.Flag,
+                    $"{UrlText.Of(api)} is open to other hosts and access control is off: "
+                        + $"anybody who connects can use this API; use 'concord auth enable'"
+                );
+            }
+        }
     }
 
     /// <summary>
     /// An address where clients of other hosts can read and change everything while access control is off, or null.
     /// </summary>
     public static Uri? OpenForAll(ServerOptions options) =>
-        options.ListenClientUrls.FirstOrDefault(url =>
-            IsReachable(url) && (url.Scheme == "http" || !options.ClientTls.DemandsCertificate)
-        );
+        options.ListenClientUrls.FirstOrDefault(url => IsOpenForAll(url, options));
+
+    private static bool IsOpenForAll(Uri url, ServerOptions options) =>
+        IsReachable(url) && (url.Scheme != "https" || !options.ClientTls.DemandsCertificate);
 
     private static bool IsReachable(Uri url) => !url.IsLoopback;
 }

@@ -250,6 +250,8 @@ public sealed record ServerOptions
     /// <summary>The separator between the parts of a setting's name, for Redis clients.</summary>
     public string RedisSeparator { get; init; } = ":";
 
+    public CompatibleOptions Compatible { get; init; } = new();
+
     /// <summary>Further addresses that serve metrics and health, and nothing else.</summary>
     public IReadOnlyList<Uri> ListenMetricsUrls { get; init; } = [];
 

@@ -70,7 +70,9 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
 
         page.Critical.RemoveAll(IsOver);
         page.Gone.RemoveAll(IsOver);
-        var expired = instances.Where(one => one.IsExpired || isLost(one)).ToDictionary(static one => one.Id);
+        var expired = instances
+            .Where(one => one.IsExpired || isLost(one) || one.Record.IsOverdue(unixMs))
+            .ToDictionary(static one => one.Id);
         foreach (var (id, (revision, _)) in page.Seen.ToList())
         {
             if (!expired.TryGetValue(id, out var one) || one.Revision != revision)
@@ -116,8 +118,7 @@ internal sealed class ExpiryPlan(ExpiryRules rules)
                 }
             }
             else if (
-                one is { IsExpired: true, Record.Persistent: false }
-                && IsDue(one, now - seen.Since)
+                (one.Record.Persistent ? one.Record.IsOverdue(unixMs) : one.IsExpired && IsDue(one, now - seen.Since))
                 && mayGo-- > 0
             )
             {

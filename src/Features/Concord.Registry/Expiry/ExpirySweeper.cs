@@ -119,6 +119,8 @@ public sealed class ExpirySweeper(
                 all.Where(one => one.IsExpired || IsLost(one) || IsFound(one) || IsForgotten(one))
                     .Select(static one => one.Service)
             );
+            var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+            services.UnionWith(all.Where(one => one.Record.IsOverdue(now)).Select(static one => one.Service));
             _lastScan = time.GetTimestamp();
         }
 

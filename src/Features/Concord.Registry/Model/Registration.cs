@@ -40,6 +40,12 @@ public sealed record Registration(string Service, string Id)
     /// <summary>A stream keeps the instance alive, so a later stream may resume it.</summary>
     public bool IsOnStream { get; init; }
 
+    /// <summary>Null for a registration through Concord's own API.</summary>
+    public InstanceSource? Source { get; init; }
+
+    /// <summary>A persistent instance is removed when it has been critical for this long. 0 keeps it.</summary>
+    public int RemoveAfterSeconds { get; init; }
+
     /// <summary>True if the instance becomes critical without regular renewals.</summary>
     public bool NeedsRenewal => !Persistent || Check is { Kind: HealthCheckKind.Ttl };
 

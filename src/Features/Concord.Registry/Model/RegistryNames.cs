@@ -38,10 +38,7 @@ public static class RegistryNames
                 field,
                 "Choose a shorter id."
             )
-        : !char.IsAsciiLetterOrDigit(text[0])
-        || !text.All(static c =>
-            char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or '@' or '~' or '[' or ']'
-        )
+        : !IsId(text)
             ? throw Invalid(
                 $"'{ConfigNames.Shorten(text)}' cannot be the id of an instance.",
                 field,
@@ -49,10 +46,20 @@ public static class RegistryNames
             )
         : text;
 
+    public static bool IsId(string text) =>
+        text.Length is > 0 and <= RegistryLimits.IdCharacters
+        && char.IsAsciiLetterOrDigit(text[0])
+        && text.All(static c =>
+            char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or '@' or '~' or '[' or ']'
+        );
+
+    public static bool IsWord(string text) =>
+        text.Length <= RegistryLimits.WordCharacters
+        && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or '=' or '+');
+
     /// <summary>A zone, region, version or tag. Empty means none.</summary>
     public static string Word(string text, string field) =>
-        text.Length <= RegistryLimits.WordCharacters
-        && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or '=' or '+')
+        IsWord(text)
             ? text
             : throw Invalid(
                 $"'{ConfigNames.Shorten(text)}' cannot be used here.",

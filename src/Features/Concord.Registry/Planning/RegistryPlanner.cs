@@ -336,8 +336,8 @@ public static class RegistryPlanner
         foreach (var one in gone)
         {
             comparisons.Add(Unchanged(one));
-            comparisons.Add(RegistryPlan.At(RegistryKeys.Beat(one.Service, one.Id), 0));
-            writes.Add(new DeleteOperation(KeyRange.Single(RegistryKeys.Instance(one.Service, one.Id))));
+            comparisons.Add(RegistryPlan.At(RegistryKeys.Beat(one.Service, one.Id), one.BeatRevision));
+            writes.AddRange(Removal(one));
         }
 
         return Known(comparisons, writes, []);

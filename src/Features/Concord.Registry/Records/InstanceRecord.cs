@@ -79,6 +79,12 @@ public sealed record InstanceRecord(
     /// <inheritdoc cref="Registration.Nonce"/>
     public long Nonce { get; init; }
 
+    /// <inheritdoc cref="Registration.Source"/>
+    public InstanceSource? Source { get; init; }
+
+    /// <inheritdoc cref="Registration.RemoveAfterSeconds"/>
+    public int RemoveAfterSeconds { get; init; }
+
     /// <summary>True if the instance is critical only because its time to live has ended.</summary>
     [JsonIgnore]
     public bool IsSilent => State == InstanceState.Critical && Reason == NoSignOfLife;
@@ -101,7 +107,15 @@ public sealed record InstanceRecord(
             Node = registration.Node,
             Said = registration.State,
             Nonce = registration.Nonce,
+            Source = registration.Source,
+            RemoveAfterSeconds = registration.RemoveAfterSeconds,
         };
+
+    /// <summary>True if the instance has been critical for as long as its registration allows.</summary>
+    public bool IsOverdue(long unixMs) =>
+        RemoveAfterSeconds > 0
+        && State == InstanceState.Critical
+        && unixMs - StateSinceUnixMs >= RemoveAfterSeconds * 1000L;
 }
 
 /// <summary>Marks an instance or a zone as out of service.</summary>

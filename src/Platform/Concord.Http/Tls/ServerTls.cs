@@ -14,7 +14,10 @@ public static class ServerTls
             options.ClientTls,
             TlsFlagNames.Clients,
             "client",
-            options.ListenClientUrls.Concat(options.AdvertiseClientUrls).Concat(options.ListenRedisUrls),
+            options
+                .ListenClientUrls.Concat(options.AdvertiseClientUrls)
+                .Concat(options.ListenRedisUrls)
+                .Concat(options.Compatible.Listeners.SelectMany(static one => one.Urls)),
             logging
         );
 

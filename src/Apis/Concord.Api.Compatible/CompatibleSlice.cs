@@ -1,0 +1,42 @@
+using Concord.Settings;
+
+namespace Concord.Api.Compatible;
+
+/// <summary>The HTTP or gRPC API of another system, on a listener of its own.</summary>
+internal interface IAdapter
+{
+    void Map(LazyRoutes routes);
+}
+
+/// <summary>Registers the APIs for clients of other systems. docs/design/0055-compatible-apis.md.</summary>
+public static class CompatibleSlice
+{
+    public static void AddCompatibleApis(this IServiceCollection services, ServerOptions options)
+    {
+        services.AddSingleton(options.Compatible);
+
+        services.AddSingleton<AdapterRegistry>();
+    }
+
+    /// <param name="unmatched">The policy for paths without a route.</param>
+    /// <returns>False if the API is off.</returns>
+    private static bool AddAdapter<T>(
+        this IServiceCollection services,
+        string name,
+        ServerOptions options,
+        EndpointPolicy unmatched
+    )
+        where T : class, IAdapter
+    {
+        if (Array.Find(options.Compatible.Listeners, one => one.Name == name) is not { } listener)
+        {
+            return false;
+        }
+
+        services.AddSingleton<T>();
+        services.AddSingleton(all => new ProtocolListener(name, listener.Urls, unmatched, routes =>
+            all.GetRequiredService<T>().Map(routes)
+        ));
+        return true;
+    }
+}
