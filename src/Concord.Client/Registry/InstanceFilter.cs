@@ -9,6 +9,12 @@ public sealed record InstanceFilter
     /// <summary>If this and the service are empty, the filter selects all services.</summary>
     public string Prefix { get; init; } = "";
 
+    /// <summary>
+    /// The caller's environment. Once a service is known there, the caller gets only its instances there and those
+    /// without an environment. Empty: all instances.
+    /// </summary>
+    public string Environment { get; init; } = "";
+
     public IReadOnlyList<string> Tags { get; init; } = [];
 
     public string Zone { get; init; } = "";

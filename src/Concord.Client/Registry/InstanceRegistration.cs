@@ -10,6 +10,9 @@ public sealed record InstanceRegistration
 
     public IReadOnlyList<ServiceEndpoint> Endpoints { get; init; } = [];
 
+    /// <summary>Such as "prod". Empty: the instance serves the callers of all environments.</summary>
+    public string Environment { get; init; } = "";
+
     public string Zone { get; init; } = "";
 
     public string Region { get; init; } = "";

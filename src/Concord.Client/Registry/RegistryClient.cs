@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Concord.Client.Connection;
+using Grpc.Core;
 using V1 = Concord.Protocol.V1;
 
 namespace Concord.Client.Registry;
@@ -133,6 +134,30 @@ public sealed class RegistryClient
                 cancellationToken: cancellationToken
             )
             .ResponseAsync.ConfigureAwait(false);
+
+    /// <summary>Drains an instance as an operator, or undoes that. It then gets its last known state.</summary>
+    public async Task<DrainOutcome> SetDrainAsync(
+        string service,
+        string id,
+        bool enabled,
+        string reason = "",
+        CancellationToken cancellationToken = default
+    )
+    {
+        var request = new V1.SetDrainRequest { Service = service, Id = id, Enabled = enabled, Reason = reason };
+        try
+        {
+            var answer = await _registry
+                .SetDrainAsync(request, cancellationToken: cancellationToken)
+                .ResponseAsync.ConfigureAwait(false);
+            return new(answer.Changed, (InstanceState)answer.State, answer.Warning.Length > 0 ? answer.Warning : null);
+        }
+        catch (ConcordServerException older) when (enabled && older.Status == StatusCode.Unimplemented)
+        {
+            await SetStateAsync(service, id, InstanceState.Draining, reason, 0, cancellationToken).ConfigureAwait(false);
+            return new(Changed: true, InstanceState.Draining, Warning: null);
+        }
+    }
 
     /// <summary>Removes an instance. False if it does not exist.</summary>
     /// <param name="generation">The registration that is meant; 0: the present one.</param>

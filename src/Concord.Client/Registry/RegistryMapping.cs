@@ -11,6 +11,7 @@ internal static class RegistryMapping
         {
             Service = registration.Service,
             Id = registration.Id,
+            Environment = registration.Environment,
             Zone = registration.Zone,
             Region = registration.Region,
             Version = registration.Version,
@@ -79,6 +80,7 @@ internal static class RegistryMapping
         {
             Service = filter.Service,
             Prefix = filter.Prefix,
+            Environment = filter.Environment,
             Zone = filter.Zone,
             Version = filter.Version,
             Healthy = filter.Healthy,
@@ -98,6 +100,7 @@ internal static class RegistryMapping
             [
                 .. message.Endpoints.Select(one => new ServiceEndpoint(one.Scheme, one.Host, one.Port, one.Name)),
             ],
+            Environment = message.Environment,
             Zone = message.Zone,
             Region = message.Region,
             Version = message.Version,
@@ -123,7 +126,11 @@ internal static class RegistryMapping
             message.Panic,
             message.PanicPercent,
             [.. message.Tags]
-        );
+        )
+        {
+            Environments = [.. message.Environments],
+            Warning = message.Warning.Length > 0 ? message.Warning : null,
+        };
 
     public static ServiceView ToRecord(V1.ListServiceInstancesResponse message) =>
         new([.. message.Instances.Select(ToRecord)], [.. message.Services.Select(ToRecord)], message.Revision);
@@ -139,6 +146,7 @@ internal static class RegistryMapping
                 Service = one.Service,
                 Id = one.Id,
                 Generation = one.Generation,
+                Environment = one.Environment,
                 Zone = one.Zone,
                 Region = one.Region,
                 Version = one.Version,
@@ -180,6 +188,8 @@ internal static class RegistryMapping
                 Held = one.Held,
                 Panic = one.Panic,
                 PanicPercent = one.PanicPercent,
+                Environments = { one.Environments },
+                Warning = one.Warning ?? "",
             };
             summary.Tags.Add(one.Tags);
             message.Services.Add(summary);

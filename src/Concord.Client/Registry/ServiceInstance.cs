@@ -12,6 +12,9 @@ public sealed record ServiceInstance
 
     public required IReadOnlyList<ServiceEndpoint> Endpoints { get; init; }
 
+    /// <summary>Such as "prod". Empty: the instance serves the callers of all environments.</summary>
+    public string Environment { get; init; } = "";
+
     public required string Zone { get; init; }
 
     public required string Region { get; init; }

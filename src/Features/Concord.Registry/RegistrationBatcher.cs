@@ -62,14 +62,18 @@ internal sealed class RegistrationBatcher
             await Task.WhenAll(batch.Select(GrantAsync));
 
             // A transaction has one caller, and cannot write a key twice.
-            var seen = new HashSet<(string, string)>();
+            var (instances, environments) = (new HashSet<(string, string)>(), new HashSet<(string, string)>());
             await Task.WhenAll(
                 batch
                     .Where(static one => !one.Result.Task.IsCompleted)
-                    .GroupBy(one => (one.Store.Proposer, one.Plan.IsAboutKnown, IsFirst: seen.Add(one.Instance)))
+                    .GroupBy(one => (one.Store.Proposer, one.Plan.IsAboutKnown, IsFirst: IsFirst(one)))
                     .SelectMany(static group => group.Chunk(group.Key.IsFirst ? PerTransaction : 1))
                     .Select(CommitAsync)
             );
+
+            bool IsFirst(PendingRegistration one) =>
+                instances.Add(one.Instance)
+                && (one.Plan.NewEnvironment is not { } name || environments.Add((one.Instance.Service, name)));
         }
     }
 

@@ -34,15 +34,22 @@ public sealed class RegistryReader(RegistryStore store)
     /// tag.
     /// </summary>
     /// <param name="withZones">Also lists the zones that have instances, and every zone that is out of service.</param>
-    public async Task<ServicesPage> ServicesAsync(
+    public Task<ServicesPage> ServicesAsync(
         string prefix,
         string tag,
         Page page,
         CancellationToken cancellation,
         bool withZones = false
+    ) => ServicesAsync(InstanceQuery.OfServices(prefix, tag), page, cancellation, withZones);
+
+    /// <summary>Lists the services that have an instance for the query.</summary>
+    public async Task<ServicesPage> ServicesAsync(
+        InstanceQuery query,
+        Page page,
+        CancellationToken cancellation,
+        bool withZones = false
     )
     {
-        var query = InstanceQuery.From("", prefix, tag.Length == 0 ? [] : [tag], "", "", [], healthy: false, "");
         await store.ReadToServeAsync(cancellation);
         return await store.Lists.RunAsync(store, Count, List, cancellation);
 
@@ -50,9 +57,10 @@ public sealed class RegistryReader(RegistryStore store)
 
         ServicesPage List(RegistryState state)
         {
-            var (services, next) = page.Of(ResolvedInstances.ServicesOf(state, query), static one => one.Name);
+            var all = ResolvedInstances.ServicesOf(state, Confine(query, state));
+            var (services, next) = page.Of(all, static one => one.Name);
             var zones = withZones
-                ? ZoneView.Of(state.InstancesFor(query).Where(one => state.Rights.MaySee(one.Service)), state.ZonesOut)
+                ? ZoneView.Of(state.InstancesFor(query).Where(state.Rights.MaySee), state.ZonesOut)
                 : [];
             return TryHold(BytesOf(services) + (ZoneBytes * zones.Count))
                 ? new(services, zones, next, state.Revision)
@@ -115,15 +123,23 @@ public sealed class RegistryReader(RegistryStore store)
     public async Task<RegistryInstance> InstanceAsync(string service, string id, CancellationToken cancellation)
     {
         var state = await store.ReadToServeAsync(cancellation);
+        if (state.Instance(service, id) is { } instance && state.Rights.MaySee(instance))
+        {
+            return instance;
+        }
+
         state.Rights.RequireSee(service);
-        return state.Instance(service, id) ?? throw RegistryPlanner.Unknown(state, service, id);
+        throw RegistryPlanner.Unknown(state, service, id);
     }
 
     private (ResolvedInstances Found, string Next) Resolve(RegistryState state, InstanceQuery query, Page page)
     {
-        if (query.Service.Length > 0)
+        query = Confine(query, state);
+
+        // Without an environment, the list has those environments that the caller may see.
+        if (query.Service.Length > 0 && (query.Environment.Length > 0 || !state.InstancesFor(query).Any(state.Rights.MaySee)))
         {
-            state.Rights.RequireSee(query.Service);
+            state.Rights.RequireSee(query);
         }
 
         // The answer counts before it is made, because a few long ones at the same time could use up the memory.
@@ -139,6 +155,10 @@ public sealed class RegistryReader(RegistryStore store)
         );
         return (found, next);
     }
+
+    /// <summary>A list of several services is not shared, so each one follows the caller's rights for it.</summary>
+    private InstanceQuery Confine(InstanceQuery query, RegistryState state) =>
+        store.Confine(query, query.Service.Length > 0 ? state.Rights : RegistryRights.Everything);
 
     private void Hold(ResolvedInstances found, long instanceBytes)
     {

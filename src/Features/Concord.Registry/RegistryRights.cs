@@ -11,7 +11,8 @@ namespace Concord.Registry;
 /// The permissions of a caller for services. They follow from its permissions for three ranges of keys. Read
 /// permission for the keys of a service's instances shows them. Write permission for the key of an instance allows
 /// registering it, renewing it and reporting its health. Write permission for a maintenance key allows taking the
-/// instance out of service.
+/// instance out of service. A permission for the key of a service in an environment allows seeing or registering
+/// instances only there.
 /// </summary>
 /// <param name="user">The name for refusals.</param>
 public sealed class RegistryRights(AccessRights rights, string user)
@@ -19,6 +20,17 @@ public sealed class RegistryRights(AccessRights rights, string user)
     public static RegistryRights Everything { get; } = new(AccessRights.Everything, "");
 
     public bool MaySee(string service) => rights.Allows(Access.Read, RegistryKeys.Instances(service));
+
+    public bool MaySee(string service, string environment) =>
+        MaySee(service) || AllowsIn(Access.Read, environment, service);
+
+    public bool MaySee(RegistryInstance instance) => MaySee(instance.Service, instance.Environment);
+
+    /// <summary>True if the caller may see the services of the query in all environments.</summary>
+    public bool MaySeeAll(InstanceQuery query) =>
+        query.Service.Length > 0
+            ? MaySee(query.Service)
+            : rights.Allows(Access.Read, RegistryKeys.InstancesFrom(query.Prefix));
 
     public void RequireSee(string service) =>
         Require(Access.Read, RegistryKeys.Instances(service), $"see the instances of {service}");
@@ -29,6 +41,11 @@ public sealed class RegistryRights(AccessRights rights, string user)
     /// </summary>
     public void RequireSee(InstanceQuery query)
     {
+        if (query.IsStrict && rights.Allows(Access.Read, EnvironmentKeys(query)))
+        {
+            return;
+        }
+
         if (query.Service.Length > 0)
         {
             RequireSee(query.Service);
@@ -43,11 +60,20 @@ public sealed class RegistryRights(AccessRights rights, string user)
         }
     }
 
-    public bool MayRegister(string service, string id) =>
-        rights.Allows(Access.Write, KeyRange.Single(RegistryKeys.Instance(service, id)));
+    public bool MayRegister(string service, string id, string environment = "") =>
+        rights.Allows(Access.Write, KeyRange.Single(RegistryKeys.Instance(service, id)))
+        || AllowsIn(Access.Write, environment, service);
 
-    public void RequireRegister(string service, string id) =>
-        Require(Access.Write, KeyRange.Single(RegistryKeys.Instance(service, id)), $"register {service}/{id}");
+    /// <returns>The permission that allows it, to be checked again when the write is applied.</returns>
+    public IReadOnlyList<RequiredRight> RequireRegister(string service, string id, string environment)
+    {
+        var (key, where) =
+            environment.Length == 0 || MayRegister(service, id)
+                ? (RegistryKeys.Instance(service, id), "")
+                : (RegistryKeys.Environment(environment, service), $" in {environment}");
+        Require(Access.Write, KeyRange.Single(key), $"register {service}/{id}{where}");
+        return Write(key);
+    }
 
     public void RequireMaintain(string service, string id) =>
         Require(Access.Write, KeyRange.Single(RegistryKeys.Maintenance(service, id)), $"maintain {service}/{id}");
@@ -84,6 +110,15 @@ public sealed class RegistryRights(AccessRights rights, string user)
 
     private static IReadOnlyList<RequiredRight> Write(ReadOnlyMemory<byte> key) =>
         [new(Access.Write, KeyRange.Single(key))];
+
+    private static KeyRange EnvironmentKeys(InstanceQuery query) =>
+        query.Service.Length > 0
+            ? KeyRange.Single(RegistryKeys.Environment(query.Environment, query.Service))
+            : KeyRange.Prefix(RegistryKeys.Environment(query.Environment, query.Prefix));
+
+    private bool AllowsIn(Access access, string environment, string service) =>
+        environment.Length > 0
+        && rights.Allows(access, KeyRange.Single(RegistryKeys.Environment(environment, service)));
 
     private void Require(Access access, KeyRange range, string what)
     {

@@ -10,6 +10,10 @@ namespace Concord.Registry;
 /// <param name="TtlSeconds">0 if the instance needs no renewal.</param>
 public sealed record Registered(long Generation, long Revision, int TtlSeconds);
 
+/// <param name="Revision">Null if nothing was written.</param>
+/// <param name="Warning">Empty unless the drain leaves callers without a healthy instance.</param>
+public sealed record DrainResult(long? Revision, InstanceState State, string Warning);
+
 /// <summary>
 /// Registers, renews, changes and removes instances. Each call makes a plan from the newest state and writes it. If the
 /// state has changed meanwhile, it makes a new plan.
@@ -52,7 +56,7 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     {
         try
         {
-            store.State().Rights.RequireRegister(service, id);
+            store.State().RequireRegister(service, id);
             return null;
         }
         catch (RegistryException refusal)
@@ -99,6 +103,12 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                 Now,
                 Room
             );
+            if (registration is { Persistent: true, Environment.Length: > 0 })
+            {
+                // An older member drops the field when it changes a record, and nobody would register this one again.
+                store.RequireNewFeatures("Environments of persistent instances");
+            }
+
             if (plan.Unchanged is { BeatRevision: > 0 } known && tryResume is not null && await tryResume(known))
             {
                 return (new(plan.Generation, known.BeatRevision, ttlSeconds), new(known.Lease), true);
@@ -117,7 +127,7 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     public async Task<int> RenewAsync(string service, string id, long generation, CancellationToken cancellation)
     {
         var state = await store.ReadAsync(cancellation);
-        state.Rights.RequireRegister(service, id);
+        state.RequireRegister(service, id);
         var known = RegistryPlanner.Require(state.Instance(service, id), service, id, generation);
         if (!known.Record.NeedsRenewal)
         {
@@ -190,6 +200,33 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                 ? RegistryAudit.OfOperator("instance.drain", service, id, generation, reason)
                 : null
         );
+    }
+
+    /// <summary>Drains an instance as an operator, or undoes that.</summary>
+    public async Task<DrainResult> SetDrainAsync(
+        string service,
+        string id,
+        bool enabled,
+        string reason,
+        bool dryRun,
+        CancellationToken cancellation
+    )
+    {
+        RegistryNames.Text(reason, RegistryLimits.ReasonCharacters, "reason");
+        var warning = "";
+        var audit = RegistryAudit.OfOperator(enabled ? "instance.drain" : "instance.undrain", service, id, 0, reason);
+        var revision = await WriteAsync(Plan, $"{service}/{id}", cancellation, audit);
+        var after = (await store.ReadToServeAsync(cancellation)).Instance(service, id);
+        return new(revision, after?.State ?? InstanceState.Draining, warning);
+
+        RegistryPlan? Plan(RegistryState state)
+        {
+            var plan = enabled
+                ? RegistryPlanner.SetState(state, service, id, 0, InstanceState.Draining, Fit(reason), Now)
+                : DrainPlanner.Undo(state, service, id, Now);
+            warning = enabled ? DrainPlanner.Warning(state, state.Instance(service, id)!) : "";
+            return dryRun ? null : plan;
+        }
     }
 
     /// <summary>Stores the result of a check by this server.</summary>

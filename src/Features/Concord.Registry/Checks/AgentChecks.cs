@@ -156,10 +156,10 @@ public sealed class AgentChecks(
                 continue;
             }
 
-            if (!state.Rights.MayRegister(service, id))
+            if (!state.Rights.MayRegister(service, id, one.Environment))
             {
                 // Only agents that may see the service learn the number of hidden instances.
-                news.Hidden += state.Rights.MaySee(service) ? 1 : 0;
+                news.Hidden += state.Rights.MaySee(one) ? 1 : 0;
                 continue;
             }
 
@@ -185,7 +185,7 @@ public sealed class AgentChecks(
         var bytes = 0;
         while (page.Set.Count < PageInstances && bytes < PageBytes && _due.TryDequeue(out var key))
         {
-            if (Find(state, key.Service, key.Id) is { } one && state.Rights.MayRegister(key.Service, key.Id))
+            if (Find(state, key.Service, key.Id) is { } one && state.Rights.MayRegister(key.Service, key.Id, one.Environment))
             {
                 _told[key] = one.Revision;
                 page.Set.Add(RegistryMessages.Assigned(one));

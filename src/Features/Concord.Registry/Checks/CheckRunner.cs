@@ -114,7 +114,7 @@ public sealed class CheckRunner(
         {
             var all = board.Entries();
             _hosts.Forget(all.Select(static one => one.Key).ToHashSet());
-            _checked = all.Where(one => _hosts.IsServers(one.Key, one.Value.Node)).ToDictionary();
+            _checked = all.Where(one => _hosts.IsServers(one.Key, one.Value.Node, EnvironmentOf(one.Key))).ToDictionary();
         }
 
         _scans = false;
@@ -132,6 +132,8 @@ public sealed class CheckRunner(
             _members = members;
             Share(members, stop);
         }
+
+        string EnvironmentOf((string Service, string Id) key) => state.Instance(key.Service, key.Id)?.Environment ?? "";
     }
 
     /// <summary>Announces that this member runs checks, as long as there are any.</summary>
@@ -313,14 +315,14 @@ public sealed class CheckOwnership(
 
     /// <summary>Whether the servers have to check this instance.</summary>
     /// <param name="node">Its host.</param>
-    public bool IsServers((string Service, string Id) instance, string? node)
+    public bool IsServers((string Service, string Id) instance, string? node, string environment = "")
     {
         if (node is null)
         {
             return true;
         }
 
-        if (IsAgents(instance, node))
+        if (IsAgents(instance, node, environment))
         {
             _missing.Remove(instance);
             _seen.Add(instance);
@@ -341,7 +343,7 @@ public sealed class CheckOwnership(
         return missing.IsOver;
     }
 
-    private bool IsAgents((string Service, string Id) instance, string node)
+    private bool IsAgents((string Service, string Id) instance, string node, string environment)
     {
         if (!_agents.TryGetValue(node, out var agents))
         {
@@ -349,7 +351,7 @@ public sealed class CheckOwnership(
             _agents.Add(node, agents = agentsOf(node, announced));
         }
 
-        return !_view.Dead.Contains(node) && agents.Any(may => may.MayRegister(instance.Service, instance.Id));
+        return !_view.Dead.Contains(node) && agents.Any(may => may.MayRegister(instance.Service, instance.Id, environment));
     }
 
     /// <summary>

@@ -14,7 +14,9 @@ public sealed class InstanceQuery : IEquatable<InstanceQuery>
         string zone,
         string version,
         IReadOnlyList<InstanceState> states,
-        bool healthy
+        bool healthy,
+        string environment = "",
+        bool isStrict = false
     )
     {
         Service = service;
@@ -24,10 +26,12 @@ public sealed class InstanceQuery : IEquatable<InstanceQuery>
         Version = version;
         States = states;
         Healthy = healthy;
+        Environment = environment;
+        IsStrict = isStrict;
         Text = string.Create(
             CultureInfo.InvariantCulture,
             $"{service}|{prefix}|{string.Join(',', tags)}|{zone}|{version}|"
-                + $"{string.Join(',', states.Select(static state => (int)state))}|{healthy}"
+                + $"{string.Join(',', states.Select(static state => (int)state))}|{healthy}|{environment}|{isStrict}"
         );
     }
 
@@ -47,6 +51,12 @@ public sealed class InstanceQuery : IEquatable<InstanceQuery>
     public IReadOnlyList<InstanceState> States { get; }
 
     public bool Healthy { get; }
+
+    /// <summary>The caller's environment. Empty if it names none.</summary>
+    public string Environment { get; }
+
+    /// <summary>A service that is not known in the environment gives no instances of other environments.</summary>
+    public bool IsStrict { get; }
 
     /// <summary>All instances of one service, or the healthy ones.</summary>
     public bool IsWholeService => Service.Length > 0 && Zone.Length + Version.Length + Tags.Count + States.Count == 0;
@@ -97,6 +107,16 @@ public sealed class InstanceQuery : IEquatable<InstanceQuery>
             healthy
         );
     }
+
+    /// <summary>For a list of services. An empty tag selects all of them.</summary>
+    public static InstanceQuery OfServices(string prefix, string tag) =>
+        From("", prefix, tag.Length == 0 ? [] : [tag], "", "", [], healthy: false, "");
+
+    /// <summary>The same query from a caller in an environment.</summary>
+    public InstanceQuery In(string environment, string field) =>
+        new(Service, Prefix, Tags, Zone, Version, States, Healthy, RegistryNames.Environment(environment, field));
+
+    public InstanceQuery Strict() => new(Service, Prefix, Tags, Zone, Version, States, Healthy, Environment, true);
 
     public bool Concerns(string service) =>
         Service.Length > 0 ? Service == service : service.StartsWith(Prefix, StringComparison.Ordinal);

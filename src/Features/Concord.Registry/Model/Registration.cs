@@ -7,6 +7,9 @@ public sealed record Registration(string Service, string Id)
 {
     public required IReadOnlyList<InstanceEndpoint> Endpoints { get; init; }
 
+    /// <inheritdoc cref="RegistryInstance.Environment"/>
+    public string Environment { get; init; } = "";
+
     public required string Zone { get; init; }
 
     public required string Region { get; init; }

@@ -25,6 +25,9 @@ public sealed record RegistryInstance(
 
     public InstanceState State => Maintenance is null ? Record.State : InstanceState.Maintenance;
 
+    /// <summary>Empty if the instance serves all environments.</summary>
+    public string Environment => Record.Environment ?? "";
+
     public string Reason => Maintenance ?? Record.Reason;
 
     /// <summary>True if the instance did not renew in time.</summary>
@@ -34,6 +37,8 @@ public sealed record RegistryInstance(
     /// True if the instance has expired but still has its former state, because too many instances expired at once.
     /// </summary>
     public bool IsHeld => IsExpired && Record.State is not (InstanceState.Critical or InstanceState.Draining);
+
+    public bool Serves(string environment) => Environment.Length == 0 || Environment == environment;
 
     /// <summary>True if callers see no difference between the two.</summary>
     public bool LooksLike(RegistryInstance other) =>

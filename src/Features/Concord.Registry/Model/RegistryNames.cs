@@ -11,6 +11,18 @@ public static class RegistryNames
     /// </summary>
     public static string Service(string text, string field) => Folded(text, field, "a service", "orders");
 
+    /// <summary>
+    /// Empty means none. As in configurations, "default" is for all environments, and prod and dev have two names.
+    /// </summary>
+    public static string Environment(string text, string field) =>
+        text.ToLowerInvariant() switch
+        {
+            "" or ConfigNames.DefaultEnvironment => "",
+            "production" => "prod",
+            "development" => "dev",
+            _ => Folded(text, field, "an environment", "prod"),
+        };
+
     /// <summary>The beginning of a service name. It may be empty.</summary>
     public static string Prefix(string text, string field)
     {

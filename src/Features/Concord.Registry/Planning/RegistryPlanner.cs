@@ -33,8 +33,13 @@ public static class RegistryPlanner
     )
     {
         var (service, id) = (registration.Service, registration.Id);
-        state.Rights.RequireRegister(service, id);
+        var required = state.Rights.RequireRegister(service, id, registration.Environment);
         var known = state.Instance(service, id);
+        if (known is not null && known.Environment != registration.Environment)
+        {
+            required = [.. required, .. state.RequireRegister(service, id)];
+        }
+
         if (registration.Nonce != 0 && known?.Record.Nonce == registration.Nonce)
         {
             // This may be an abandoned attempt. It must not supersede the one that the client has made since.
@@ -87,6 +92,12 @@ public static class RegistryPlanner
             writes.Add(new PutOperation(key, encoded));
         }
 
+        var newEnvironment = record.Environment is { } named && !state.WasRegistered(service, named) ? named : null;
+        if (newEnvironment is not null)
+        {
+            writes.Add(new PutOperation(RegistryKeys.Environment(newEnvironment, service), default));
+        }
+
         if (registration.NeedsRenewal)
         {
             writes.Add(StreamOwnership.Take(registration, lease));
@@ -101,10 +112,11 @@ public static class RegistryPlanner
                 ? [RegistryPlan.At(key, present?.ModRevision ?? 0)]
                 : [Unchanged(known), StreamOwnership.SameLease(known)],
             writes,
-            RegistryRights.ToRegister(service, id)
+            required
         ) with
         {
             Generation = number,
+            NewEnvironment = newEnvironment,
             IsAboutKnown = known is not null,
             Unchanged = isUnchanged ? known : null,
         };
@@ -142,7 +154,7 @@ public static class RegistryPlanner
         long now
     )
     {
-        state.Rights.RequireRegister(service, id);
+        var required = state.RequireRegister(service, id);
         var known = Require(state.Instance(service, id), service, id, generation);
         var writes = new List<Operation>
         {
@@ -164,7 +176,7 @@ public static class RegistryPlanner
             );
         }
 
-        return Known([Unchanged(known)], writes, RegistryRights.ToRegister(service, id));
+        return Known([Unchanged(known)], writes, required);
     }
 
     /// <summary>
@@ -185,18 +197,18 @@ public static class RegistryPlanner
         bool isOwn = false
     )
     {
-        state.Rights.RequireRegister(service, id);
+        var required = state.RequireRegister(service, id);
         var known = Require(state.Instance(service, id), service, id, generation);
 
         // Without a stream that accepts its reports, an instance reports by a call that names its generation.
         if ((isOwn || generation != 0) && StaysDrained(known.Record, next))
         {
-            return Write(known, known.Record with { Said = next });
+            return Write(known, known.Record with { Said = next, BeforeDrain = null })?.Requiring(required);
         }
 
         // Register must know that the instance was passing before a drain, or it would take that for a recovery. Other
         // states in a call are not noted, because an operator may name the generation too.
-        return Evaluate(known, next, reason, now, isOwn || (generation != 0 && next == InstanceState.Passing));
+        return Evaluate(known, next, reason, now, isOwn || (generation != 0 && next == InstanceState.Passing))?.Requiring(required);
     }
 
     /// <summary>An operator has drained the instance, and this report of the instance does not end that.</summary>
@@ -249,7 +261,7 @@ public static class RegistryPlanner
         long now
     )
     {
-        state.Rights.RequireRegister(service, id);
+        var required = state.RequireRegister(service, id);
         var known = Require(state.Instance(service, id), service, id, generation);
         if (known.Record.Node != node)
         {
@@ -266,7 +278,7 @@ public static class RegistryPlanner
             return null;
         }
 
-        return Evaluate(known, next, reason, now, isFromHost: true);
+        return Evaluate(known, next, reason, now, isFromHost: true)?.Requiring(required);
     }
 
     /// <summary>
@@ -291,14 +303,14 @@ public static class RegistryPlanner
     /// <param name="generation">0: any generation.</param>
     public static RegistryPlan? Deregister(RegistryState state, string service, string id, long generation)
     {
-        state.Rights.RequireRegister(service, id);
+        var required = state.RequireRegister(service, id);
         if (state.Instance(service, id) is not { } known)
         {
             return null;
         }
 
         Require(known, service, id, generation);
-        return Known([Unchanged(known)], Removal(known), RegistryRights.ToRegister(service, id));
+        return Known([Unchanged(known)], Removal(known), required);
     }
 
     /// <summary>
@@ -593,6 +605,7 @@ public static class RegistryPlanner
                 State = next,
                 Reason = reason,
                 StateSinceUnixMs = known.Record.State == next ? known.Record.StateSinceUnixMs : now,
+                BeforeDrain = next == InstanceState.Draining ? Undrained(known.Record) : null,
                 BeforeLoss = null,
                 BeforeForgotten = null,
                 LostRun = null,
@@ -609,6 +622,12 @@ public static class RegistryPlanner
                 [Put(known.Service, known.Id, record)],
                 RegistryRights.ToRegister(known.Service, known.Id)
             );
+
+    /// <summary>Silence and a dead host are not remembered. They are noticed again if they outlast the drain.</summary>
+    private static InstanceState? Undrained(InstanceRecord record) =>
+        record.State == InstanceState.Draining ? record.BeforeDrain
+        : record.IsSilent ? null
+        : record.BeforeLoss ?? record.State;
 
     private static string HostIsDead(InstanceRecord record) =>
         $"its host {record.Node} is dead, say the members that gossip";
@@ -681,6 +700,9 @@ public sealed record RegistryPlan(TransactionOperation Transaction, IReadOnlyLis
     /// <summary>The generation of the registered instance.</summary>
     public long Generation { get; init; }
 
+    /// <summary>The environment in which a registration makes its service known.</summary>
+    public string? NewEnvironment { get; init; }
+
     /// <summary>The instance, if a registration continues it without a change of its record.</summary>
     public RegistryInstance? Unchanged { get; init; }
 
@@ -689,6 +711,8 @@ public sealed record RegistryPlan(TransactionOperation Transaction, IReadOnlyLis
     /// quota: a registry that cannot mark dead instances does more harm than a little more data.
     /// </summary>
     public bool IsAboutKnown { get; init; }
+
+    public RegistryPlan Requiring(IReadOnlyList<RequiredRight> required) => this with { Required = required };
 
     public static RegistryPlan Of(
         IReadOnlyList<Comparison> comparisons,

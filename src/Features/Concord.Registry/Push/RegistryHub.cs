@@ -512,6 +512,11 @@ public sealed class RegistryFollower(
             {
                 services?.Add(RegistryKeys.Tail(change, RegistryKeys.ServicesPrefix));
             }
+            else if (RegistryKeys.IsUnder(change, RegistryKeys.EnvironmentsPrefix))
+            {
+                var (_, service) = RegistryKeys.NameOf(change, RegistryKeys.EnvironmentsPrefix);
+                services?.Add(service);
+            }
             else if (RegistryKeys.IsUnder(change, RegistryKeys.CheckersPrefix))
             {
                 signals.MembershipChanged();

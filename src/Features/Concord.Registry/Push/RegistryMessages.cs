@@ -23,6 +23,7 @@ public static class RegistryMessages
                     Port = one.Port,
                 }),
             },
+            Environment = instance.Environment,
             Zone = instance.Record.Zone,
             Region = instance.Record.Region,
             Version = instance.Record.Version,
@@ -50,6 +51,8 @@ public static class RegistryMessages
             Panic = service.IsPanic,
             PanicPercent = service.PanicPercent,
             Tags = { service.Tags },
+            Environments = { service.Environments },
+            Warning = service.Warning,
         };
 
     public static ZoneSummary Zone(ZoneView zone) =>

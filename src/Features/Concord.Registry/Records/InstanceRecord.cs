@@ -21,6 +21,9 @@ public sealed record InstanceRecord(
 
     public IReadOnlyList<InstanceEndpoint> Endpoints { get; init; } = [];
 
+    /// <summary>Null if the instance serves all environments.</summary>
+    public string? Environment { get; init; }
+
     public string Zone { get; init; } = "";
 
     public string Region { get; init; } = "";
@@ -56,6 +59,9 @@ public sealed record InstanceRecord(
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public InstanceState? BeforeForgotten { get; init; }
+
+    /// <summary>The state to which the end of a drain returns. Null if <see cref="Said"/> is newer.</summary>
+    public InstanceState? BeforeDrain { get; init; }
 
     /// <summary>The state that the instance gets when its host comes back. Null if it does not wait for that.</summary>
     [JsonIgnore]
@@ -96,6 +102,7 @@ public sealed record InstanceRecord(
         new(generation, registration.State, registration.Reason, now, now)
         {
             Endpoints = registration.Endpoints,
+            Environment = registration.Environment.Length > 0 ? registration.Environment : null,
             Zone = registration.Zone,
             Region = registration.Region,
             Version = registration.Version,

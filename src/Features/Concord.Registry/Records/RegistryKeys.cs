@@ -11,6 +11,7 @@ namespace Concord.Registry.Records;
 /// /concord/registry/maintenance/instances/SERVICE/ID   out of service (MaintenanceRecord); outlives the instance
 /// /concord/registry/maintenance/zones/ZONE             all that are in the zone are out of service
 /// /concord/registry/services/SERVICE                   what operators have said about the service (ServiceRecord)
+/// /concord/registry/environments/ENV/SERVICE           empty: the service has had an instance in the environment
 /// /concord/registry/checkers/MEMBER                    empty, on a lease: the member runs health checks
 /// /concord/registry/agents/NODE/USER                   empty, on a lease: an agent runs health checks as this user
 /// </code>
@@ -24,6 +25,7 @@ internal static class RegistryKeys
     public const string InstanceMaintenancePrefix = Prefix + "maintenance/instances/";
     public const string ZoneMaintenancePrefix = Prefix + "maintenance/zones/";
     public const string ServicesPrefix = Prefix + "services/";
+    public const string EnvironmentsPrefix = Prefix + "environments/";
     public const string CheckersPrefix = Prefix + "checkers/";
     public const string AgentsPrefix = Prefix + "agents/";
 
@@ -33,6 +35,8 @@ internal static class RegistryKeys
     public static KeyRange All { get; } = Under(Prefix);
 
     public static KeyRange Zones { get; } = Under(ZoneMaintenancePrefix);
+
+    public static KeyRange Environments { get; } = Under(EnvironmentsPrefix);
 
     public static KeyRange Checkers { get; } = Under(CheckersPrefix);
 
@@ -59,6 +63,9 @@ internal static class RegistryKeys
     public static ReadOnlyMemory<byte> Zone(string zone) => Bytes(ZoneMaintenancePrefix + zone);
 
     public static ReadOnlyMemory<byte> Service(string service) => Bytes(ServicesPrefix + service);
+
+    public static ReadOnlyMemory<byte> Environment(string environment, string service) =>
+        Bytes($"{EnvironmentsPrefix}{environment}/{service}");
 
     public static ReadOnlyMemory<byte> Checker(string member) => Bytes(CheckersPrefix + member);
 

@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Registry.Model;
 using Concord.Registry.Records;
 
@@ -72,6 +73,27 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
         return chosen.Instances;
     }
 
+    /// <summary>True if the service has ever had an instance in the environment.</summary>
+    public bool WasRegistered(string service, string environment) =>
+        Get(RegistryKeys.Environment(environment, service)) is not null;
+
+    /// <summary>
+    /// Requires the permission to change the present instance with this id. If there is none, any environment of the
+    /// service will do: its process must learn that it has to register again.
+    /// </summary>
+    /// <inheritdoc cref="RegistryRights.RequireRegister"/>
+    public IReadOnlyList<RequiredRight> RequireRegister(string service, string id)
+    {
+        string[] environments =
+            rights.MayRegister(service, id) ? []
+            : Instance(service, id) is { } known ? [known.Environment]
+            : [.. EnvironmentsOf(service)];
+
+        // A refusal does not name the environment, because the caller may not be allowed to see the instance.
+        var permitted = Array.Find(environments, one => rights.MayRegister(service, id, one));
+        return rights.RequireRegister(service, id, permitted ?? "");
+    }
+
     public long CountZonesOut() => Count(RegistryKeys.Zones);
 
     public long CountInstances(string service) => Count(RegistryKeys.Instances(service));
@@ -125,6 +147,12 @@ public sealed class RegistryState(KeySpaceView store, RegistryRights rights, lon
 
         return agents;
     }
+
+    private IEnumerable<string> EnvironmentsOf(string service) =>
+        from item in Range(RegistryKeys.Environments)
+        let names = RegistryKeys.Tail(item, RegistryKeys.EnvironmentsPrefix).Split('/')
+        where names[^1] == service
+        select names[0];
 
     private long Count(KeyRange range) =>
         store.Range(new RangeOperation(range) { CountOnly = true, Revision = revision }, out var found)

@@ -72,16 +72,12 @@ public sealed record ResolvedInstances(
 
         // The order of the keys is not that of the names: one service name may be a prefix of another.
         foreach (
-            var (name, instances) in ByService(state.InstancesFor(query))
+            var (name, all) in ByService(state.InstancesFor(query))
                 .OrderBy(static one => one.Service, StringComparer.Ordinal)
         )
         {
-            if (query.Service.Length == 0 && !state.Rights.MaySee(name))
-            {
-                continue;
-            }
-
-            var service = ServiceView.Of(name, instances.Span, state.PanicPercent(name));
+            var (instances, warning) = EnvironmentScope.Of(state, name, all, query.Environment, query.IsStrict);
+            var service = ServiceView.Of(name, instances.Span, state.PanicPercent(name)) with { Warning = warning };
             var before = found.Count;
             foreach (var one in instances.Span)
             {

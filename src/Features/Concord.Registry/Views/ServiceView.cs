@@ -16,16 +16,24 @@ public sealed record ServiceView(
     IReadOnlyList<string> Tags
 )
 {
+    /// <summary>The environments of the instances, in order.</summary>
+    public IReadOnlyList<string> Environments { get; init; } = [];
+
+    /// <inheritdoc cref="EnvironmentScope.Warning"/>
+    public string Warning { get; init; } = "";
+
     public static ServiceView Of(string name, ReadOnlySpan<RegistryInstance> instances, int panicPercent)
     {
         var (healthy, counted, held) = (0, 0, 0);
         var tags = new HashSet<string>(StringComparer.Ordinal);
+        var environments = new HashSet<string>(StringComparer.Ordinal);
         foreach (var one in instances)
         {
             healthy += one.State.IsHealthy() ? 1 : 0;
             counted += one.State.CountsForPanic() ? 1 : 0;
             held += one.IsHeld ? 1 : 0;
             tags.UnionWith(one.Record.Tags);
+            environments.Add(one.Environment);
         }
 
         return new(
@@ -36,7 +44,10 @@ public sealed record ServiceView(
             healthy * 100L < (long)counted * panicPercent,
             panicPercent,
             [.. tags.Order(StringComparer.Ordinal).Take(RegistryLimits.TagsPerService)]
-        );
+        )
+        {
+            Environments = [.. environments.Where(static one => one.Length > 0).Order(StringComparer.Ordinal)],
+        };
     }
 
     public bool LooksLike(ServiceView other) =>
@@ -45,5 +56,7 @@ public sealed record ServiceView(
         && Held == other.Held
         && IsPanic == other.IsPanic
         && PanicPercent == other.PanicPercent
+        && Warning == other.Warning
+        && Environments.SequenceEqual(other.Environments)
         && Tags.SequenceEqual(other.Tags);
 }
