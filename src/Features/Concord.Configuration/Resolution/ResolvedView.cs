@@ -66,7 +66,7 @@ public sealed class ResolvedView
     public IReadOnlyCollection<string> Secrets { get; private init; } = [];
 
     /// <summary>The merged tree, before interpolation.</summary>
-    internal ConfigNode Tree => _tree ?? _stack!.Tree();
+    public ConfigNode Tree => _tree ?? _stack!.Tree();
 
     /// <summary>The layers that other views may hold too. <see cref="HeldBytes"/> includes them.</summary>
     internal IReadOnlyList<FlatLayer> SharedLayers => _stack?.Layers ?? [];

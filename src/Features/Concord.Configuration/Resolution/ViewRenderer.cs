@@ -324,7 +324,7 @@ public sealed class ViewRenderer
                 .Select(static child => (child.Name, child));
 
     /// <summary>A value with a reference is always a text.</summary>
-    private static ScalarKind KindOf(ResolvedSetting setting)
+    public static ScalarKind KindOf(ResolvedSetting setting)
     {
         var kind = setting.Raw.Text == setting.Value ? setting.Raw.Kind : ScalarKind.Text;
         return kind == ScalarKind.Number && !JsonNumber.IsMatch(setting.Value) ? ScalarKind.Text : kind;
