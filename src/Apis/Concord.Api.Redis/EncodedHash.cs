@@ -29,6 +29,7 @@ internal sealed class EncodedHash
     {
         Access = view.Access;
         Version = view.TextVersion;
+        Release = view.Release;
         var output = new ArrayBufferWriter<byte>();
         var writer = new ReplyWriter(output, isVersion3: true);
 
@@ -67,6 +68,8 @@ internal sealed class EncodedHash
 
     /// <summary>Equal versions have equal fields and values.</summary>
     public string Version { get; }
+
+    public long Release { get; }
 
     /// <summary>
     /// The number of this object. Code that remembers something about many hashes stores their numbers, so that the

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -85,6 +86,15 @@ internal sealed class RedisPort(
         using var request = new RequestContext(store.Admission) { Caller = caller };
         var snapshot = reader.For(request).At(view, deadline);
         return [.. snapshot.Applications().SelectMany(one => names.Of(snapshot, snapshot.Published(one)))];
+    }
+
+    /// <summary>Lists a client as an instance. The connections of its pool count as one.</summary>
+    public void NoteRead(RedisSession session, ReadOnlySpan<byte> key, EncodedHash hash)
+    {
+        var id = session.Id;
+        var instance = InstanceIdentity.At(session.Name.Length > 0 ? session.Name : session.Address, "redis");
+        var query = new ConfigQuery(names.Parse(key)!, instance);
+        reader.NoteRead(query, session.Caller?.User ?? "", hash.Version, hash.Release, () => _sessions.ContainsKey(id));
     }
 
     public long NextId() => Interlocked.Increment(ref _lastId);

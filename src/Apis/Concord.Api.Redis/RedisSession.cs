@@ -30,10 +30,16 @@ internal sealed class RedisSession(
     /// </summary>
     public const int BytesAfterCloseMax = 64 << 20;
 
+    /// <summary>A client reads only a few hashes, but each release makes new ones.</summary>
+    private const int ListedMax = 64;
+
     /// <summary>The time between two checks for a compaction while a transaction waits for its client.</summary>
     private static readonly TimeSpan CompactionCheck = TimeSpan.FromMilliseconds(250);
 
     private static readonly WorkDeadline NoDeadline = WorkDeadline.None;
+
+    /// <summary>The numbers of the hashes whose reads are in the list of instances.</summary>
+    private readonly HashSet<long> _listed = [];
 
     /// <summary>The state that a transaction reads. Null outside of a transaction.</summary>
     private KeySpaceView? _pinned;
@@ -309,6 +315,15 @@ internal sealed class RedisSession(
             }
 
             _inUse = hash;
+        }
+
+        if (hash is not null && _listed.Add(hash.Number))
+        {
+            redisPort.NoteRead(this, key, hash);
+            if (_listed.Count > ListedMax)
+            {
+                _listed.Clear();
+            }
         }
 
         return true;

@@ -16,6 +16,9 @@ internal enum ReleaseStatus
 
     /// <summary>It has not reported yet about what the server sent last.</summary>
     Pending,
+
+    /// <summary>It has got settings, and has never reported.</summary>
+    Delivered,
 }
 
 internal sealed record InstanceJson
@@ -81,7 +84,8 @@ internal sealed record InstanceJson
         instance switch
         {
             { RejectedRelease: not null } => ReleaseStatus.Rejected,
-            { Reported: not null } when instance.AppliedVersion == instance.SentVersion => ReleaseStatus.Applied,
+            { Reported: null } => ReleaseStatus.Delivered,
+            _ when instance.AppliedVersion == instance.SentVersion => ReleaseStatus.Applied,
             _ => ReleaseStatus.Pending,
         };
 

@@ -52,7 +52,7 @@ internal sealed class InstancesCommand : CliCommand
         {
             table.Row(
                 Ink.Strong(Visible.Of(instance.Host)),
-                $"{instance.ProcessId}",
+                instance.ProcessId == 0 ? "" : $"{instance.ProcessId}",
                 Visible.Of(InstanceJson.ViewOf(instance.View)),
                 StateOf(instance),
                 Moment.Since(instance.Connected, call.Host.Time),
@@ -72,6 +72,7 @@ internal sealed class InstancesCommand : CliCommand
                     + $"{Visible.Of(instance.Reason)}",
                 Palette.Removed
             ),
+            ReleaseStatus.Delivered => $"delivered {instance.SentRelease}",
             _ => new($"sent {instance.SentRelease}, no report yet", Palette.Changed),
         };
 }

@@ -47,6 +47,9 @@ internal static class RolloutWait
             { Instances: { Pending: > 0 } counts } => $"{counts.Applied} applied, waiting for {counts.Pending}",
             { Reason.Length: > 0 } => rollout.Reason,
             _ when rollout.Steps[rollout.Passed].Started is null => null,
+            { Instances: { Delivered: > 0 } counts } =>
+                $"{counts.Applied} applied, {counts.Delivered} delivered, gates pass, "
+                + $"baked {RolloutReport.Baked(rollout)}",
             _ => $"{rollout.Instances.Applied} applied, gates pass, baked {RolloutReport.Baked(rollout)}",
         };
 }

@@ -65,7 +65,11 @@ public sealed record RolloutProgress
 public sealed record StepProgress(string Name, DateTimeOffset? Started, int Canaries, int Fleet);
 
 /// <summary>The canaries by what they did, and the instances that are still on the stable release.</summary>
-public sealed record RolloutInstances(int Applied, int Pending, int Rejected, int Disconnected, int Stable);
+public sealed record RolloutInstances(int Applied, int Pending, int Rejected, int Disconnected, int Stable)
+{
+    /// <summary>Canaries that have got the release and do not report.</summary>
+    public int Delivered { get; init; }
+}
 
 /// <param name="Findings">The first five.</param>
 public sealed record GateProgress(

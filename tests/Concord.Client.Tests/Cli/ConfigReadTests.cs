@@ -538,7 +538,7 @@ public sealed class ConfigReadTests : CliTests
             INSTANCE  PID  CONFIGURATION        STATE                                               CONNECTED  SERVER
             web-1      11  orders/prod          applied 13                                          2 h        one
             web-2      12  orders/prod@zone=eu  rejected 13, keeps 12: discount must be at most 50  30 s       one
-            web-3      13  orders/prod/limits   sent 13, no report yet                              now        one
+            web-3      13  orders/prod/limits   delivered 13                                        now        one
             """,
             await RunAsync("config", "instances", "orders/prod")
         );

@@ -19,6 +19,7 @@ public static class ConfigsSlice
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<ConfigReader>();
         services.AddSingleton<FleetInstances>();
+        services.AddSingleton<ReportRelay>();
         services.AddHistory();
         services.AddHostedService<ConfigStoreFollower>();
 

@@ -23,6 +23,10 @@ internal static class RestDescription
         ["selector"] =
             "The labels of an overlay, such as zone=eu-1,version=2. Default: the configuration for all instances.",
         ["label"] = "A label of the instance that asks, such as zone=eu-1. May be given several times.",
+        ["values"] = "text (default) gives flat keys with strings. typed gives one nested JSON object.",
+        ["instance"] = "A name that is unique to the process. It needs one to report, and to be a canary.",
+        ["host"] = "The host of the instance, which links it to its registration. Default: its name.",
+        ["pid"] = "The process id of the instance.",
         ["format"] = "The format of the document.",
         ["references"] =
             "What '${…}' in the document means: keep leaves it as it is, for the program that reads the document; "
@@ -153,6 +157,9 @@ internal static class RestDescription
         {
             // A missing description must not break the whole document. A test finds it.
             parameter.Description = Parameters.GetValueOrDefault(parameter.Name!);
+
+            // The generator takes every array for required, but a missing one is empty.
+            parameter.Required &= parameter.Schema?.Type != JsonSchemaType.Array;
             if (parameter is { Name: "format", Schema: OpenApiSchema schema })
             {
                 schema.Enum = [.. FormatsOf(operation).Select(static word => (JsonNode)word)];
@@ -170,10 +177,12 @@ internal static class RestDescription
                 );
                 DescribeRendered(operation);
                 break;
+            case "PollEffective":
+                Redescribe(operation, "from", "The id of the last answer. Without it, the answer comes at once.");
+                Redescribe(operation, "wait", "How long to wait for a change. Default: 25s; at most 300s.");
+                break;
             case "WatchEffective":
-                (
-                    (OpenApiParameter)operation.Parameters!.Single(static parameter => parameter.Name == "from")
-                ).Description = "Resume: the id of the last event. Only what changed since is sent.";
+                Redescribe(operation, "from", "Resume: the id of the last event. Only what changed since is sent.");
                 AddContent(operation, "text/event-stream");
                 AddHeader(operation, "Last-Event-ID", "The same as 'from'; browsers send it when they connect again.");
                 break;
@@ -195,6 +204,9 @@ internal static class RestDescription
         operation.Responses!.Clear();
         inOrder.ForEach(response => operation.Responses.Add(response.Key, response.Value));
     }
+
+    private static void Redescribe(OpenApiOperation operation, string name, string description) =>
+        ((OpenApiParameter)operation.Parameters!.Single(one => one.Name == name)).Description = description;
 
     private static string[] FormatsOf(OpenApiOperation operation) =>
         operation.OperationId == "GetEffective"

@@ -50,6 +50,7 @@ internal static class RolloutMessages
             Instances = new()
             {
                 Applied = rollout.Instances.Applied,
+                Delivered = rollout.Instances.Delivered,
                 Pending = rollout.Instances.Pending,
                 Rejected = rollout.Instances.Rejected,
                 Disconnected = rollout.Instances.Disconnected,

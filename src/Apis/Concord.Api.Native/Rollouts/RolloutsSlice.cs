@@ -4,6 +4,7 @@ using Concord.Admission;
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Rpc;
 using Concord.Checks;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Rollouts;
 using Concord.Store;
 
@@ -44,7 +45,10 @@ public static class RolloutsSlice
                 },
             unknown: EndpointPolicy.User
         );
-        app.Services.GetRequiredService<ICluster>().Answer(app.Services.GetRequiredService<ClusterCensus>().Answer);
+        var census = app.Services.GetRequiredService<ClusterCensus>();
+        var reports = app.Services.GetRequiredService<ReportRelay>();
+        app.Services.GetRequiredService<ICluster>()
+            .Answer(question => ReportRelay.Answers(question) ? reports.Answer(question) : census.Answer(question));
     }
 
     /// <summary>Users name the addresses of gates, so the rules for the targets of health checks apply.</summary>

@@ -36,6 +36,8 @@ public sealed class ConfigHub : IDisposable
         _time = time;
         Resolver = new(new(store.Admission.Budget(MemoryPool.ConfigViews).Open("")));
         CatchUp = new(store, time);
+        Polls = new(time, ended => Remove(ended.Connection));
+        Reads = new(time, _ => Pushes.News.Tell());
         _groups = new(store, Resolver, SignalChanged, (key, reason) => Failed?.Invoke(key, reason));
         _timer = time.CreateTimer(
             static hub => ((ConfigHub)hub!).OnTick(),
@@ -74,6 +76,12 @@ public sealed class ConfigHub : IDisposable
 
     internal CatchUpBreaker CatchUp { get; }
 
+    /// <summary>The answered polls whose instances are expected back.</summary>
+    internal Lingering<ViewSubscription> Polls { get; }
+
+    /// <summary>The instances that read without subscribing.</summary>
+    internal Lingering<ConnectedInstance> Reads { get; }
+
     /// <summary>Gets each view that cannot be resolved, with the reason.</summary>
     internal Action<ViewKey, Exception>? Failed { get; set; }
 
@@ -102,6 +110,12 @@ public sealed class ConfigHub : IDisposable
     /// <summary>Ends a connection; completes when nothing is written to it any more.</summary>
     public Task RemoveAsync(WatchConnection connection)
     {
+        Remove(connection);
+        return connection.Completion;
+    }
+
+    internal void Remove(WatchConnection connection)
+    {
         lock (_lock)
         {
             _connections.Remove(connection);
@@ -111,7 +125,6 @@ public sealed class ConfigHub : IDisposable
         _groups.Leave(connection);
         Pushes.News.Tell();
         connection.Close();
-        return connection.Completion;
     }
 
     public void Signal(WatchConnection connection)
@@ -122,13 +135,12 @@ public sealed class ConfigHub : IDisposable
         }
     }
 
-    /// <summary>The subscriptions of instances that have identified themselves, in no order.</summary>
+    /// <summary>The subscriptions, in no order. Null is any application or environment.</summary>
     public IEnumerable<ViewSubscription> Find(string? application, string? environment) =>
         Connections(static _ => true)
             .SelectMany(static connection => connection.Subscriptions)
             .Where(one =>
-                one.Instance is not null
-                && (application is null || one.Key.Application == application)
+                (application is null || one.Key.Application == application)
                 && (
                     environment is null
                     || one.Key.Environment == environment
@@ -219,6 +231,8 @@ public sealed class ConfigHub : IDisposable
     private void OnTick()
     {
         CatchUp.Tick();
+        Polls.Expire();
+        Reads.Expire();
         WatchEvent.Heartbeat? heartbeat = null;
         var now = _time.GetTimestamp();
         foreach (var connection in Connections(IsQuiet))

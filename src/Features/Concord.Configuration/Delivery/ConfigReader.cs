@@ -26,6 +26,8 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
 
     private const string SubscribeField = "subscribe.view";
 
+    private static readonly TimeSpan ReadListedFor = TimeSpan.FromMinutes(5);
+
     /// <summary>For background work that follows all configurations. It is not filtered by rights.</summary>
     public ConfigFeed Feed => new(store);
 
@@ -130,32 +132,47 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     }
 
     /// <summary>
-    /// A long poll: returns the view as soon as its version differs from the known one. It is a subscription for one
-    /// event, with the errors of <see cref="SubscribeAsync"/>, and holds no permit while it waits.
+    /// A long poll: returns the view as soon as its version differs from the known one, and otherwise after the wait or
+    /// when its rollout completes. It has the errors of <see cref="SubscribeAsync"/>, and holds no permit while it
+    /// waits. The instance of the query is listed, and can be a canary.
     /// </summary>
-    public async Task<ResolvedView> WaitForChangeAsync(
-        ConfigQuery query,
-        ResumePoint known,
-        CancellationToken cancellation
-    )
+    public async Task<ResolvedView> PollAsync(ConfigQuery query, Poll poll, CancellationToken cancellation) =>
+        (await PollEventAsync(query, poll, cancellation)).View;
+
+    /// <summary>As <see cref="PollAsync"/>, with the encodings that all subscribers of the view share.</summary>
+    public Task<WatchEvent.Full> PollEventAsync(ConfigQuery query, Poll poll, CancellationToken cancellation) =>
+        new LongPoll(this, store, hub, query, poll).RunAsync(cancellation);
+
+    /// <summary>As <see cref="PollAsync"/>, without a time limit.</summary>
+    public Task<ResolvedView> WaitForChangeAsync(ConfigQuery query, ResumePoint known, CancellationToken cancellation) =>
+        PollAsync(query, new(known, Timeout.InfiniteTimeSpan), cancellation);
+
+    /// <summary>
+    /// Lists the instance of a query for some minutes after it has read a view. It is never chosen as a canary, because
+    /// it may not read again.
+    /// </summary>
+    public void NoteRead(ConfigQuery query, ResolvedView view) => NoteRead(query, store.User, view.Version, view.Release);
+
+    /// <summary>The same, for a protocol that checks rights itself.</summary>
+    /// <param name="isConnected">The instance stays listed while this is true.</param>
+    public void NoteRead(ConfigQuery query, string user, string version, long release, Func<bool>? isConnected = null)
     {
-        var waiter = new ChangeWaiter(known.Version);
-        hub.Add(waiter);
-        try
+        if (query.Instance is not { } instance)
         {
-            await SubscribeAsync(waiter, 0, query, known, cancellation);
-            await waiter.Completion.WaitAsync(cancellation);
-            return waiter.Changed
-                ?? throw (
-                    waiter.LacksMemory
-                        ? ViewMemory.NoRoom()
-                        : new StoreException(StoreFailure.Stopped, "The server is stopping; use another member.")
-                );
+            return;
         }
-        finally
+
+        var now = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var status = new InstanceStatus(instance, query.Key, version, release, "", 0, 0, "", 0)
         {
-            await hub.RemoveAsync(waiter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+            User = user,
+            PolledUntilUnixMs = now,
+        };
+        var key = new SubscriberKey(user, instance.Id, query.Key);
+        var since = hub.Reads.Find(key)?.ConnectedUnixMs ?? now;
+        var read = new ConnectedInstance(status, query.Key.Labels, since, 0, store.MemberName());
+        hub.Reads.Keep(key, read, read.AnswerBytes, ReadListedFor, isConnected);
+        hub.Pushes.News.Tell();
     }
 
     /// <summary>Begins to follow a view. The first event is being sent when this completes.</summary>
@@ -209,7 +226,7 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         bool IsBehindClient() => isNewest == false && known.Revision > before.Revision;
 
         ViewSubscription Join(CachedView view) =>
-            IsBehindClient() && view.Delivered.Version != known.Version
+            IsBehindClient() && query.VersionOf(view.Delivered) != known.Version
                 ? throw StoreFailures.BehindClient()
                 : hub.Join(connection, number, query, known.Version, view, store);
     }

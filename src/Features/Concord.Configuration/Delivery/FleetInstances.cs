@@ -60,8 +60,9 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         var (room, bytes) = (ProcessLimits.MemoryBytes / 8, 0L);
         var member = store.MemberName();
         var own = hub.Instances(store, null, null)
-            .Take(ToldMax)
             .Select(one => ConnectedInstance.Of(one, member, null))
+            .Concat(hub.Reads.All())
+            .Take(ToldMax)
             .TakeWhile(one => (room -= one.AnswerBytes) >= 0)
             .Select(Messages.Instance)
             .TakeWhile(one => (bytes += one.CalculateSize()) <= ToldBytesMax);
@@ -90,7 +91,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             var wanted =
                 application is null || environment is null ? environment : state.Spelled(application, environment);
             var visible = others
-                .Instances.Where(one =>
+                .Instances.Concat(hub.Reads.All()).Where(one =>
                     IsOf(one.Status.View, application, wanted)
                     && state.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
                 )
@@ -115,7 +116,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
                             one.Server
                         ))
                 );
-            return (First(own.Concat(told), page ?? Page.All, asker.Context), others.Silent);
+            return (First(Merge(own.Concat(told)), page ?? Page.All, asker.Context), others.Silent);
         }
     }
 
@@ -126,9 +127,8 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     {
         var silent = (await OthersAsync()).Silent;
         var views = new Lazy<ILookup<string, (ViewKey View, Labels Labels)>>(() =>
-            hub.Find(null, null)
-                .Select(static one => (View: one.Key, one.Labels))
-                .Concat(_last!.Instances.Select(static one => (one.Status.View, one.Labels)))
+            Merge(hub.Find(null, null).Select(static one => ConnectedInstance.Of(one, "", null)).Concat(hub.Reads.All()).Concat(_last!.Instances))
+                .Select(static one => (one.Status.View, one.Labels))
                 .ToLookup(static one => one.View.Application)
         );
         return new(application => views.Value[application].Select(static one => one.View.With(one.Labels)), silent);
@@ -185,6 +185,32 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         {
             FixedReleases = releases,
         };
+    }
+
+    /// <summary>The polls of an instance may have reached several members. The last one counts.</summary>
+    private static IEnumerable<ConnectedInstance> Merge(IEnumerable<ConnectedInstance> all)
+    {
+        var polls = new Dictionary<SubscriberKey, ConnectedInstance>();
+        foreach (var one in all)
+        {
+            var status = one.Status;
+            if (status.PolledUntilUnixMs == 0)
+            {
+                yield return one;
+                continue;
+            }
+
+            var key = new SubscriberKey(status.User, status.Instance.Id, status.View.WithStaged(0).With(one.Labels));
+            if (!polls.TryGetValue(key, out var other) || other.Status.PolledUntilUnixMs < status.PolledUntilUnixMs)
+            {
+                polls[key] = one;
+            }
+        }
+
+        foreach (var one in polls.Values)
+        {
+            yield return one;
+        }
     }
 
     /// <summary>

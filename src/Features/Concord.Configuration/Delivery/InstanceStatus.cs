@@ -30,21 +30,25 @@ public sealed record InstanceStatus(
     /// <summary>The user that the instance has signed in as.</summary>
     public string User { get; init; } = "";
 
+    /// <summary>When its last poll or read has ended, or will end. 0 for a stream.</summary>
+    public long PolledUntilUnixMs { get; init; }
+
     /// <param name="rights">The rights of the caller; null may see everything.</param>
     public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
         var current = subscription.Group.Published.View;
+        var version = subscription.Query.VersionOf(current);
         var report = subscription.Report;
         var sent = subscription.SentVersion ?? "";
         var last = subscription.LastApplied;
         var status = new InstanceStatus(
-            subscription.Instance!,
+            subscription.Instance,
             subscription.Key,
             sent,
-            sent == current.Version ? current.Release : subscription.SentRelease,
+            sent == version ? current.Release : subscription.SentRelease,
             last?.Version ?? "",
             last is null ? 0
-                : last.Version == current.Version ? current.Release
+                : last.Version == version ? current.Release
                 : last.Release,
             report is { Applied: false } ? report.Release : 0,
             report is { Applied: false } ? report.Reason : "",
@@ -52,6 +56,7 @@ public sealed record InstanceStatus(
         )
         {
             User = subscription.User,
+            PolledUntilUnixMs = (subscription.Connection as PollConnection)?.UntilUnixMs ?? 0,
         };
         return rights is null || current.Layers.Access.IsGrantedTo(rights) ? status : status.WithoutContent(rights);
     }

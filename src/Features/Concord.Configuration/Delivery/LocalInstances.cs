@@ -7,10 +7,7 @@ namespace Concord.Configuration.Delivery;
 /// <summary>Lists the clients of this member that a caller may see.</summary>
 public static class LocalInstances
 {
-    /// <summary>
-    /// The subscriptions of instances that have identified themselves, in no order. Null is any application or
-    /// environment.
-    /// </summary>
+    /// <summary>The subscriptions, in no order. Null is any application or environment.</summary>
     /// <exception cref="ConfigException">There is none, and no such application or environment either.</exception>
     public static IReadOnlyList<ViewSubscription> Instances(
         this ConfigHub hub,

@@ -256,6 +256,7 @@ public static class Messages
             Server = instance.Server,
             Subscription = instance.Number,
             User = status.User,
+            PolledUntilUnixMs = status.PolledUntilUnixMs,
         };
     }
 
@@ -277,6 +278,7 @@ public static class Messages
             )
             {
                 User = entry.User,
+                PolledUntilUnixMs = entry.PolledUntilUnixMs,
             },
             labels,
             entry.ConnectedUnixMs,

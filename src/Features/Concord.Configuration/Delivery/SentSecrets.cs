@@ -9,10 +9,12 @@ namespace Concord.Configuration.Delivery;
 /// </summary>
 internal sealed class SentSecrets
 {
+    public const string HiddenReason = "(hidden: it may quote a secret of an earlier release)";
+
     private volatile Sent _last = new("", []);
     private IReadOnlyCollection<string> _applied = [];
 
-    public void Add(ResolvedView view) => _last = new(view.Version, view.Secrets);
+    public void Add(string version, ResolvedView view) => _last = new(version, view.Secrets);
 
     public ApplyReport Redact(ApplyReport report)
     {
@@ -24,7 +26,7 @@ internal sealed class SentSecrets
                 {
                     Reason = SecretRedaction.Of(report.Reason, secrets.Concat(_applied)),
                 }
-            : report with { Reason = "(hidden: it may quote a secret of an earlier release)" };
+            : report with { Reason = HiddenReason };
     }
 
     private sealed record Sent(string Version, IReadOnlyCollection<string> Secrets);

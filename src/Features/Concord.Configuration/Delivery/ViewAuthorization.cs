@@ -19,6 +19,8 @@ public sealed class ViewAuthorization(ConfigStore store)
 
     public string User => store.User;
 
+    public string Address => store.Context?.Address ?? "";
+
     /// <summary>The reason if the subscriber may not see the view; otherwise null.</summary>
     public ConfigError? Refusal(ResolvedView view)
     {

@@ -217,14 +217,8 @@ internal sealed class ViewGroups(
             part.ForEach(one => one.Group = to);
         }
 
-        if (
-            to.Published.Version != from.Published.Version
-            || to.Published.View.IsStaged != from.Published.View.IsStaged
-        )
-        {
-            changed(part);
-        }
-
+        var (before, after) = (from.Published.View, to.Published.View);
+        changed(part.FindAll(one => before.IsStaged != after.IsStaged || one.Query.VersionOf(before) != one.Query.VersionOf(after)));
         _ = RefreshIfOutdatedAsync(to);
     }
 

@@ -45,7 +45,9 @@ public sealed class ViewSubscription(
 
     public Labels Labels => query.Key.Labels;
 
-    public InstanceIdentity? Instance => query.Instance;
+    /// <summary>How it is listed. Without a name of its own, it cannot be recognized when it connects again.</summary>
+    public InstanceIdentity Instance { get; } =
+        query.Instance ?? new($"unnamed-{Random.Shared.NextInt64():x}", authorization.Address, 0, connection.Protocol);
 
     /// <summary>The key of the shared view, which has only the labels that matter.</summary>
     public ViewKey Key => Group.Key;
@@ -55,11 +57,11 @@ public sealed class ViewSubscription(
         EmptyBytes
         + (LabelBytes * Labels.Count)
         + (sizeof(char) * ((2L * Labels.Text.Length) + (_sentVersion?.Length ?? 0)))
-        + (Instance is null ? 0 : sizeof(char) * (Instance.Id.Length + Instance.Host.Length + Instance.Client.Length))
+        + (sizeof(char) * (Instance.Id.Length + Instance.Host.Length + Instance.Client.Length))
         + BytesOf(_report)
         + BytesOf(_lastApplied);
 
-    public long ConnectedUnixMs => connectedUnixMs;
+    public long ConnectedUnixMs { get; internal set; } = connectedUnixMs;
 
     /// <summary>The group of its present view. Each release in its scopes moves it to another one.</summary>
     internal ViewGroup Group
@@ -101,16 +103,25 @@ public sealed class ViewSubscription(
     /// <summary>The time since when the sent change had waited. 0 if it was the first answer.</summary>
     public long TakeChanged() => Interlocked.Exchange(ref _changed, 0);
 
-    public void Take(ApplyReport report)
+    public void Take(ApplyReport report) => Connection.Told(Keep(report));
+
+    /// <summary>Takes a report that may be about what another connection has sent.</summary>
+    /// <param name="before">The last report of the instance. Its repetition is not counted.</param>
+    internal void Take(InstanceReport report, ApplyReport? before)
     {
-        report = _secrets?.Redact(report) ?? report;
-        _report = report;
-        if (report.Applied)
+        var sent = _sentVersion ?? "";
+        _lastApplied = report.Applied is { } applied ? AsSent(applied) : _lastApplied;
+        var last = Keep(AsSent((report.Rejected ?? report.Applied)!));
+        if ((last.Version, last.Applied) != (before?.Version, before?.Applied))
         {
-            _lastApplied = report;
+            Connection.Told(last);
         }
 
-        Connection.Told(report);
+        // Clients of text protocols know only the short version.
+        ApplyReport AsSent(ApplyReport one) =>
+            one.Version == ResolvedView.TextOf(sent)
+                ? one with { Version = sent }
+                : one with { Reason = one.Reason.Length == 0 ? "" : SentSecrets.HiddenReason };
     }
 
     /// <summary>The event to send now, or null. Called by the one writer of the connection.</summary>
@@ -128,19 +139,21 @@ public sealed class ViewSubscription(
             return new WatchEvent.Refusal(refusal);
         }
 
-        if (_isAnswered && _sentVersion == published.Version && _sentStaged == published.View.IsStaged)
+        var version = query.VersionOf(published.View);
+        if (_isAnswered && _sentVersion == version && _sentStaged == published.View.IsStaged)
         {
             return null;
         }
 
         if (_secrets is not null || published.View.Secrets.Count > 0)
         {
-            (_secrets ??= new()).Add(published.View);
+            (_secrets ??= new()).Add(version, published.View);
         }
 
-        var next = published.From(_sentVersion);
+        // A delta has flat keys without types, and a poll is answered with all settings.
+        var next = published.From(query.IsTyped || connection is PollConnection ? null : _sentVersion);
         _isAnswered = true;
-        _sentVersion = published.Version;
+        _sentVersion = version;
         _sentStaged = published.View.IsStaged;
         SentRelease = published.View.Release;
         return next;
@@ -149,6 +162,18 @@ public sealed class ViewSubscription(
     /// <summary>A heartbeat must not claim a change that is still being resolved.</summary>
     internal WatchEvent.Heartbeat Heartbeat(WatchEvent.Heartbeat shared) =>
         Group is { Refresh: not null } behind ? new(behind.View.Version.VerifiedAt) : shared;
+
+    private ApplyReport Keep(ApplyReport report)
+    {
+        report = _secrets?.Redact(report) ?? report;
+        _report = report;
+        if (report.Applied)
+        {
+            _lastApplied = report;
+        }
+
+        return report;
+    }
 
     private static long BytesOf(ApplyReport? report) =>
         report is null ? 0 : sizeof(char) * (report.Version.Length + report.Reason.Length);

@@ -31,6 +31,15 @@ public abstract class WatchConnection
     /// <summary>It was closed because there was no memory or time for a change of one of its views.</summary>
     public bool LacksMemory { get; private set; }
 
+    /// <summary>Stands for the client of a subscriber that does not describe itself.</summary>
+    public virtual string Protocol => "unknown";
+
+    /// <summary>
+    /// Every service reports on this connection. A subscriber without a report is still starting, or is a person who
+    /// watches, so it cannot be a canary.
+    /// </summary>
+    public virtual bool CarriesReports => false;
+
     public IReadOnlyList<ViewSubscription> Subscriptions => _subscriptions;
 
     /// <summary>When something was written last, as a timestamp of the hub's clock.</summary>

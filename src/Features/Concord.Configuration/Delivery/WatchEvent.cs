@@ -13,6 +13,7 @@ public abstract class WatchEvent
     private readonly Lock _encoding = new();
     private byte[]? _proto;
     private byte[]? _text;
+    private byte[]? _typed;
 
     /// <summary>
     /// The <c>event</c> field of a WatchConfigResponse, with its tag, without the subscription's number.
@@ -21,6 +22,9 @@ public abstract class WatchEvent
 
     /// <summary>The whole server-sent event.</summary>
     public ReadOnlyMemory<byte> ServerSent => Volatile.Read(ref _text) ?? Once(ref _text, WatchEventText.Encode);
+
+    /// <summary>The same, with the settings of a view as one typed JSON object.</summary>
+    public ReadOnlyMemory<byte> Typed => Volatile.Read(ref _typed) ?? Once(ref _typed, WatchEventText.EncodeTyped);
 
     private byte[] Once(ref byte[]? bytes, Func<WatchEvent, byte[]> encode)
     {

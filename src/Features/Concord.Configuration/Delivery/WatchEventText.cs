@@ -15,11 +15,19 @@ namespace Concord.Configuration.Delivery;
 /// </summary>
 public static class WatchEventText
 {
+    public static byte[] Encode(WatchEvent next) => Encode(next, isTyped: false);
+
+    public static byte[] EncodeTyped(WatchEvent next) => Encode(next, isTyped: true);
+
+    /// <summary>The JSON of an encoded event, after its opening brace.</summary>
+    public static ReadOnlyMemory<byte> MembersOf(ReadOnlyMemory<byte> encoded) =>
+        encoded[(encoded.Span.IndexOf((byte)'{') + 1)..^1];
+
     /// <summary>
     /// The event is measured first. Escapes can make it six times as large as its view, a growing buffer would take
     /// three times that, and the events of several views are made at the same time.
     /// </summary>
-    public static byte[] Encode(WatchEvent next)
+    private static byte[] Encode(WatchEvent next, bool isTyped)
     {
         if (next is WatchEvent.Heartbeat heartbeat)
         {
@@ -27,16 +35,20 @@ public static class WatchEventText
         }
 
         var measured = new Parts(null);
-        Encode(next, measured);
+        Encode(next, isTyped, measured);
         var bytes = new byte[measured.Length];
-        Encode(next, new Parts(bytes));
+        Encode(next, isTyped, new Parts(bytes));
         return bytes;
     }
 
-    private static void Encode(WatchEvent next, IBufferWriter<byte> buffer)
+    private static void Encode(WatchEvent next, bool isTyped, IBufferWriter<byte> buffer)
     {
         switch (next)
         {
+            case WatchEvent.Full full when isTyped:
+                Begin(buffer, "view", new(full.StoreRevision, full.View.TypedVersion));
+                Write(buffer, json => TypedView(json, full.View));
+                break;
             case WatchEvent.Full full:
                 Begin(buffer, "view", new(full.StoreRevision, full.View.Version));
                 Write(buffer, json => View(json, full.View));
@@ -89,7 +101,7 @@ public static class WatchEventText
 
     private static void View(Utf8JsonWriter json, ResolvedView view)
     {
-        Head(json, view);
+        Head(json, view, view.TextVersion);
         json.WriteStartObject("settings");
         foreach (var setting in view.Settings)
         {
@@ -101,10 +113,19 @@ public static class WatchEventText
         Texts(json, "problems", view.ProblemTexts());
     }
 
+    private static void TypedView(Utf8JsonWriter json, ResolvedView view)
+    {
+        Head(json, view, view.TypedVersion);
+        json.WriteStartObject("settings");
+        ViewRenderer.WriteMembers(json, view);
+        json.WriteEndObject();
+        Texts(json, "problems", view.ProblemTexts());
+    }
+
     private static void Delta(Utf8JsonWriter json, WatchEvent.Delta delta)
     {
         json.WriteString("fromVersion", ResolvedView.TextOf(delta.FromVersion));
-        Head(json, delta.View);
+        Head(json, delta.View, delta.View.TextVersion);
         json.WriteStartObject("set");
         foreach (var setting in delta.Changes.Set)
         {
@@ -117,11 +138,15 @@ public static class WatchEventText
         Texts(json, "problems", delta.View.ProblemTexts());
     }
 
-    private static void Head(Utf8JsonWriter json, ResolvedView view)
+    private static void Head(Utf8JsonWriter json, ResolvedView view, string version)
     {
-        json.WriteString("version", view.TextVersion);
+        json.WriteString("version", version);
         json.WriteNumber("release", view.Release);
         json.WriteNumber("revision", view.Revision);
+        if (view.IsStaged)
+        {
+            json.WriteBoolean("staged", true);
+        }
     }
 
     private static void Nulls(Utf8JsonWriter json, IEnumerable<ResolvedSetting> settings) =>

@@ -80,7 +80,11 @@ public sealed record Rollout(
 public sealed record BegunStep(long StartedUnixMs, int Canaries, int Fleet);
 
 /// <summary>The canaries by what they did, and the instances that are still on the stable release.</summary>
-public sealed record InstanceCounts(int Applied, int Pending, int Rejected, int Disconnected, int Stable);
+public sealed record InstanceCounts(int Applied, int Pending, int Rejected, int Disconnected, int Stable)
+{
+    /// <summary>Canaries that have got the release and do not report.</summary>
+    public int Delivered { get; init; }
+}
 
 /// <param name="Summary">The value and the limit in words.</param>
 public sealed record GateReading(string Name, GateVerdict Verdict, double? Value, double Limit, string Summary)

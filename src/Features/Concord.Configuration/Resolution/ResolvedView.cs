@@ -106,6 +106,9 @@ public sealed class ResolvedView
     /// </summary>
     public string TextVersion => TextOf(Version);
 
+    /// <summary>The version for programs that also see types. It has the length of <see cref="TextVersion"/>.</summary>
+    public string TypedVersion => field ??= ViewRenderer.TypedVersion(this);
+
     /// <summary>So many of the first problems do not depend on how references are filled in.</summary>
     private int ProblemsOfMerge { get; init; }
 

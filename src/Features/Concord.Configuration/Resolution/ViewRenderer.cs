@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -54,6 +55,26 @@ public sealed class ViewRenderer
                 ),
             }
         );
+    }
+
+    /// <summary>Writes the settings as the members of an open JSON object, nested and with their types.</summary>
+    internal static void WriteMembers(Utf8JsonWriter json, ResolvedView view) =>
+        new ViewRenderer(view.Settings).JsonMembers(json, view.Tree, null);
+
+    /// <summary>Hashes the version and the shape. Texts are left out, because they may be secrets.</summary>
+    internal static string TypedVersion(ResolvedView view)
+    {
+        var shapes = view.Settings.Select(static one => KindOf(one) == ScalarKind.Text ? new(one.Key, "", one.Raw with { Kind = ScalarKind.Text }) : one);
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(buffer))
+        {
+            json.WriteStartObject();
+            json.WriteString("", view.Version);
+            new ViewRenderer(shapes).JsonMembers(json, view.Tree, null);
+            json.WriteEndObject();
+        }
+
+        return Convert.ToHexStringLower(SHA256.HashData(buffer.WrittenSpan))[..SettingList.TextVersionDigits];
     }
 
     /// <summary>The length that the document may have, without the few signs around each setting.</summary>

@@ -85,12 +85,13 @@ public sealed class ClusterCensus(ConfigStore store, ConfigHub hub, ICluster clu
         return new(merged, silent);
     }
 
-    /// <summary>An instance that has moved may still have a dead connection, which never answers.</summary>
+    /// <summary>An instance that has moved may still have a dead connection or an old poll at another member.</summary>
     private static List<Subscriber> Merge(List<MemberList> lists) =>
         [
             .. lists
                 .SelectMany(static list => list.Subscribers!)
-                .OrderByDescending(static one => (one.Uptake is Uptake.Applied or Uptake.Rejected, one.Uptake))
+                .OrderByDescending(static one => one.Uptake is Uptake.Applied or Uptake.Rejected)
+                .ThenByDescending(static one => (one.Reports, one.Uptake == Uptake.Delivered, one.Uptake))
                 .DistinctBy(static one => one.Id),
         ];
 

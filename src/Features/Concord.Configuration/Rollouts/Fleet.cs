@@ -6,10 +6,13 @@ namespace Concord.Configuration.Rollouts;
 /// <summary>What a subscriber has done with a release. Of two views of an instance, the later value counts.</summary>
 internal enum Uptake
 {
-    /// <summary>It has never reported anything, so it cannot be a canary.</summary>
+    /// <summary>It has no name, or has not begun to report yet, so it cannot be a canary.</summary>
     Unreported,
     Superseded,
     Applied,
+
+    /// <summary>The release was sent to an instance that does not report.</summary>
+    Delivered,
     Pending,
     Rejected,
 }
@@ -18,6 +21,8 @@ internal enum Uptake
 internal sealed record Subscriber(string Id, string Host, string Application, string Labels, Uptake Uptake)
 {
     public Finding? Rejection { get; init; }
+
+    public bool Reports { get; init; }
 }
 
 /// <summary>An instance in the registry.</summary>
@@ -55,7 +60,9 @@ internal sealed class Fleet
         (Canaries, Rest) = ([.. isChosen[true]], [.. isChosen[false]]);
         var applied = Canaries.Count(static one => one.Uptake == Uptake.Applied);
         var rejected = Canaries.Count(static one => one.Uptake == Uptake.Rejected);
-        Counts = new(applied, Canaries.Count - applied - rejected, rejected, chosen.Count - Canaries.Count, Rest.Count);
+        var delivered = Canaries.Count(static one => one.Uptake == Uptake.Delivered);
+        var pending = Canaries.Count - applied - rejected - delivered;
+        Counts = new(applied, pending, rejected, chosen.Count - Canaries.Count, Rest.Count) { Delivered = delivered };
     }
 
     public CanarySet Chosen { get; }
@@ -92,15 +99,16 @@ internal sealed class Fleet
     public IEnumerable<RegisteredInstance> RegistrationsOf(IEnumerable<Subscriber> subscribers) =>
         subscribers.Select(static one => one.Host).Distinct().SelectMany(host => _byHost[host]).Distinct();
 
-    /// <summary>The canaries after a step has begun. Null if the step matches no instance that reports.</summary>
+    /// <summary>The canaries after a step has begun. Null if the step matches no instance.</summary>
     public CanarySet? Choose(RolloutStep step)
     {
         var matching = Subscribers.Where(one => one.Uptake != Uptake.Unreported && Matches(step, one)).ToList();
         var count = step is RolloutStep.Share share ? ((matching.Count * share.Percent) + 99) / 100 : matching.Count;
 
-        // Healthy instances come first, because the health gate learns nothing from the others.
+        // Instances that report and are healthy come first, because the gates learn less from the others.
         var ordered = matching
             .OrderByDescending(one => Chosen.Contains(KeyOf(one)))
+            .ThenByDescending(static one => one.Reports)
             .ThenByDescending(one => _byHost[one.Host].Any(static registered => registered.IsHealthy))
             .ThenBy(KeyOf);
         return count == 0 ? null : Chosen.With(ordered.Take(count).Select(KeyOf));

@@ -23,7 +23,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
     private Task _outdated = Task.CompletedTask;
 
     // Only the one running scan uses these.
-    private Dictionary<ViewKey, bool> _changes = [];
+    private Dictionary<ConfigQuery, bool> _changes = [];
     private MemberList _last = new(Random.Shared.NextInt64(), []);
 
     public Task<MemberList> ListAsync()
@@ -47,7 +47,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             .Items.Select(static item => item.ConfigPath)
             .ToList();
         var scopes = paths.Select(static path => new Scope(path.Application, path.Environment)).ToHashSet();
-        var changes = new Dictionary<ViewKey, bool>();
+        var changes = new Dictionary<ConfigQuery, bool>();
         var found = new List<Subscriber>();
         foreach (var group in hub.Find(null, null).GroupBy(static one => one.Group))
         {
@@ -60,10 +60,10 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             var after = At(group.Key.Key, release);
             var asked = paths.SelectMany(static path => path.Selector.Items).Select(static one => (one.Key, one.Value));
             HashSet<(string, string)> labels = [.. ViewLayers.Of(state, after).AskedLabels, .. asked];
-            foreach (var part in group.GroupBy(one => one.Labels.Only(labels)))
+            foreach (var part in group.GroupBy(one => (Labels: one.Labels.Only(labels), one.Query.IsTyped)))
             {
-                var key = after.With(part.Key);
-                if (changes[key] = _changes.TryGetValue(key, out var known) ? known : Changes(state, key))
+                var query = new ConfigQuery(after.With(part.Key.Labels)) { IsTyped = part.Key.IsTyped };
+                if (changes[query] = _changes.TryGetValue(query, out var known) ? known : Changes(state, query))
                 {
                     found.AddRange(part.Select(Describe));
                 }
@@ -76,8 +76,9 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
     }
 
     /// <summary>An instance that overrides the changed keys would pass every gate without testing anything.</summary>
-    private bool Changes(ConfigState state, ViewKey after)
+    private bool Changes(ConfigState state, ConfigQuery query)
     {
+        var after = query.Key;
         try
         {
             return ViewLayers.Of(state, after).Release == release
@@ -89,23 +90,26 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             return true;
         }
 
-        string VersionOf(ViewKey key) => hub.Resolver.Resolve(state, new(state, new(key))).Delivered.Version;
+        string VersionOf(ViewKey key) => query.VersionOf(hub.Resolver.Resolve(state, new(state, new(key))).Delivered);
     }
 
     private Subscriber Describe(ViewSubscription one)
     {
-        var (view, report, instance) = (one.Group.Published.View, one.Report, one.Instance!);
+        var (view, report, instance) = (one.Group.Published.View, one.Report, one.Instance);
+        var (hasRelease, version) = (view.Release == release, one.Query.VersionOf(view));
         var (uptake, reason) = report switch
         {
             { Applied: false } when report.Release == release => (Uptake.Rejected, report.Reason),
             _ when view.Release > release => (Uptake.Superseded, null),
-            _ when one.IsRefused && view.Release == release => (Uptake.Rejected, "Its user may not read the settings."),
-            null => (Uptake.Unreported, null),
-            { Applied: true } when view.Release == release && report.Version == view.Version => (Uptake.Applied, null),
+            _ when one.IsRefused && hasRelease => (Uptake.Rejected, "Its user may not read the settings."),
+            null when one.Query.Instance is null || one.Connection.CarriesReports => (Uptake.Unreported, null),
+            null when hasRelease && one.SentVersion == version => (Uptake.Delivered, null),
+            { Applied: true } when hasRelease && report.Version == version => (Uptake.Applied, null),
             _ => (Uptake.Pending, (string?)null),
         };
         return new(instance.Id, instance.Host, view.Key.Application, one.Labels.Text, uptake)
         {
+            Reports = report is not null,
             Rejection = reason is null
                 ? null
                 : new(instance.Id, reason, [.. view.Layers.Layers.Select(static layer => layer.Head.Path.Text)]),

@@ -79,7 +79,7 @@ public sealed class ReleaseOutcomes(
             Math.Max(stored.Applied, counts.GetValueOrDefault(Uptake.Applied)),
             Math.Max(stored.Rejected, counts.GetValueOrDefault(Uptake.Rejected)),
             counts.GetValueOrDefault(Uptake.Pending),
-            counts.GetValueOrDefault(Uptake.Unreported),
+            counts.GetValueOrDefault(Uptake.Unreported) + counts.GetValueOrDefault(Uptake.Delivered),
             counts.GetValueOrDefault(Uptake.Superseded),
             [.. reasons.DistinctBy(static one => one.Instance).Take(Finding.KeptMax)],
             live.Silent

@@ -67,7 +67,7 @@ internal sealed class RolloutObserver(
             _readings = await answered;
         }
 
-        if (_asking is null && nowMs >= _askAtMs && fleet.Counts is { Applied: > 0, Pending: 0 })
+        if (_asking is null && nowMs >= _askAtMs && fleet.Counts is { Pending: 0 } and ({ Applied: > 0 } or { Delivered: > 0 }))
         {
             _askAtMs = nowMs + Math.Clamp(rollout.Plan.BakeMs / 10, 500, 15_000);
             _asking = gates.MeasureAsync(rollout, fleet, cancellation);

@@ -33,6 +33,7 @@ public enum ConfigErrorCode
     Frozen,
     UnknownPolicy,
     UnknownReview,
+    UnknownSubscriber,
     UnknownWebhook,
 
     /// <summary>The store holds something that this server cannot read.</summary>
@@ -91,6 +92,7 @@ public static class ConfigErrorCodes
             ConfigErrorCode.Frozen => ("frozen", ErrorKind.WrongState),
             ConfigErrorCode.UnknownPolicy => ("unknown_policy", ErrorKind.NotFound),
             ConfigErrorCode.UnknownReview => ("unknown_review", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownSubscriber => ("unknown_subscriber", ErrorKind.NotFound),
             ConfigErrorCode.UnknownWebhook => ("unknown_webhook", ErrorKind.NotFound),
             ConfigErrorCode.Unreadable => ("unreadable", ErrorKind.Internal),
             ConfigErrorCode.Unauthenticated => ("unauthenticated", ErrorKind.Unauthenticated),

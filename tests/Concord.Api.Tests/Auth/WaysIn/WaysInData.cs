@@ -266,6 +266,8 @@ internal static class WaysInData
         ["DiscardDraft"] = ("e", "", null),
         ["GetEffective"] = ("rep", "", null),
         ["WatchEffective"] = ("rep", "", null),
+        ["PollEffective"] = ("rep", "", null),
+        ["ReportEffective"] = ("rep", "?instance=a", """{"applied":{"version":"1","release":1}}"""),
         ["ExplainEffective"] = ("rep", "", null),
         ["ListInstances"] = ("rep", "", null),
         ["Diff"] = ("ep", "", null),

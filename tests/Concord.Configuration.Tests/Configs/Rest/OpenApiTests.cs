@@ -29,7 +29,7 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
                     operation.Key
                 )
             );
-            Assert.All(answers.Where(answer => answer.Name[0] == '2'), answer =>
+            Assert.All(answers.Where(answer => answer.Name is ['2', ..] and not "204"), answer =>
                 Assert.NotEmpty(answer.Value.GetProperty("content").EnumerateObject())
             );
         });
@@ -52,6 +52,19 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
                     .Select(answer => answer.Name)
             )
         );
+
+    [Fact]
+    public async Task Only_parameters_without_a_default_are_required()
+    {
+        var operations = await OperationsAsync();
+        var required =
+            from id in (string[])["GetEffective", "WatchEffective", "PollEffective", "ReportEffective", "ListServiceInstances"]
+            from parameter in ParametersOf(operations[id])
+            where parameter.GetProperty("in").GetString() == "query" && parameter.TryGetProperty("required", out _)
+            select $"{id} {parameter.GetProperty("name")}";
+
+        Assert.Equal(["ReportEffective instance"], required);
+    }
 
     [Fact]
     public async Task Headers_formats_and_bodies_are_described()

@@ -369,6 +369,12 @@ internal sealed record InstanceBody(
     string Server
 )
 {
+    public string State =>
+        RejectedRelease > 0 ? "rejected"
+        : Reported is null ? "delivered"
+        : AppliedVersion == SentVersion ? "applied"
+        : "pending";
+
     public static InstanceBody Of(ConnectedInstance instance)
     {
         var status = instance.Status;
@@ -419,6 +425,8 @@ internal sealed record InstanceList(IReadOnlyList<InstanceBody> Instances, strin
 [JsonSerializable(typeof(PinList))]
 [JsonSerializable(typeof(PinChange))]
 [JsonSerializable(typeof(EffectiveBody))]
+[JsonSerializable(typeof(PollBody))]
+[JsonSerializable(typeof(ReportBody))]
 [JsonSerializable(typeof(ExplainBody))]
 [JsonSerializable(typeof(InstanceList))]
 internal sealed partial class RestJson : JsonSerializerContext;

@@ -20,6 +20,7 @@ internal static class ConfigsRest
             .WithSummary("All applications with their environments");
         var scope = v1.MapGroup("/apps/{app}/{env}");
         EffectiveEndpoints.Map(scope);
+        SubscriberEndpoints.Map(scope);
         ConfigurationEndpoints.Map(scope);
         HistoryEndpoints.Map(v1);
         SchemaEndpoints.Map(v1);

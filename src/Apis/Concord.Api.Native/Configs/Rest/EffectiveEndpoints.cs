@@ -1,14 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
-using Concord.Admission;
 using Concord.Api.Native.Rest;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
-using Concord.Store;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 
@@ -28,18 +24,6 @@ internal static class EffectiveEndpoints
                     + "Answers 304 when If-None-Match contains the current version."
             )
             .Produces(StatusCodes.Status304NotModified);
-        app.MapGet("/effective/watch", WatchAsync)
-            .WithName("WatchEffective")
-            .WithMetadata(NativeApi.Rest with { IsSubscription = true })
-            .WithTags("Views")
-            .WithSummary("Follows the effective configuration as server-sent events")
-            .WithDescription(
-                "The first event is 'view', or 'delta' if you resume with Last-Event-ID or ?from=. "
-                    + "Each change sends a 'delta': first remove the keys in 'removed', then set those in 'set'. "
-                    + "A 'heartbeat' is sent after 15 s without events. "
-                    + "To resume, pass the id of the last event. If you pass only a revision, you get 'view'."
-            )
-            .Produces(StatusCodes.Status200OK, contentType: "text/event-stream");
         app.MapGet("/explain", ExplainAsync)
             .WithName("ExplainEffective")
             .WithTags("Views")
@@ -86,73 +70,6 @@ internal static class EffectiveEndpoints
             : TypedResults.Text(rendered, render!.Value.MediaType() + "; charset=utf-8");
     }
 
-    private static async Task WatchAsync(
-        string app,
-        string env,
-        [FromQuery] string[]? name,
-        [FromQuery] string[]? label,
-        long? release,
-        string? from,
-        ConfigHub hub,
-        ConfigAccess access,
-        LeaderMonitor leader,
-        HttpContext http
-    )
-    {
-        await FollowAsync(
-            ConfigRequests.View(app, env, name, label, release),
-            Resume(from, http.Request),
-            hub,
-            access.Reader(http),
-            http,
-            leader.Lost
-        );
-    }
-
-    private static async Task FollowAsync(
-        ViewKey key,
-        ResumePoint from,
-        ConfigHub hub,
-        ConfigReader reader,
-        HttpContext http,
-        CancellationToken leaderLost
-    )
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, leaderLost);
-        var connection = new SseConnection(
-            http.Response.BodyWriter,
-            http.Features.Get<RequestMemory>(),
-            http.RequestAborted
-        );
-        http.Response.ContentType = "text/event-stream";
-        http.Response.Headers.CacheControl = "no-store";
-        http.Response.Headers["X-Accel-Buffering"] = "no";
-        http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
-        hub.Add(connection);
-        try
-        {
-            await reader.SubscribeAsync(connection, 0, new(key), from, http.RequestAborted);
-            await connection.Completion.WaitAsync(ending.Token);
-            if (connection.LacksMemory && !http.Response.HasStarted)
-            {
-                throw new StoreException(StoreFailure.TooManyRequests, MemoryBudget.ExhaustedMessage);
-            }
-        }
-        catch (OperationCanceledException) when (leaderLost.IsCancellationRequested)
-        {
-            // The response ends. Behind a load balancer, the client comes to a member that still gets changes.
-        }
-        catch (Exception e)
-            when (http.RequestAborted.IsCancellationRequested && e is OperationCanceledException or IOException)
-        {
-            // The client has disconnected.
-        }
-        finally
-        {
-            await hub.RemoveAsync(connection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
     private static async Task<Ok<ExplainBody>> ExplainAsync(
         string app,
         string env,
@@ -197,32 +114,5 @@ internal static class EffectiveEndpoints
         return TypedResults.Ok(
             new InstanceList(instances.Select(InstanceBody.Of).ToList(), next.Length == 0 ? null : next)
         );
-    }
-
-    /// <summary>
-    /// A wrong header is ignored, because a browser or a proxy may have changed it. A wrong parameter is an error of
-    /// the caller.
-    /// </summary>
-    private static ResumePoint Resume(string? from, HttpRequest request)
-    {
-        if (from is not { Length: > 0 })
-        {
-            return ResumePoint.TryParse(request.Headers["Last-Event-ID"].ToString(), out var last)
-                ? last
-                : ResumePoint.Nothing;
-        }
-
-        return ResumePoint.TryParse(from, out var point)
-            ? point
-            : throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.InvalidRequest,
-                    long.TryParse(from, out _)
-                        ? $"{from} is not a revision."
-                        : $"'{ConfigNames.Shorten(from)}' is not a value for 'from'.",
-                    "from",
-                    "Give the id of the last event, or leave it out."
-                )
-            );
     }
 }

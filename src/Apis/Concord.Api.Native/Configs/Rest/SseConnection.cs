@@ -9,16 +9,20 @@ internal sealed class SseConnection(PipeWriter output, RequestMemory? call, Canc
 {
     private string _version = "";
 
+    public override string Protocol => "http";
+
+    public bool IsTyped { get; init; }
+
     protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {
         _version = next switch
         {
-            WatchEvent.Full full => full.View.Version,
+            WatchEvent.Full full => IsTyped ? full.View.TypedVersion : full.View.Version,
             WatchEvent.Delta delta => delta.View.Version,
             _ => _version,
         };
         return WriteAsync(
-            next is WatchEvent.Heartbeat heartbeat ? WatchEventText.Heartbeat(heartbeat, _version) : next.ServerSent,
+            next is WatchEvent.Heartbeat heartbeat ? WatchEventText.Heartbeat(heartbeat, _version) : IsTyped ? next.Typed : next.ServerSent,
             isLast: next is WatchEvent.Refusal
         );
     }

@@ -32,6 +32,10 @@ internal sealed class GrpcWatchConnection(
     private readonly Queue<(int Subscription, WatchEvent.Refusal Event)> _refusals = new();
     private readonly Lock _refusalsLock = new();
 
+    public override string Protocol => "grpc";
+
+    public override bool CarriesReports => true;
+
     public async ValueTask TakeAsync(WatchConfigRequest request, CancellationToken cancellation)
     {
         switch (request.RequestCase)
@@ -184,16 +188,8 @@ internal sealed class GrpcWatchConnection(
             time.GetUtcNow().ToUnixTimeMilliseconds()
         );
 
-    /// <summary>The description of an instance is kept while it is connected, so its length is limited.</summary>
     private static InstanceIdentity? Identity(Instance? instance) =>
-        instance is null
-            ? null
-            : new(
-                Cut(instance.Id, ConfigLimits.AuthorCharacters),
-                Cut(instance.Host, ConfigLimits.AuthorCharacters),
-                instance.ProcessId,
-                Cut(instance.Client, ConfigLimits.AuthorCharacters)
-            );
+        instance is null ? null : InstanceIdentity.From(instance.Id, instance.Host, instance.ProcessId, instance.Client);
 
     private static string Cut(string text, int charactersMax) =>
         text.Length <= charactersMax ? text : text[..charactersMax];

@@ -492,7 +492,7 @@ internal static class RegistryRest
     /// <summary>
     /// Parses how long an answer may wait for a change, such as 30s, 500ms or 2m. Without a value, it does not wait.
     /// </summary>
-    private static TimeSpan Wait(string? text)
+    internal static TimeSpan Wait(string? text)
     {
         if (string.IsNullOrEmpty(text))
         {

@@ -29,7 +29,7 @@ internal static class InstancesPage
             .Instances.Where(one => words.Length == 0 || HasAll(Text(one), words))
             .OrderBy(static one =>
                 one.RejectedRelease > 0 ? 0
-                : one.AppliedVersion != one.SentVersion ? 1
+                : one.ReportedUnixMs > 0 && one.AppliedVersion != one.SentVersion ? 1
                 : 2
             )
             .ToList();

@@ -1,0 +1,55 @@
+using System.ComponentModel;
+using System.Text.Json;
+using Concord.Configuration.Delivery;
+using Concord.Documents.Model;
+
+namespace Concord.Api.Native.Configs.Rest;
+
+internal sealed record AppliedBody(string Version, long Release);
+
+internal sealed record RejectedBody(string Version, long Release, string? Reason = null);
+
+[Description("What an instance has done with its settings. Versions and releases come from events or answers.")]
+internal sealed record ReportBody(
+    [property: Description("The settings that it uses.")] AppliedBody? Applied = null,
+    [property: Description("The newest settings, if it has rejected them.")] RejectedBody? Rejected = null
+)
+{
+    /// <summary>Null if it says nothing.</summary>
+    public InstanceReport? ToModel(TimeProvider time)
+    {
+        return Applied is null && Rejected is null
+            ? null
+            : new(
+                Applied is null ? null : Of("applied", Applied.Version, Applied.Release, null),
+                Rejected is null ? null : Of("rejected", Rejected.Version, Rejected.Release, Rejected.Reason ?? "")
+            );
+
+        ApplyReport Of(string field, string? version, long release, string? reason) =>
+            version is { Length: > 0 and <= ConfigLimits.LabelCharacters } && release >= (reason is null ? 0 : 1)
+                ? new(
+                    version,
+                    release,
+                    reason is null,
+                    reason?[..Math.Min(reason.Length, ConfigLimits.ReasonCharacters)] ?? "",
+                    time.GetUtcNow().ToUnixTimeMilliseconds()
+                )
+                : throw SubscriberEndpoints.Invalid(
+                    $"'{field}' does not name a version and a release.",
+                    field,
+                    "Copy 'version' and 'release' from the event or the answer."
+                );
+    }
+}
+
+internal sealed record PollBody(
+    [property: Description("Pass it as 'from' in the next poll.")] string Id,
+    string Version,
+    long Release,
+    long Revision,
+    [property: Description("True while the release is being rolled out. Do not store it as last known good.")]
+        bool? Staged = null,
+    [property: Description("Absent if they have not changed.")] JsonElement? Settings = null,
+    [property: Description("With text values: the keys that are null.")] IReadOnlyList<string>? Nulls = null,
+    IReadOnlyList<string>? Problems = null
+);

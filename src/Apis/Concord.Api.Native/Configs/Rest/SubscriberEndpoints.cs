@@ -1,0 +1,161 @@
+using System.Text;
+using Concord.Admission;
+using Concord.Api.Native.Registry.Rest;
+using Concord.Api.Native.Rest;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Store;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Mvc;
+
+namespace Concord.Api.Native.Configs.Rest;
+
+/// <summary>Services that follow their settings over HTTP, with server-sent events or long polls.</summary>
+internal static class SubscriberEndpoints
+{
+    /// <summary>Below the idle timeouts of common proxies.</summary>
+    private const string DefaultWait = "25s";
+
+    public static void Map(RouteGroupBuilder app)
+    {
+        app.MapGet("/effective/watch", WatchAsync)
+            .WithName("WatchEffective")
+            .WithMetadata(NativeApi.Rest with { IsSubscription = true })
+            .WithTags("Views")
+            .WithSummary("Follows the effective configuration as server-sent events")
+            .WithDescription(
+                "The first event is 'view', or 'delta' if you resume with Last-Event-ID or ?from=. "
+                    + "Each change sends a 'delta': first remove the keys in 'removed', then set those in 'set'. "
+                    + "With values=typed, each change sends a whole 'view'. "
+                    + "A 'heartbeat' is sent after 15 s without events. "
+                    + "To resume, pass the id of the last event. If you pass only a revision, you get 'view'."
+            )
+            .Produces(StatusCodes.Status200OK, contentType: "text/event-stream");
+        app.MapPost("/effective/report", ReportAsync)
+            .WithName("ReportEffective")
+            .WithMetadata(NativeApi.Rest)
+            .WithTags("Views")
+            .WithSummary("Says what an instance has done with the last event of its stream. Any member takes it")
+            .Accepts<ReportBody>("application/json", RestDescription.AnyType)
+            .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+        app.MapPost("/effective/poll", PollAsync)
+            .WithName("PollEffective")
+            .WithMetadata(NativeApi.Rest with { IsSubscription = true })
+            .WithTags("Views")
+            .WithSummary("Waits until the effective configuration differs from that of 'from'")
+            .WithDescription("An instance that reports sends its report with every poll.")
+            .Accepts<ReportBody>(isOptional: true, "application/json", RestDescription.AnyType)
+            .Produces<PollBody>()
+            .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+    }
+
+    public static ConfigException Invalid(string message, string field, string remedy) =>
+        new(new ConfigError(ConfigErrorCode.InvalidRequest, message, field, remedy));
+
+    private static async Task WatchAsync([AsParameters] SubscriberRequest request, ConfigHub hub, ConfigAccess access, LeaderMonitor leader)
+    {
+        var (http, query, known, leaderLost) = (request.Http, request.Query(), request.Known(), leader.Lost);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, leaderLost);
+        var connection = new SseConnection(
+            http.Response.BodyWriter,
+            http.Features.Get<RequestMemory>(),
+            http.RequestAborted
+        ) { IsTyped = query.IsTyped };
+        http.Response.ContentType = "text/event-stream";
+        http.Response.Headers.CacheControl = "no-store";
+        http.Response.Headers["X-Accel-Buffering"] = "no";
+        http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+        hub.Add(connection);
+        try
+        {
+            await access.Reader(http).SubscribeAsync(connection, 0, query, known, http.RequestAborted);
+            await connection.Completion.WaitAsync(ending.Token);
+            if (connection.LacksMemory && !http.Response.HasStarted)
+            {
+                throw new StoreException(StoreFailure.TooManyRequests, MemoryBudget.ExhaustedMessage);
+            }
+        }
+        catch (OperationCanceledException) when (leaderLost.IsCancellationRequested)
+        {
+            // The response ends. Behind a load balancer, the client comes to a member that still gets changes.
+        }
+        catch (Exception e)
+            when (http.RequestAborted.IsCancellationRequested && e is OperationCanceledException or IOException)
+        {
+            // The client has disconnected.
+        }
+        finally
+        {
+            await hub.RemoveAsync(connection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static async Task<NoContent> ReportAsync(
+        string app,
+        string env,
+        [FromQuery] string[]? name,
+        string instance,
+        ReportRelay relay,
+        ConfigAccess access,
+        TimeProvider time,
+        HttpContext http
+    )
+    {
+        var view = ConfigRequests.View(app, env, name, null, null);
+        var report = await ReadReportAsync(http, time) ?? throw Invalid("The report is empty.", "body", "Send 'applied', 'rejected' or both.");
+        await relay.ReportAsync(access.Store(http), view, InstanceIdentity.From(instance, "", 0, "").Id, report);
+        return TypedResults.NoContent();
+    }
+
+    private static async Task PollAsync([AsParameters] SubscriberRequest request, string? wait, ConfigAccess access, LeaderMonitor leader, TimeProvider time)
+    {
+        var (http, query, leaderLost) = (request.Http, request.Query(), leader.Lost);
+        var poll = new Poll(request.Known(), RegistryRest.Wait(wait ?? DefaultWait)) { Report = await ReadReportAsync(http, time) };
+        if (poll.Report is not null && query.Instance is null)
+        {
+            throw Invalid("A report needs the name of its instance.", "instance", "Add ?instance=NAME.");
+        }
+
+        // Services must be able to start during an outage, so only a poll that waits is ended.
+        var waits = poll.Wait > TimeSpan.Zero && poll.Known.Version.Length > 0;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, waits ? leaderLost : default);
+        try
+        {
+            await AnswerAsync(http, query, poll, await access.Reader(http).PollEventAsync(query, poll, ending.Token));
+        }
+        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
+        {
+            throw new ConfigException(
+                new ConfigError(ConfigErrorCode.NoLeader, "This member has no leader, so it may miss releases.", "", "Keep your settings, and poll another member.")
+            );
+        }
+    }
+
+    /// <summary>All pollers of a view share the bytes of its event. A slow one does not keep the view.</summary>
+    private static Task AnswerAsync(HttpContext http, ConfigQuery query, Poll poll, WatchEvent.Full answer)
+    {
+        var view = answer.View;
+        var id = new ResumePoint(view.Revision, query.VersionOf(view));
+        http.Response.Headers.CacheControl = "no-store";
+        if (id.Version == poll.Known.Version)
+        {
+            var unchanged = new PollBody($"{id}", ResolvedView.TextOf(id.Version), view.Release, view.Revision, view.IsStaged ? true : null);
+            return http.Response.WriteAsJsonAsync(unchanged, RestJson.Default.PollBody, null, http.RequestAborted);
+        }
+
+        var call = http.Features.Get<RequestMemory>();
+        var members = WatchEventText.MembersOf(query.IsTyped ? answer.Typed : answer.ServerSent);
+        SharedMessage.Hold(members, call);
+        var start = $$"""{"id":"{{id}}",""";
+        http.Response.ContentType = "application/json; charset=utf-8";
+        http.Response.ContentLength = start.Length + members.Length;
+        Encoding.UTF8.GetBytes(start, http.Response.BodyWriter);
+        return SharedMessage.WriteAsync(http.Response.BodyWriter, members, call, http.RequestAborted).AsTask();
+    }
+
+    private static async Task<InstanceReport?> ReadReportAsync(HttpContext http, TimeProvider time) =>
+        (await RestRequests.JsonAsync(http.Request, RestJson.Default.ReportBody, http.RequestAborted, new())).ToModel(time);
+}

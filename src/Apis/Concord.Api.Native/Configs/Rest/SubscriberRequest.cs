@@ -1,0 +1,63 @@
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Microsoft.AspNetCore.Mvc;
+
+namespace Concord.Api.Native.Configs.Rest;
+
+/// <summary>The parameters that streams and polls have in common.</summary>
+internal sealed record SubscriberRequest(
+    [FromRoute(Name = "app")] string App,
+    [FromRoute(Name = "env")] string Env,
+    [FromQuery(Name = "name")] string[]? Name,
+    [FromQuery(Name = "label")] string[]? Label,
+    [FromQuery(Name = "release")] long? Release,
+    [FromQuery(Name = "from")] string? From,
+    [FromQuery(Name = "values")] string? Values,
+    [FromQuery(Name = "instance")] string? Instance,
+    [FromQuery(Name = "host")] string? Host,
+    [FromQuery(Name = "pid")] int? Pid,
+    HttpContext Http
+)
+{
+    public ConfigQuery Query() =>
+        new(ConfigRequests.View(App, Env, Name, Label, Release), Identity())
+        {
+            IsTyped = Values switch
+            {
+                null or "" or "text" => false,
+                "typed" => true,
+                _ => throw SubscriberEndpoints.Invalid($"'{ConfigNames.Shorten(Values)}' is not a kind of values.", "values", "Write text or typed."),
+            },
+        };
+
+    /// <summary>
+    /// A wrong header is ignored, because a browser or a proxy may have changed it. A wrong parameter is an error of
+    /// the caller.
+    /// </summary>
+    public ResumePoint Known()
+    {
+        if (From is not { Length: > 0 })
+        {
+            return ResumePoint.TryParse(Http.Request.Headers["Last-Event-ID"].ToString(), out var last)
+                ? last
+                : ResumePoint.Nothing;
+        }
+
+        return ResumePoint.TryParse(From, out var point)
+            ? point
+            : throw SubscriberEndpoints.Invalid(
+                long.TryParse(From, out _) ? $"{From} is not a revision." : $"'{ConfigNames.Shorten(From)}' is not a value for 'from'.",
+                "from",
+                "Give the id of the last event, or leave it out."
+            );
+    }
+
+    private InstanceIdentity? Identity() =>
+        Instance switch
+        {
+            null or "" => null,
+            { Length: > ConfigLimits.AuthorCharacters } => throw SubscriberEndpoints.Invalid("The name of the instance is too long.", "instance", $"Use at most {ConfigLimits.AuthorCharacters} characters."),
+            _ => InstanceIdentity.From(Instance, Host is { Length: > 0 } ? Host : Instance, Pid ?? 0, Http.Request.Headers.UserAgent.FirstOrDefault() ?? "http"),
+        };
+}

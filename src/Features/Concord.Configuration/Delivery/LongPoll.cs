@@ -1,0 +1,103 @@
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Store;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// A long poll is a subscription for one answer. Afterwards it stays in the hub, closed, until the next poll of its
+/// instance replaces it. So lists and rollouts treat a poller like a stream, and its view stays resolved.
+/// </summary>
+internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub hub, ConfigQuery query, Poll poll)
+{
+    /// <summary>The connection, and the request context that its subscription keeps.</summary>
+    private const int ConnectionBytes = 1536;
+
+    private readonly PollConnection _connection = new();
+    private readonly SubscriberKey? _key = query.Instance is { } named ? new(store.User, named.Id, query.Key) : null;
+
+    public async Task<WatchEvent.Full> RunAsync(CancellationToken cancellation)
+    {
+        if (poll.Wait == TimeSpan.Zero)
+        {
+            await hub.CatchUp.TryCatchUpAsync(store, cancellation);
+        }
+
+        ViewSubscription? subscription = null;
+        WatchEvent.Full? answer;
+        hub.Add(_connection);
+        try
+        {
+            subscription = await reader.SubscribeAsync(_connection, 0, query, poll.Known, cancellation);
+            await Task.WhenAny(_connection.Answered, _connection.Completion).WaitAsync(cancellation);
+            ReplacePrevious(subscription);
+            await WaitAsync(subscription, cancellation);
+        }
+        finally
+        {
+            _connection.Close();
+            await _connection.Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            answer = _connection.TakeAnswer();
+            Leave(subscription);
+        }
+
+        return answer
+            ?? throw (
+                _connection.LacksMemory
+                    ? ViewMemory.NoRoom()
+                    : new StoreException(StoreFailure.Stopped, "The server is stopping; use another member.")
+            );
+    }
+
+    /// <summary>The report comes first, so that no census finds the instance without one.</summary>
+    private void ReplacePrevious(ViewSubscription subscription)
+    {
+        if (_key is not { } key)
+        {
+            return;
+        }
+
+        var previous = hub.Polls.Find(key);
+        subscription.ConnectedUnixMs = (previous ?? subscription).ConnectedUnixMs;
+        if (poll.Report is { } report)
+        {
+            subscription.Take(report, previous?.Report);
+        }
+
+        hub.Polls.Drop(key);
+    }
+
+    private async Task WaitAsync(ViewSubscription subscription, CancellationToken cancellation)
+    {
+        if (poll.Wait == TimeSpan.Zero || subscription.SentVersion != poll.Known.Version)
+        {
+            _connection.End();
+        }
+        else if (poll.Wait != Timeout.InfiniteTimeSpan)
+        {
+            _connection.UntilUnixMs = (store.Time.GetUtcNow() + poll.Wait).ToUnixTimeMilliseconds();
+        }
+
+        using var timeout = store.Time.CreateTimer(
+            static connection => ((PollConnection)connection!).End(),
+            _connection,
+            poll.Wait,
+            Timeout.InfiniteTimeSpan
+        );
+        await _connection.Completion.WaitAsync(cancellation);
+    }
+
+    /// <summary>A client that has closed its connection during the poll is gone at once.</summary>
+    private void Leave(ViewSubscription? subscription)
+    {
+        if (_key is { } key && subscription is not null && store.Context?.Cancellation.IsCancellationRequested != true)
+        {
+            _connection.UntilUnixMs = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            hub.Polls.Keep(key, subscription, ConnectionBytes + subscription.HeldBytes, poll.Linger);
+        }
+        else
+        {
+            hub.Remove(_connection);
+        }
+    }
+}

@@ -1,0 +1,16 @@
+namespace Concord.Configuration.Delivery;
+
+/// <summary>One long poll. It has all that is known of its client, because the next may reach another member.</summary>
+/// <param name="Wait">Zero answers at once. It may be infinite.</param>
+public sealed record Poll(ResumePoint Known, TimeSpan Wait)
+{
+    /// <summary>How long the instance stays connected after the answer, while it applies it and polls again.</summary>
+    public TimeSpan Linger { get; init; } = TimeSpan.FromSeconds(10);
+
+    public InstanceReport? Report { get; init; }
+}
+
+/// <summary>The whole state of an instance, so repeating it is harmless.</summary>
+/// <param name="Applied">The settings that it uses.</param>
+/// <param name="Rejected">Set if it has rejected the newest settings that it got.</param>
+public sealed record InstanceReport(ApplyReport? Applied, ApplyReport? Rejected);

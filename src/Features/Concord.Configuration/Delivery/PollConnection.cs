@@ -1,0 +1,47 @@
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>The connection of one long poll. Its first event is the present view, and its second one ends it.</summary>
+internal sealed class PollConnection : WatchConnection
+{
+    private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private WatchEvent.Full? _newest;
+    private volatile bool _hasEnded;
+
+    public override string Protocol => "http";
+
+    /// <summary>Completes with the first event.</summary>
+    public Task Answered => _answered.Task;
+
+    /// <inheritdoc cref="InstanceStatus.PolledUntilUnixMs"/>
+    public long UntilUnixMs { get; set; } = long.MaxValue;
+
+    public void End()
+    {
+        _hasEnded = true;
+        Close();
+    }
+
+    /// <summary>Null if the hub has closed the connection. A poll that lingers must not keep an old view.</summary>
+    public WatchEvent.Full? TakeAnswer() => Interlocked.Exchange(ref _newest, null) is { } last && _hasEnded ? last : null;
+
+    protected override ValueTask WriteAsync(int subscription, WatchEvent next)
+    {
+        if (next is WatchEvent.Refusal refusal)
+        {
+            throw new ConfigException(refusal.Error);
+        }
+
+        if (next is WatchEvent.Full full)
+        {
+            _newest = full;
+            if (!_answered.TrySetResult())
+            {
+                End();
+            }
+        }
+
+        return default;
+    }
+}
