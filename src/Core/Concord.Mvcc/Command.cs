@@ -25,7 +25,11 @@ public abstract record Command
 }
 
 /// <summary>A put, a delete or a transaction.</summary>
-public sealed record WriteCommand(Operation Operation) : Command;
+public sealed record WriteCommand(Operation Operation) : Command
+{
+    /// <summary>The server has composed it, so it may be larger than a client's request. It is not encoded.</summary>
+    public bool IsBulk { get; init; }
+}
 
 /// <summary>
 /// Drops, for each key, all versions older than the newest one at or below <paramref name="Revision"/>.
