@@ -1,5 +1,5 @@
-using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 using CsCheck;
 
 namespace Concord.Tests.Configs;

@@ -1,5 +1,6 @@
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Resolution;

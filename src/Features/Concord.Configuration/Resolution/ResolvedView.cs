@@ -2,6 +2,7 @@ using System.Globalization;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Concord.Routing;

@@ -1,6 +1,6 @@
 using Concord.Documents.Formats;
 
-namespace Concord.Configuration.Resolution;
+namespace Concord.Documents.Merging;
 
 /// <summary>
 /// Merges one document into the lower layers. Objects merge by name, at any depth. Values and lists replace everything
@@ -8,7 +8,7 @@ namespace Concord.Configuration.Resolution;
 /// shorter. If the kinds differ (a value over an object, an object over a value or a list), the upper one replaces the
 /// lower one too. An empty object changes nothing. An empty list empties the list below.
 /// </summary>
-internal static class LayerMerge
+public static class LayerMerge
 {
     /// <param name="target">The merged tree so far, owned by the merge.</param>
     /// <param name="upper">A document's tree; shared, never changed.</param>
