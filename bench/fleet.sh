@@ -6,12 +6,15 @@
 # each step), SIGNAL (TERM or KILL), MEMBERS (1; more are restarted one by one, not for Consul), OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
+build
 SYSTEMS="${SYSTEMS:-concord etcd consul}"
 OUT="${OUT:-$ROOT/bench/results/fleet}"
 export MEMBERS="${MEMBERS:-1}" PASSWORD=5b0e7c1a-8d43-4f69-9c27-0a1f3e6d8b54 CHECKPOINT_DISABLE=1 CONCORD WORK
 export SSL_CERT_FILE="$WORK/cert.pem" ETCDCTL_CACERT="$WORK/cert.pem" CURL_CA_BUNDLE="$WORK/cert.pem"
 # .NET would load all authorities of the system for each handshake.
 mkdir "$WORK/authorities" && export SSL_CERT_DIR="$WORK/authorities"
+# OpenSSL's own defaults. Some systems prefer P-384, whose key exchange costs forty times as much as X25519.
+export OPENSSL_CONF=/dev/null
 need etcdctl etcd-client
 need openssl openssl
 ulimit -n "$(ulimit -Hn)"
@@ -66,7 +69,6 @@ set_up() {
 }
 export -f url peer serve serve_consul ready set_up
 
-build
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$WORK/key.pem" -out "$WORK/cert.pem" \
   -days 2 -subj /CN=bench -addext subjectAltName=IP:127.0.0.1 2>/dev/null
 status=0

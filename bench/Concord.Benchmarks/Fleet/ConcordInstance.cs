@@ -65,7 +65,7 @@ internal sealed class ConcordInstance(FleetTarget target) : GrpcInstance(target)
             OnSettings
         );
 
-    protected override async Task<(StreamCall Stream, IMessage Heartbeat)> RegisterAsync(Http2Connection connection)
+    protected override async Task<StreamCall> RegisterAsync(Http2Connection connection)
     {
         var put = new RegisterRequest.Types.Put
         {
@@ -95,7 +95,8 @@ internal sealed class ConcordInstance(FleetTarget target) : GrpcInstance(target)
             new RegisterRequest { Put = put },
             OnRegistration
         );
-        return (stream, new RegisterRequest { Heartbeat = new() });
+        _ = SendHeartbeatsAsync(stream, new RegisterRequest { Heartbeat = new() });
+        return stream;
     }
 
     private void OnSettings(StreamCall stream, ReadOnlySpan<byte> message)

@@ -54,7 +54,7 @@ internal sealed class EtcdInstance(FleetTarget target) : GrpcInstance(target)
         return await OpenAsync(connection, EtcdMethods.Watch, new WatchRequest { CreateRequest = watch }, OnEvents);
     }
 
-    protected override async Task<(StreamCall Stream, IMessage Heartbeat)> RegisterAsync(Http2Connection connection)
+    protected override async Task<StreamCall> RegisterAsync(Http2Connection connection)
     {
         var lease =
             _lease != 0
@@ -69,6 +69,9 @@ internal sealed class EtcdInstance(FleetTarget target) : GrpcInstance(target)
                 ).ID;
         var heartbeat = new LeaseKeepAliveRequest { ID = lease };
         var stream = await OpenAsync(connection, EtcdMethods.LeaseKeepAlive, heartbeat, OnRenewal);
+
+        // Under load, the put can take longer than the time to live.
+        _ = SendHeartbeatsAsync(stream, heartbeat);
         if (_lease == 0)
         {
             var put = new PutRequest
@@ -81,7 +84,7 @@ internal sealed class EtcdInstance(FleetTarget target) : GrpcInstance(target)
             _lease = lease;
         }
 
-        return (stream, heartbeat);
+        return stream;
     }
 
     private void OnEvents(StreamCall stream, ReadOnlySpan<byte> message)

@@ -40,22 +40,26 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
         return (T)known.Message;
     }
 
+    protected static async Task SendHeartbeatsAsync(StreamCall stream, IMessage heartbeat)
+    {
+        var period = TimeSpan.FromSeconds(TtlSeconds / 3.0);
+        await using var timer = new Timer(_ => stream.Send(heartbeat), null, period, period);
+        await stream.End;
+    }
+
     protected sealed override async Task ServeAsync(DnsEndPoint member, CancellationToken cancellation)
     {
         await using var connection = await ConnectAsync(member);
         _token = await SignInAsync(connection, "service", _token);
         var watch = await SubscribeAsync(connection);
-        var (registration, heartbeat) = await RegisterAsync(connection);
+        var registration = await RegisterAsync(connection);
         IsUp = true;
-
-        var period = TimeSpan.FromSeconds(TtlSeconds / 3.0);
-        await using var timer = new Timer(_ => registration.Send(heartbeat), null, period, period);
         await Task.WhenAny(watch.End, registration.End).WaitAsync(cancellation);
     }
 
     protected abstract Task<StreamCall> SubscribeAsync(Http2Connection connection);
 
-    protected abstract Task<(StreamCall Stream, IMessage Heartbeat)> RegisterAsync(Http2Connection connection);
+    protected abstract Task<StreamCall> RegisterAsync(Http2Connection connection);
 
     protected async Task<Http2Connection> ConnectAsOperatorAsync(CancellationToken cancellation)
     {
