@@ -5,6 +5,7 @@ using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Operations;
 using Concord.Protocol.Etcd;
 using Concord.Protocol.V1;
 using Concord.Settings;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Users;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Access;
 
@@ -52,6 +53,11 @@ internal sealed class RoleGrantConfigCommand : CliCommand
             {
                 await call.Client.Users.GrantPermissionAsync(role, permission, stop);
             }
+        }
+
+        if (!grant.CanMatch)
+        {
+            call.ErrorScreen.Hint($"No configuration can match this right. {ConfigurationGrant.NameRule}");
         }
 
         var change = new AccessChanged

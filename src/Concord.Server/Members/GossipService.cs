@@ -8,6 +8,7 @@ using Concord.Http.InProcess;
 using Concord.Members;
 using Concord.Members.Keys;
 using Concord.Mvcc;
+using Concord.Operations;
 using Concord.Protocol.V1;
 using Concord.Store;
 using Google.Protobuf;
@@ -24,6 +25,7 @@ internal sealed class GossipService(
     AdmissionControl admission,
     IServiceProvider services,
     IStore store,
+    RescueAudit auditLog,
     IHostApplicationLifetime lifetime
 ) : Protocol.V1.Gossip.GossipBase
 {
@@ -189,7 +191,7 @@ internal sealed class GossipService(
             {
                 await store.RequireRootAsync(context);
                 var audit = new AuditEvent("keyring.change", "") { Detail = $"requested: {operation}" };
-                await store.RecordAsync(audit.By(context.Context()), context.CancellationToken);
+                await auditLog.RecordChangeAsync(audit.By(context.Context()), context.CancellationToken);
             }
 
             var key = operation == Concord.Members.Keys.KeyringOperation.Add ? GossipKey.Of(request.Key.Span) : null;

@@ -15,7 +15,7 @@ namespace Concord.Operations;
 public sealed record MemberAddition(IReadOnlyList<string> PeerUrls, bool IsLearner = false, ulong Replaces = 0);
 
 /// <summary>Changes the members when an operator asks for it. Every member accepts these calls.</summary>
-public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
+public sealed class MemberEditor(LocalReplica replica, ServerOptions options, RescueAudit auditLog)
 {
     /// <summary>
     /// After each check of its quorum, the leader starts to count again which members it hears. It knows this again
@@ -170,7 +170,7 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
         CancellationToken cancellation
     )
     {
-        await replica.RecordAsync(audit, cancellation).ConfigureAwait(false);
+        await auditLog.RecordChangeAsync(audit, cancellation).ConfigureAwait(false);
         try
         {
             await ChangeAsync(changes, info, known, cancellation).ConfigureAwait(false);
@@ -178,7 +178,7 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options)
         catch (StoreException error) when (IsAboutHeard(error.Failure) || error.Failure == StoreFailure.InvalidChange)
         {
             var refusal = audit with { Action = "member.refuse", Detail = error.Message };
-            await replica.RecordAsync(refusal, cancellation).ConfigureAwait(false);
+            await auditLog.RecordChangeAsync(refusal, cancellation).ConfigureAwait(false);
             throw;
         }
     }

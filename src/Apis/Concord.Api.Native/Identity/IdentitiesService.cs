@@ -175,7 +175,9 @@ internal sealed class IdentitiesService(
             );
         try
         {
-            return ConfigurationGrant.Parse(right, target);
+            // Released scripts may grant key ranges under any name.
+            var grant = ConfigurationGrant.Parse(right, target);
+            return grant.CanMatch || grant.IsKeyRanges ? grant : throw new FormatException(ConfigurationGrant.NameRule);
         }
         catch (FormatException error)
         {

@@ -17,6 +17,7 @@ namespace Concord.Api.Native.Regions;
 /// <summary>concord.v1's Regions service. Only the root role may use it.</summary>
 public sealed class RegionsService(
     IStore store,
+    RescueAudit auditLog,
     RegionDirectory regions,
     GlobalValues values,
     SharedReleases releases,
@@ -146,7 +147,7 @@ public sealed class RegionsService(
 
     /// <summary>Other clusters take part in these changes, so the request is recorded before it runs.</summary>
     private Task RecordAsync(string action, string target, ServerCallContext call) =>
-        store.RecordAsync(
+        auditLog.RecordChangeAsync(
             new AuditEvent(action, target) { Detail = "requested" }.By(call.Context()),
             call.CancellationToken
         );

@@ -10,6 +10,9 @@ public sealed record ConfigurationGrant(ConfigurationRight Right, string Applica
     /// <summary>The environment whose settings all others inherit.</summary>
     public const string Defaults = "default";
 
+    /// <summary>Explains <see cref="CanMatch"/> to a user.</summary>
+    public const string NameRule = "Names have letters, digits, '.', '_' and '-', and * stands for any of them.";
+
     private const string Prefix = "/concord/rights/v1/";
 
     /// <summary>No name of an application or environment is longer.</summary>
@@ -23,18 +26,20 @@ public sealed record ConfigurationGrant(ConfigurationRight Right, string Applica
     /// <summary>True if it is stored as permissions on the prefixes of the right, which all releases know.</summary>
     public bool IsKeyRanges => Right.FollowsFromKeys && !NamePattern.IsPattern(Target);
 
+    /// <summary>False if no application or environment can have such a name.</summary>
+    public bool CanMatch => IsName(Application) && IsName(Environment);
+
     /// <param name="target"><c>APP</c> or <c>APP/ENV</c>. Both may be patterns.</param>
-    /// <exception cref="FormatException">No application or environment can match the target.</exception>
+    /// <exception cref="FormatException">The target has another form.</exception>
     public static ConfigurationGrant Parse(ConfigurationRight right, string target)
     {
         ArgumentNullException.ThrowIfNull(target);
         return target.ToLowerInvariant().Split('/') switch
         {
-            [var app] when IsName(app) => new(right, app, NamePattern.Any),
-            [var app, var env] when IsName(app) && IsName(env) => new(right, app, env),
+            [{ Length: > 0 } app] => new(right, app, NamePattern.Any),
+            [{ Length: > 0 } app, { Length: > 0 } env] => new(right, app, env),
             _ => throw new FormatException(
-                $"'{target}' is not an application: write APP, or APP/ENV for one environment. "
-                    + "Names have letters, digits, '.', '_' and '-', and * stands for any of them."
+                $"'{target}' is not an application: write APP, or APP/ENV for one environment."
             ),
         };
     }

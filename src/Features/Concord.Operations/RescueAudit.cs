@@ -1,16 +1,29 @@
 using Concord.Mvcc;
 using Concord.Store;
 
-namespace Concord.Api;
+namespace Concord.Operations;
 
 /// <summary>
-/// Records operations that must also work while the cluster cannot write, such as a backup. If the entry does not
-/// commit soon, the server's log gets it.
+/// Records operations that must also work while this member cannot write. The server's log then gets the entry.
 /// </summary>
-public sealed partial class RescueAudit(IStore store, ILogger<RescueAudit> logger)
+public sealed partial class RescueAudit(IStore store, IStoreMaintenance maintenance, ILogger<RescueAudit> logger)
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>For a change of the cluster. It waits for its entry, unless this member's disk is full.</summary>
+    public async Task RecordChangeAsync(AuditEvent audit, CancellationToken cancellation)
+    {
+        try
+        {
+            await store.RecordAsync(audit, cancellation).ConfigureAwait(false);
+        }
+        catch (StoreException) when (maintenance.IsDiskFull)
+        {
+            NotRecorded(logger, audit.Action, audit.User, audit.Address);
+        }
+    }
+
+    /// <summary>For an operation that needs no quorum, such as a backup. It waits only briefly.</summary>
     public async Task RecordAsync(AuditEvent audit, RequestContext request)
     {
         // A backup must not be what ends the chance to downgrade.
