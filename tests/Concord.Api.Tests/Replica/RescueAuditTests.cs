@@ -17,7 +17,8 @@ public sealed class RescueAuditTests
         group.DiskOf(full).Change(disk => disk.CapacityBytes = disk.UsedBytes);
         while (!group[full].Status.IsStalled)
         {
-            await group[leader].ProposeAsync(new WriteCommand(new PutOperation("k"u8.ToArray(), new byte[2000])), patience);
+            await group[leader]
+                .ProposeAsync(new WriteCommand(new PutOperation("k"u8.ToArray(), new byte[2000])), patience);
         }
 
         var log = new RecordedLog();
