@@ -65,7 +65,7 @@ internal sealed class ConcordInstance(FleetTarget target) : GrpcInstance(target)
             OnSettings
         );
 
-    protected override async Task<StreamCall> RegisterAsync(Http2Connection connection)
+    protected override async Task StayRegisteredAsync(Http2Connection connection, Task subscription)
     {
         var put = new RegisterRequest.Types.Put
         {
@@ -95,8 +95,8 @@ internal sealed class ConcordInstance(FleetTarget target) : GrpcInstance(target)
             new RegisterRequest { Put = put },
             OnRegistration
         );
-        _ = SendHeartbeatsAsync(stream, new RegisterRequest { Heartbeat = new() });
-        return stream;
+        IsUp = true;
+        await Task.WhenAny(subscription, SendHeartbeatsAsync(stream, new RegisterRequest { Heartbeat = new() }));
     }
 
     private void OnSettings(StreamCall stream, ReadOnlySpan<byte> message)

@@ -18,8 +18,11 @@ internal sealed class EtcdInstance(FleetTarget target) : GrpcInstance(target)
     private static readonly MessageParser<CompactionResponse> HeaderOnly =
         CompactionResponse.Parser.WithDiscardUnknownFields(true);
 
+    private readonly LeaseKeepAliveRequest _lease = new();
+    private TaskCompletionSource _expiry = new();
+    private Task _heartbeats = Task.CompletedTask;
+    private bool _hasKey;
     private long _revision;
-    private long _lease;
 
     protected override (TimeSpan Handshake, TimeSpan Response) Timeouts =>
         (Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -54,37 +57,52 @@ internal sealed class EtcdInstance(FleetTarget target) : GrpcInstance(target)
         return await OpenAsync(connection, EtcdMethods.Watch, new WatchRequest { CreateRequest = watch }, OnEvents);
     }
 
-    protected override async Task<StreamCall> RegisterAsync(Http2Connection connection)
+    /// <summary>Like etcd's client, it keeps the connection and the watch when a lease fails.</summary>
+    protected override async Task StayRegisteredAsync(Http2Connection connection, Task subscription)
     {
-        var lease =
-            _lease != 0
-                ? _lease
-                : (
-                    await CallAsync(
-                        connection,
-                        EtcdMethods.LeaseGrant,
-                        new LeaseGrantRequest { TTL = TtlSeconds },
-                        LeaseGrantResponse.Parser
-                    )
-                ).ID;
-        var heartbeat = new LeaseKeepAliveRequest { ID = lease };
-        var stream = await OpenAsync(connection, EtcdMethods.LeaseKeepAlive, heartbeat, OnRenewal);
+        while (!subscription.IsCompleted)
+        {
+            try
+            {
+                await RegisterAsync(connection);
+                IsUp = true;
+                await Task.WhenAny(subscription, _heartbeats, _expiry.Task);
+                IsUp = false;
+            }
+            catch (GrpcException) when (!subscription.IsCompleted)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(TtlSeconds / 3.0 * Random.Shared.NextDouble()));
+            }
+        }
+    }
 
-        // Under load, the put can take longer than the time to live.
-        _ = SendHeartbeatsAsync(stream, heartbeat);
-        if (_lease == 0)
+    private async Task RegisterAsync(Http2Connection connection)
+    {
+        if (_lease.ID == 0 || _expiry.Task.IsCompleted)
+        {
+            var grant = new LeaseGrantRequest { TTL = TtlSeconds };
+            _lease.ID = (await CallAsync(connection, EtcdMethods.LeaseGrant, grant, LeaseGrantResponse.Parser)).ID;
+            (_expiry, _hasKey) = (new(), false);
+        }
+
+        // Heartbeats come first, because under load the put can take longer than the time to live.
+        if (_heartbeats.IsCompleted)
+        {
+            var stream = await OpenAsync(connection, EtcdMethods.LeaseKeepAlive, _lease, OnRenewal);
+            _heartbeats = SendHeartbeatsAsync(stream, _lease);
+        }
+
+        if (!_hasKey)
         {
             var put = new PutRequest
             {
                 Key = CopyFromUtf8($"instances/{Name}"),
                 Value = CopyFromUtf8("http://127.0.0.1:8080"),
-                Lease = lease,
+                Lease = _lease.ID,
             };
             await CallAsync(connection, EtcdMethods.Put, put, PutResponse.Parser);
-            _lease = lease;
+            _hasKey = true;
         }
-
-        return stream;
     }
 
     private void OnEvents(StreamCall stream, ReadOnlySpan<byte> message)
@@ -101,10 +119,10 @@ internal sealed class EtcdInstance(FleetTarget target) : GrpcInstance(target)
 
     private void OnRenewal(StreamCall stream, ReadOnlySpan<byte> message)
     {
-        if (LeaseKeepAliveResponse.Parser.ParseFrom(message).TTL <= 0)
+        var renewal = LeaseKeepAliveResponse.Parser.ParseFrom(message);
+        if (renewal.TTL <= 0 && renewal.ID == _lease.ID && _expiry.TrySetResult() && _hasKey)
         {
-            (_lease, Removals) = (0, Removals + (_lease == 0 ? 0 : 1));
-            throw new InvalidDataException("The lease has expired.");
+            Removals++;
         }
     }
 }

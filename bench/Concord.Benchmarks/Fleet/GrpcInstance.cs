@@ -52,14 +52,13 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
         await using var connection = await ConnectAsync(member);
         _token = await SignInAsync(connection, "service", _token);
         var watch = await SubscribeAsync(connection);
-        var registration = await RegisterAsync(connection);
-        IsUp = true;
-        await Task.WhenAny(watch.End, registration.End).WaitAsync(cancellation);
+        await StayRegisteredAsync(connection, watch.End).WaitAsync(cancellation);
     }
 
     protected abstract Task<StreamCall> SubscribeAsync(Http2Connection connection);
 
-    protected abstract Task<StreamCall> RegisterAsync(Http2Connection connection);
+    /// <summary>Sets <see cref="FleetInstance.IsUp"/>, and ends with the subscription at the latest.</summary>
+    protected abstract Task StayRegisteredAsync(Http2Connection connection, Task subscription);
 
     protected async Task<Http2Connection> ConnectAsOperatorAsync(CancellationToken cancellation)
     {
