@@ -6,20 +6,41 @@ using Microsoft.AspNetCore.Mvc;
 namespace Concord.Api.Native.Configs.Rest;
 
 /// <summary>The parameters that streams and polls have in common.</summary>
-internal sealed record SubscriberRequest(
-    [FromRoute(Name = "app")] string App,
-    [FromRoute(Name = "env")] string Env,
-    [FromQuery(Name = "name")] string[]? Name,
-    [FromQuery(Name = "label")] string[]? Label,
-    [FromQuery(Name = "release")] long? Release,
-    [FromQuery(Name = "from")] string? From,
-    [FromQuery(Name = "values")] string? Values,
-    [FromQuery(Name = "instance")] string? Instance,
-    [FromQuery(Name = "host")] string? Host,
-    [FromQuery(Name = "pid")] int? Pid,
-    HttpContext Http
-)
+/// <remarks>The generator of request delegates cannot bind nullable parameters of a constructor.</remarks>
+internal sealed class SubscriberRequest
 {
+    [FromRoute(Name = "app")]
+    public required string App { get; init; }
+
+    [FromRoute(Name = "env")]
+    public required string Env { get; init; }
+
+    [FromQuery(Name = "name")]
+    public string[]? Name { get; init; }
+
+    [FromQuery(Name = "label")]
+    public string[]? Label { get; init; }
+
+    [FromQuery(Name = "release")]
+    public long? Release { get; init; }
+
+    [FromQuery(Name = "from")]
+    public string? From { get; init; }
+
+    [FromQuery(Name = "values")]
+    public string? Values { get; init; }
+
+    [FromQuery(Name = "instance")]
+    public string? Instance { get; init; }
+
+    [FromQuery(Name = "host")]
+    public string? Host { get; init; }
+
+    [FromQuery(Name = "pid")]
+    public int? Pid { get; init; }
+
+    public required HttpContext Http { get; init; }
+
     public ConfigQuery Query() =>
         new(ConfigRequests.View(App, Env, Name, Label, Release), Identity())
         {
