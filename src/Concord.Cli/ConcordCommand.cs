@@ -1,3 +1,4 @@
+using Concord.Cli.Files;
 using System.CommandLine;
 using System.CommandLine.Help;
 using Concord.Cli.Access;
@@ -39,7 +40,10 @@ internal sealed class ConcordCommand : RootCommand
         Add(Global.Author);
         Add(Global.NoColor);
         Add(ConfigCommands.Create());
-        Add(SchemaCommands.Create());
+        Add(new ValidateCommand());
+Add(new PlanCommand());
+Add(new ApplyCommand());
+Add(SchemaCommands.Create());
         Add(SecretsCommands.Create());
         Add(RolloutCommands.Create());
         Add(PolicyCommands.Create());

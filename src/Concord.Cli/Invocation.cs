@@ -11,6 +11,7 @@ internal sealed class Invocation : IAsyncDisposable
 {
     private readonly GlobalOptions _global;
     private ConcordClient? _client;
+private ConcordClient? _patientClient;
 
     public Invocation(ParseResult parsed)
     {
@@ -49,6 +50,9 @@ internal sealed class Invocation : IAsyncDisposable
 
     public ConcordClient Client => _client ??= Connect(Endpoints);
 
+/// <summary>For calls that may cover thousands of documents. Without --timeout they get two minutes.</summary>
+public ConcordClient PatientClient => Parsed.GetResult(_global.Timeout) is null ? _patientClient ??= Connect(Endpoints, TimeSpan.FromMinutes(2)) : Client;
+
     /// <summary>Whether the user wants JSON. False if the command has no such option.</summary>
     public bool WantsJson => OutputOption.Of(Parsed) == OutputFormat.Json;
 
@@ -62,7 +66,7 @@ internal sealed class Invocation : IAsyncDisposable
 
     public T? GetOptional<T>(Argument<T> argument) => Parsed.GetValue(argument);
 
-    public ConcordClient Connect(IReadOnlyList<Uri> endpoints) =>
+    public ConcordClient Connect(IReadOnlyList<Uri> endpoints, TimeSpan? callTimeout = null) =>
         new(
             new ConcordClientOptions
             {
@@ -70,7 +74,7 @@ internal sealed class Invocation : IAsyncDisposable
                 Credentials = _global.CredentialsOf(Parsed, Host),
                 // Users expect that the first endpoint in their list is tried first.
                 SpreadOverEndpoints = false,
-                CallTimeout = Timeout,
+                CallTimeout = callTimeout ?? Timeout,
                 ConnectTimeout = ConnectTimeoutOf(Timeout, endpoints.Count),
                 TimeProvider = Host.Time,
                 Tls = _global.TlsOf(Parsed, Host),
@@ -90,5 +94,9 @@ internal sealed class Invocation : IAsyncDisposable
 
     public void WriteJson<T>(T value, JsonTypeInfo<T> type) => Json.Write(Host.Out, value, type);
 
-    public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public async ValueTask DisposeAsync()
+{
+await (_client?.DisposeAsync() ?? ValueTask.CompletedTask);
+await (_patientClient?.DisposeAsync() ?? ValueTask.CompletedTask);
+}
 }

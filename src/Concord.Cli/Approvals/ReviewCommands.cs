@@ -2,7 +2,7 @@ using System.CommandLine;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client.Approvals;
-using Concord.Client.Configs;
+
 
 namespace Concord.Cli.Approvals;
 
@@ -47,7 +47,7 @@ internal static class ReviewCommands
 
     private sealed class RequestCommand : CliCommand
     {
-        private readonly Argument<ReleaseTarget[]> _targets = ConfigArguments.Targets(required: true);
+        private readonly DraftTargets _targets = new();
         private readonly Option<string?> _message = Message(
             "The reason. It becomes the message of the release",
             isRequired: true
@@ -62,7 +62,7 @@ internal static class ReviewCommands
         public RequestCommand()
             : base("request", "Ask for a review of drafts. It replaces an earlier review of the same drafts.")
         {
-            Add(_targets);
+            _targets.AddTo(this);
             Add(_message);
             Add(_rollbackTo);
             Add(OutputOption.TableOrJson());
@@ -81,7 +81,7 @@ internal static class ReviewCommands
             };
             return ReviewPrinter.Write(
                 call,
-                await call.Client.Approvals.RequestReviewAsync(call.Get(_targets), request, stop),
+                await _targets.Client(call).Approvals.RequestReviewAsync(await _targets.FindAsync(call, stop), request, stop),
                 isFull: true
             );
         }
@@ -142,7 +142,7 @@ internal static class ReviewCommands
                 table.Row(
                     Ink.Strong($"{review.Number}"),
                     ReviewPrinter.State(review),
-                    string.Join(' ', review.Targets),
+                    string.Join(' ', review.Targets.Take(10)) + (review.Targets.Count > 10 ? " …" : ""),
                     Visible.Of(review.Author),
                     ReviewPrinter.Subject(review),
                     review.PublishAt is { } at ? Moment.Local(at, call.Host.Time) : "-"

@@ -165,7 +165,9 @@ internal static class ConfigArguments
     }
 
     /// <summary>Labels without a name mean the overlay of the configuration 'application'.</summary>
-    private static ReleaseTarget? ParseTarget(string text, out string problem)
+    public static ReleaseTarget TargetOf(string text) => ParseTarget(text, out var problem) ?? throw new CommandException(ExitCode.Usage, problem);
+
+private static ReleaseTarget? ParseTarget(string text, out string problem)
     {
         if (!ConfigurationPath.TryParse(text, out var path, out var fault))
         {

@@ -1,3 +1,5 @@
+using Concord.Cli.Environments;
+
 namespace Concord.Cli.Config;
 
 internal static class ConfigCommands
@@ -9,8 +11,13 @@ internal static class ConfigCommands
             new PutCommand(),
             new UnsetCommand(),
             new DeleteCommand(),
+new RestoreCommand(),
             new DraftsCommand(),
             new DiffCommand(),
+new CompareCommand(),
+new PromoteCommand(),
+new CloneCommand(),
+new EnvironmentKeysCommand(),
             new DiscardCommand(),
             new PublishCommand(),
             new RollbackCommand(),

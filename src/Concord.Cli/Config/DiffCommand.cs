@@ -58,7 +58,7 @@ internal sealed class DiffCommand : CliCommand
         }
         else if (diff.IsEmpty)
         {
-            call.Screen.Line("No differences.");
+            call.Screen.Line(call.Get(_from) is null ? NoDrafts(call.GetOptional(_targets)) : "No differences.");
         }
         else
         {
@@ -69,7 +69,10 @@ internal sealed class DiffCommand : CliCommand
         return call.Get(_exitCode) && !diff.IsEmpty ? ExitCode.Differences : ExitCode.Ok;
     }
 
-    private async Task<ConfigurationDiff> CompareAsync(Invocation call, CancellationToken stop)
+    private static string NoDrafts(ReleaseTarget[]? targets) => "There are no drafts with changes." + (targets is [var one, var other, ..]
+? $" To compare environments: concord config compare {one.Application}/{one.Environment} " + $"{other.Application}/{other.Environment}" : "");
+
+private async Task<ConfigurationDiff> CompareAsync(Invocation call, CancellationToken stop)
     {
         var configs = call.Client.Configs;
         IReadOnlyList<ReleaseTarget> targets = call.GetOptional(_targets) ?? [];
@@ -91,7 +94,7 @@ internal sealed class DiffCommand : CliCommand
         return await InPartsAsync(targets, part => configs.DiffDraftsAsync(part, stop));
     }
 
-    /// <summary>One request takes 64 targets. A whole installation may have more.</summary>
+    /// <summary>An older server takes 64 targets in a request. A whole installation may have more.</summary>
     private static async Task<ConfigurationDiff> InPartsAsync(
         IReadOnlyList<ReleaseTarget> targets,
         Func<IEnumerable<ReleaseTarget>, Task<ConfigurationDiff>> compare
@@ -115,7 +118,7 @@ internal sealed class DiffCommand : CliCommand
         CancellationToken stop
     ) =>
         [
-            .. from application in await configs.ListApplicationsAsync(stop)
+            .. from application in await configs.ListApplicationsAsync(withDeleted: true, stop)
             from environment in application.Environments
             select new ReleaseTarget(application.Name, environment.Name),
         ];

@@ -12,7 +12,7 @@ namespace Concord.Cli.Config;
 
 internal sealed class PublishCommand : CliCommand
 {
-    private readonly Argument<ReleaseTarget[]> _targets = ConfigArguments.Targets(required: true);
+    private readonly DraftTargets _targets = new();
     private readonly PublishArguments _publish = new();
     private readonly ScheduleOption _at = new();
     private readonly ReleaseWait _wait = new();
@@ -38,7 +38,7 @@ internal sealed class PublishCommand : CliCommand
     public PublishCommand()
         : base("publish", "Publish drafts as one release: all of them or none. Running services get it at once.")
     {
-        Add(_targets);
+        _targets.AddTo(this);
         _publish.AddTo(this);
         _wait.AddTo(this);
         Add(_at);
@@ -58,10 +58,11 @@ internal sealed class PublishCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var options = _publish.Options(call) with { OwnOnly = call.Get(_own) };
+        var targets = await _targets.FindAsync(call, stop);
+var options = _publish.Options(call) with { OwnOnly = call.Get(_own) };
         if (_at.Of(call) is { } at)
         {
-            return await ScheduleAsync(call, options, at, stop);
+            return await ScheduleAsync(call, targets, options, at, stop);
         }
 
         var isForAll = call.Get(_allRegions);
@@ -79,16 +80,16 @@ internal sealed class PublishCommand : CliCommand
         {
             if (options is { DryRun: false, OwnOnly: false } && Question.CanAsk(call))
             {
-                options = await ConfirmAsync(call, options, stop);
+                options = await ConfirmAsync(call, targets, options, stop);
             }
 
-            result = await PublishAsync(call.Client.Configs, call.Get(_targets), call.Get(_expect), options, stop);
+            result = await PublishAsync(_targets.Client(call).Configs, targets, call.Get(_expect), options, stop);
         }
         catch (ConcordServerException nothing)
             when (isForAll && !options.DryRun && nothing.Code == "nothing_to_publish")
         {
             // It is published here already, perhaps by a first try that did not reach the other regions.
-            await SpreadAsync(call, "Nothing new is published here, and", stop);
+            await SpreadAsync(call, targets, "Nothing new is published here, and", stop);
             call.Screen.Line("What is published here is the release of all regions now.");
             return ExitCode.Ok;
         }
@@ -96,7 +97,7 @@ internal sealed class PublishCommand : CliCommand
         NoteOthers(call, result);
         if (isForAll && !result.DryRun)
         {
-            await SpreadAsync(call, $"Release {result.Release} is published here, but", stop);
+            await SpreadAsync(call, targets, $"Release {result.Release} is published here, but", stop);
         }
 
         var exit = await _wait.ReportAsync(call, result, $"Release {result.Release} is published.", stop);
@@ -110,7 +111,7 @@ internal sealed class PublishCommand : CliCommand
 
     /// <summary>The dry run checks --own and --expect, and its plan ties the review to what it has checked.</summary>
     private async Task<ExitCode> ScheduleAsync(
-        Invocation call,
+        Invocation call, ReleaseTarget[] targets,
         PublishOptions options,
         DateTimeOffset at,
         CancellationToken stop
@@ -130,8 +131,8 @@ internal sealed class PublishCommand : CliCommand
         }
 
         var planned = await PublishAsync(
-            call.Client.Configs,
-            call.Get(_targets),
+            _targets.Client(call).Configs,
+            targets,
             call.Get(_expect),
             options with
             {
@@ -149,7 +150,7 @@ internal sealed class PublishCommand : CliCommand
         };
         return ReviewPrinter.Write(
             call,
-            await call.Client.Approvals.RequestReviewAsync(call.Get(_targets), request, stop),
+            await _targets.Client(call).Approvals.RequestReviewAsync(targets, request, stop),
             isFull: true
         );
     }
@@ -157,10 +158,10 @@ internal sealed class PublishCommand : CliCommand
     /// <summary>
     /// Asks before drafts by others are published. The returned options refuse what others draft in the meantime.
     /// </summary>
-    private async Task<PublishOptions> ConfirmAsync(Invocation call, PublishOptions options, CancellationToken stop)
+    private async Task<PublishOptions> ConfirmAsync(Invocation call, ReleaseTarget[] targets, PublishOptions options, CancellationToken stop)
     {
         var trial = options with { DryRun = true };
-        var planned = await PublishAsync(call.Client.Configs, call.Get(_targets), call.Get(_expect), trial, stop);
+        var planned = await PublishAsync(_targets.Client(call).Configs, targets, call.Get(_expect), trial, stop);
         if (planned.Others.Count > 0)
         {
             ChangeList.Write(call.Screen, planned.Diff);
@@ -194,9 +195,9 @@ internal sealed class PublishCommand : CliCommand
         }
     }
 
-    private async Task SpreadAsync(Invocation call, string before, CancellationToken stop)
+    private async Task SpreadAsync(Invocation call, ReleaseTarget[] targets, string before, CancellationToken stop)
     {
-        foreach (var target in call.Get(_targets).DistinctBy(static one => (one.Application, one.Environment)))
+        foreach (var target in targets.DistinctBy(static one => (one.Application, one.Environment)))
         {
             try
             {

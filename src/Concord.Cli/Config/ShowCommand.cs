@@ -67,7 +67,12 @@ internal sealed class ShowCommand : CliCommand
             Ink.Dim($" ({Moment.Ago(release.Time, call.Host.Time)})")
         );
         screen.Line(Ink.Dim("why   "), Visible.Of(release.Message), HistoryCommand.Clearance(release));
-        if (release.RollbackTo is { } to)
+        if (release.Commit is { } commit)
+{
+screen.Line(Ink.Dim("from  "), $"commit {Visible.Of(commit)}");
+}
+
+if (release.RollbackTo is { } to)
         {
             screen.Line(Ink.Dim("how   "), $"back to the state of release {to}");
         }

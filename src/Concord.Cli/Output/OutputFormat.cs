@@ -16,6 +16,9 @@ internal enum OutputFormat
 
     /// <summary>Only the value, without anything around it.</summary>
     Value,
+
+/// <summary>For a pull request.</summary>
+Markdown,
 }
 
 /// <summary>The option -o, with the formats that the command can print.</summary>
@@ -66,6 +69,7 @@ internal sealed class OutputOption : Option<OutputFormat>
             OutputFormat.Json => "json",
             OutputFormat.Yaml => "yaml",
             OutputFormat.Properties => "properties",
-            _ => "value",
+            OutputFormat.Markdown => "markdown",
+_ => "value",
         };
 }

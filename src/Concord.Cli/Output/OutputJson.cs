@@ -48,6 +48,12 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(MarkedSecrets))]
 [JsonSerializable(typeof(SecretsStatus))]
 [JsonSerializable(typeof(ExportedConfigurations))]
+[JsonSerializable(typeof(EnvironmentDifferences))]
+[JsonSerializable(typeof(DraftedChanges))]
+[JsonSerializable(typeof(ApplyResult))]
+[JsonSerializable(typeof(Environments.EnvironmentKeysJson))]
+[JsonSerializable(typeof(Files.ValidationJson))]
+[JsonSerializable(typeof(Files.ExportedDirectory))]
 [JsonSerializable(typeof(InstanceList))]
 [JsonSerializable(typeof(ConfigurationDraft))]
 [JsonSerializable(typeof(ConfigurationDiff))]
@@ -124,6 +130,7 @@ internal sealed partial class OutputJson : JsonSerializerContext
                 new JsonStringEnumConverter<GateResult>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<DocumentFormat>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<ChangeKind>(JsonNamingPolicy.CamelCase),
+new JsonStringEnumConverter<SkipReason>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<ReleaseStatus>(JsonNamingPolicy.CamelCase),
             },
         };

@@ -21,12 +21,13 @@ public sealed class ConfigsClient
 
     internal ConfigsClient(CallInvoker invoker) => _configs = new V1.Configs.ConfigsClient(invoker);
 
-    public async Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(
-        CancellationToken cancellationToken = default
-    )
+    public Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(CancellationToken cancellationToken = default) => ListApplicationsAsync(withDeleted: false, cancellationToken);
+
+/// <summary>A deleted environment has neither configurations nor drafts.</summary>
+public async Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(bool withDeleted, CancellationToken cancellationToken)
     {
         var applications = new List<ApplicationSummary>();
-        var request = new V1.ListApplicationsRequest { Limit = PageSize };
+        var request = new V1.ListApplicationsRequest { Limit = PageSize, WithDeleted = withDeleted };
         do
         {
             var response = await _configs

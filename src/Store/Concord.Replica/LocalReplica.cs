@@ -39,6 +39,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     private readonly long _timeoutTimestamps;
     private volatile bool _refusesGrowth;
     private volatile int _requestBytesMax;
+    private volatile bool _hasVoterStore;
     private Task? _stopped;
     private readonly Lock _stopLock = new();
 
@@ -48,6 +49,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         _engine = engine;
         _shared = engine.Shared;
         _requestBytesMax = RequestBytesMaxWith(options.VoterStore);
+_hasVoterStore = options.VoterStore is not null;
         _timeoutTimestamps = (long)(options.RequestTimeout.TotalSeconds * options.Time.TimestampFrequency);
     }
 
@@ -168,6 +170,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     {
         _engine.Use(store);
         _requestBytesMax = RequestBytesMaxWith(store);
+_hasVoterStore = store is not null;
     }
 
     private int RequestBytesMaxWith(Stores.VoterStoreOptions? store) =>
@@ -366,7 +369,13 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         return await Enqueue(command with { Audit = audit }, isBrief: false, cancellation).ConfigureAwait(false);
     }
 
-    private ValueTask<CommandResult> Enqueue(Command command, bool isBrief, CancellationToken cancellation)
+    /// <summary>For a command above the request limit. Engines and older leaders take no bulk writes.</summary>
+private StoreException? SizeRefusal(Command command, int bytes) =>
+command is not WriteCommand { IsBulk: true } || _options.BulkBytesMax <= _requestBytesMax || _hasVoterStore || !this.HasNewFeatures()
+? StoreFailures.TooLarge(bytes, _requestBytesMax)
+: bytes > _options.BulkBytesMax ? new(StoreFailure.RequestTooLarge, $"The change has {bytes} bytes, and at most {_options.BulkBytesMax} are written at once. Split it.") : null;
+
+private ValueTask<CommandResult> Enqueue(Command command, bool isBrief, CancellationToken cancellation)
     {
         if (_engine.IsDiskFull)
         {
@@ -377,10 +386,10 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         }
 
         var encoded = CommandCodec.Encode(command);
-        if (encoded.Length > _requestBytesMax)
-        {
-            return ValueTask.FromException<CommandResult>(StoreFailures.TooLarge(encoded.Length, _requestBytesMax));
-        }
+        if (encoded.Length > _requestBytesMax && SizeRefusal(command, encoded.Length) is { } tooLarge)
+{
+return ValueTask.FromException<CommandResult>(tooLarge);
+}
 
         // One command may go beyond the quota only by as much as a request may contain.
         var copied = CommandGrowth.CopiedBytes(command, View);

@@ -12,6 +12,8 @@ public sealed record ReplicaOptions
     /// <summary>These are about 20,000 short versions. A store with few writes never has more.</summary>
     public const long UsualHistoryMemoryBytes = 8 << 20;
 
+    private const int UsualRequestBytes = 1_572_864;
+
     public required MemberIdentity Identity { get; init; }
 
     /// <summary>
@@ -99,7 +101,13 @@ public sealed record ReplicaOptions
     internal long SpillFreeBytes { get; init; } = 2L << 30;
 
     /// <summary>The largest encoded command.</summary>
-    public int RequestBytesMax { get; init; } = 1_572_864;
+    public int RequestBytesMax { get; init; } = UsualRequestBytes;
+
+    /// <summary>
+    /// The largest bulk write. Members accept entries of 16 MiB from each other. A lowered request limit still holds.
+    /// </summary>
+    internal int BulkBytesMax =>
+        RequestBytesMax < UsualRequestBytes ? RequestBytesMax : (int)Math.Min(15 << 20, PendingBytesMax);
 
     /// <summary>
     /// The most calls in progress. This many take a fraction of a second. It is better to refuse a call at once than to

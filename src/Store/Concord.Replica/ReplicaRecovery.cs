@@ -131,6 +131,7 @@ internal static class ReplicaRecovery
             CatchUpEntries = options.CatchUpEntries,
             CatchUpBytes = options.CatchUpBytes,
             TransferLogBytes = options.TransferLogBytes,
+            MaxEntryBytes = MessageCodec.MaxEntryBytes,
 
             // One append to the log takes at most 64 MiB, frames included. All uncommitted entries must fit into one.
             MaxUncommittedBytes = 2 * options.PendingBytesMax > 48 << 20 ? 48 << 20 : 2 * options.PendingBytesMax,

@@ -119,7 +119,7 @@ public sealed class ConfigWorkTests
         await using var centre = new ConfigCentre();
         foreach (var value in (int[])[1, 2])
         {
-            for (var i = 0; i < ConfigLimits.TargetsPerRelease; i++)
+            for (var i = 0; i < 64; i++)
             {
                 await centre.PutAsync($"shop/prod/{new string('n', 100)}{i}", $"a={value}");
             }
@@ -132,7 +132,7 @@ public sealed class ConfigWorkTests
         var record = Allocated(() => state.Release(1));
         var heads = Allocated(() => state.After(1).Heads("shop", "prod"));
 
-        Assert.InRange(heads, 0, ConfigLimits.TargetsPerRelease * record);
+        Assert.InRange(heads, 0, 64 * record);
         Assert.All(state.After(1).Heads("shop", "prod"), head =>
             Assert.Equal(state.Release(1)?.Revision, head.Revision)
         );

@@ -872,7 +872,7 @@ public sealed class ReleaseTests
     }
 
     /// <summary>
-    /// Aliases make forty thousand groups and values of a short text. One release may have 64 such texts.
+    /// Aliases make forty thousand groups and values of a short text. A view may stack many of them.
     /// </summary>
     [ResourceTest]
     [Fact]

@@ -69,7 +69,7 @@ public sealed partial class LayerTests
         "Concord.Configuration",
         "Concord.Configuration",
         "Model Encryption Storage Resolution Drafts Webhooks Approvals Releases Reviews "
-            + "Delivery Secrets Retention Rollouts"
+            + "Environments Bulk Delivery Secrets Retention Rollouts"
     )]
     [InlineData(
         "Concord.Server",

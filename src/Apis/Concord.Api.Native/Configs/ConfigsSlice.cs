@@ -21,6 +21,7 @@ public static class ConfigsSlice
         services.AddSingleton<FleetInstances>();
         services.AddSingleton<ReportRelay>();
         services.AddHistory();
+services.AddBulk();
         services.AddHostedService<ConfigStoreFollower>();
 
         services
@@ -55,6 +56,7 @@ public static class ConfigsSlice
             unknown: edit
         );
         routes.MapHistory();
+routes.MapBulk();
         routes.AddGrpc<SchemasService>(
             "concord.v1.Schemas",
             method =>

@@ -30,7 +30,7 @@ internal static class RestRequests
     )
         where T : class
     {
-        var text = await TextAsync(request, ConfigLimits.ReleaseBytes, "body", cancellation);
+        var text = await TextAsync(request, ConfigLimits.BodyBytes, "body", cancellation);
         return text.Length == 0 && whenEmpty is not null ? whenEmpty : JsonBody.Read(text, type);
     }
 

@@ -29,8 +29,7 @@ internal static class ConfigLists
     public static (IReadOnlyList<ApplicationEntry> Applications, string Next) Applications(
         ConfigStore store,
         ConfigState state,
-        Page page
-    )
+        Page page, bool withDeleted)
     {
         var (names, next) = page.Of(store.Retain(state.VisibleApplications(page.After), BytesOf), static name => name);
         var bytes = names.Sum(BytesOf);
@@ -38,7 +37,7 @@ internal static class ConfigLists
         foreach (var name in names)
         {
             // One application may have more environments than the budget holds.
-            var environments = store.Retain(Environments(state, name), static one => BytesOf(one.Name), bytes).ToList();
+            var environments = store.Retain(Environments(state, name, withDeleted), static one => BytesOf(one.Name), bytes).ToList();
             bytes += environments.Sum(static one => BytesOf(one.Name));
             if (environments.Count > 0)
             {
@@ -114,7 +113,7 @@ internal static class ConfigLists
     }
 
     /// <summary>The environments in which the caller may see something, in order.</summary>
-    private static IEnumerable<EnvironmentEntry> Environments(ConfigState state, string application)
+    private static IEnumerable<EnvironmentEntry> Environments(ConfigState state, string application, bool withDeleted)
     {
         foreach (var environment in state.EnvironmentsWithDrafts(application))
         {
@@ -123,7 +122,8 @@ internal static class ConfigLists
                 var head in state.AllHeads(application, environment).Where(head => state.Rights.MayRead(head.Path))
             )
             {
-                (isSeen, release, count) = (true, Math.Max(release, head.Release), count + (head.Removed ? 0 : 1));
+                isSeen |= withDeleted || !head.Removed || head.IsUnreadable;
+(release, count) = ( Math.Max(release, head.Release), count + (head.Removed ? 0 : 1));
             }
 
             var drafts = state.DraftPaths(application, environment).Count(state.Rights.MayReadDraft);

@@ -83,7 +83,7 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     public Task<(IReadOnlyList<ApplicationEntry> Applications, string Next)> ListApplicationsAsync(
         Page page,
         CancellationToken cancellation
-    ) => store.ReadAsync(state => ConfigLists.Applications(store, state, page), cancellation);
+    , bool withDeleted = false) => store.ReadAsync(state => ConfigLists.Applications(store, state, page, withDeleted), cancellation);
 
     /// <param name="environment">Null is every environment.</param>
     /// <param name="release">The state after this release, without drafts. 0 is the present state with drafts.</param>

@@ -179,7 +179,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         };
     }
 
-    private static void Check(
+    internal static void Check(
         ConfigState state,
         ConfigPath path,
         ConfigDocument document,
@@ -250,7 +250,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     /// The first draft of an environment decides which of its two names the application uses. If somebody has just
     /// written under the other name, this draft must go there too. Otherwise there would be two environments.
     /// </summary>
-    private static IEnumerable<Comparison> TwinStaysMissing(ConfigState state, ConfigPath path)
+    internal static IEnumerable<Comparison> TwinStaysMissing(ConfigState state, ConfigPath path)
     {
         if (EnvironmentNames.Twin(path.Environment) is not { } twin || state.Exists(path.Application, twin))
         {
@@ -265,17 +265,17 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         ];
     }
 
-    private void CheckEnvironmentLimit(ConfigState state, ConfigPath path)
+    internal static void CheckEnvironmentLimit(ConfigState state, ConfigPath path, long limit)
     {
         if (
             !state.Exists(path.Application, path.Environment)
-            && state.HasEnvironments(path.Application, EnvironmentsMax)
+            && state.HasEnvironments(path.Application, limit)
         )
         {
             throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.TooLarge,
-                    $"{path.Application} may have at most {EnvironmentsMax} environments.",
+                    $"{path.Application} may have at most {limit} environments.",
                     "id",
                     "Discard the drafts of unused environments, or give the server more memory."
                 )
@@ -323,7 +323,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             var (head, previous) = (state.Head(spelled), state.Draft(spelled));
             if (head is null && previous is null)
             {
-                CheckEnvironmentLimit(state, spelled);
+                CheckEnvironmentLimit(state, spelled, EnvironmentsMax);
             }
 
             var writer = new DraftWriter(state, spelled, actor.Author);

@@ -156,8 +156,12 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
         return _sealer.Seal(document, isEdit ? _marked.Includes : IsSecret, state.Checkpoint);
     }
 
-    /// <summary>What must be committed with the draft. Null if it has no new secret.</summary>
-    public TransactionOperation? WritesFor(DraftRecord draft)
+    /// <summary>A key that <see cref="Seal(ConfigDocument, bool)"/> would mask. It decrypts nothing.</summary>
+public string? FirstClearSecret(ConfigDocument document) => SecretBefore.Count == 0 ? null : SecretSealer.PlainKeys(path, document).FirstOrDefault(IsSecret);
+
+/// <summary>What must be committed with the draft. Null if it has no new secret.</summary>
+    /// <param name="shared">For the drafts of one transaction, because only one may create the first data key.</param>
+public TransactionOperation? WritesFor(DraftRecord draft, SecretValues? shared = null)
     {
         if (_sealer.Added.Count == 0)
         {
@@ -171,7 +175,7 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
 
         ConfigDocument.CheckSize(_sealer.Added.Values.Sum(KeyText.Bytes));
         using var values = new SecretValues(state);
-        return values.Put(
+        return (shared ?? values).Put(
             path,
             _sealer.Added.IntersectBy(SecretMask.AllIn(draft.Content ?? ""), static one => one.Key)
         );

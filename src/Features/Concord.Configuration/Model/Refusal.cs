@@ -8,6 +8,9 @@ internal static class Refusal
     public static ConfigException Of(ConfigErrorCode code, string message, string remedy, string field = "") =>
         new(new ConfigError(code, message, field, remedy));
 
-    public static ConfigException Invalid(string message, string field, string remedy) =>
+    /// <summary>The first of many names, because an error must fit into a gRPC trailer.</summary>
+public static string Some<T>(IReadOnlyCollection<T> names) => string.Join(", ", names.Take(5)) + (names.Count > 5 ? $" and {names.Count - 5} more" : "");
+
+public static ConfigException Invalid(string message, string field, string remedy) =>
         Of(ConfigErrorCode.InvalidRequest, message, remedy, field);
 }

@@ -140,6 +140,6 @@ public sealed class ApprovalPolicy : IChangePolicy
     }
 
     private static string Arguments(ChangeSet change) =>
-        string.Join(' ', change.Paths.Select(static path => $"{path.Application}/{path.Environment}").Distinct())
+        (change.Paths.Select(static path => $"{path.Application}/{path.Environment}").Distinct().ToList() is { Count: <= 20 } few ? string.Join(' ', few) : "APP/ENV…")
         + (change.RollbackTo > 0 ? $" --rollback-to {change.RollbackTo}" : "");
 }

@@ -47,16 +47,22 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
 
     public ChangePipeline With(IChangePolicy policy) => this with { Policies = [.. Policies, policy] };
 
-    /// <summary>Authorizes, validates, applies the policies and encodes.</summary>
+    /// <exception cref="ConfigException">A validator has refused the change.</exception>
+public void Validate(ChangeContext context)
+{
+foreach (var validator in Validators)
+{
+validator.Validate(context);
+}
+}
+
+/// <summary>Authorizes, validates, applies the policies and encodes.</summary>
     /// <param name="targets">What the request has named. A refusal may repeat these names.</param>
     /// <exception cref="ConfigException">A stage has refused the change.</exception>
     public TransactionOperation Run(ChangeContext context, IReadOnlyList<ReleaseTarget> targets)
     {
         context.Before.Rights.RequirePublish(context.Change.Paths, targets);
-        foreach (var validator in Validators)
-        {
-            validator.Validate(context);
-        }
+        Validate(context);
 
         foreach (var policy in Policies)
         {

@@ -9,7 +9,7 @@ namespace Concord.Configuration.Releases;
 public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger<ConfigReleases> logger)
 {
     /// <param name="targets">They have the names of environments that this cluster uses.</param>
-    private delegate ChangeSet Planner(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor);
+    internal delegate ChangeSet Planner(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor);
 
     public ChangePipeline Pipeline { get; init; } = ChangePipeline.Default;
 
@@ -67,7 +67,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             cancellation
         );
 
-    private async Task<ReleaseOutcome> ReleaseAsync(
+    internal async Task<ReleaseOutcome> ReleaseAsync(
         Planner planner,
         IReadOnlyList<ReleaseTarget> targets,
         ReleaseRequest request,

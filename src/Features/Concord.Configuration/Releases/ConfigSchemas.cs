@@ -130,9 +130,9 @@ public sealed class ConfigSchemas(ConfigStore store)
             )
         );
 
-    private static SchemaFindings Check(ConfigState state, string application, ConfigSchema schema)
+    internal static SchemaFindings Check(ConfigState state, string application, ConfigSchema schema, bool opensSecrets = true)
     {
-        var check = new SchemaCheck(schema, state.Rights.MayReadSecrets);
+        var check = new SchemaCheck(schema, path => opensSecrets && state.Rights.MayReadSecrets(path));
         var byAccess = state
             .PublishedEnvironments(application)
             .Union(AffectedScopes.Environments(state, application))

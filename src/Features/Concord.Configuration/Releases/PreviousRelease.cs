@@ -26,7 +26,7 @@ internal static class PreviousRelease
     {
         var (state, (application, environment)) = (context.Before, changes.Key);
         var previous = LastLive(state, changes.Key)
-            ?.Items.Where(item => ScopeOf(item.ConfigPath) == changes.Key)
+            ?.ItemsIn(changes.Key)
             .ToDictionary(static item => item.ConfigPath, static item => item.PreviousRelease);
 
         // Undoing a part of a release gives settings that never ran. Undoing the only release leaves none.

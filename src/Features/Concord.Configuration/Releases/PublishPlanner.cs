@@ -27,7 +27,7 @@ internal static class PublishPlanner
 
         // The pipeline checks this too, but the errors below would already name hidden drafts.
         state.Rights.RequirePublish(drafts.Select(static draft => draft.Path), targets);
-        CheckSize(drafts);
+        CheckCount(drafts.Count);
         var changes = new List<DocumentChange>();
         var unchanged = new List<StoredDraft>();
 
@@ -51,7 +51,7 @@ internal static class PublishPlanner
         if (changes.Count == 0)
         {
             throw NothingToPublish.Error(
-                $"The drafts of {string.Join(", ", targets)} equal what is published.",
+                $"The drafts of {Refusal.Some(targets)} equal what is published.",
                 "Change something, or discard the drafts."
             );
         }
@@ -115,20 +115,11 @@ internal static class PublishPlanner
         );
     }
 
-    private static void CheckSize(List<StoredDraft> drafts)
-    {
-        var bytes = drafts.Sum(static draft => (long)KeyText.Bytes(draft.Record.Content ?? ""));
-        if (drafts.Count > ConfigLimits.TargetsPerRelease || bytes > ConfigLimits.ReleaseBytes)
-        {
-            throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.TooLarge,
-                    $"{drafts.Count} drafts with {bytes} bytes; one release can have at most "
-                        + $"{ConfigLimits.TargetsPerRelease} with {ConfigLimits.ReleaseBytes} bytes.",
-                    "targets",
-                    "Publish in several releases: name fewer targets."
-                )
-            );
-        }
-    }
+    internal static void CheckCount(int documents)
+{
+if (documents > ConfigLimits.TargetsPerRelease)
+{
+throw Refusal.Of(ConfigErrorCode.TooLarge, $"{documents} configurations; one release can have at most {ConfigLimits.TargetsPerRelease}.", "Publish in several releases: name fewer targets.", "targets");
+}
+}
 }

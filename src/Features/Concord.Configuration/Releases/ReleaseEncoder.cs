@@ -54,6 +54,11 @@ public static class ReleaseEncoder
             {
                 yield return Delete(draft);
             }
+
+if (document.Draft?.Record is { Commit: not null } applied && applied.Document == document.After)
+{
+yield return AppliedVersions.Put(document.Path.Text, number);
+}
         }
 
         foreach (var path in change.Paths.DistinctBy(static path => (path.Application, path.Environment)))
@@ -70,6 +75,7 @@ public static class ReleaseEncoder
     private static ReleaseRecord Record(ChangeContext context)
     {
         var change = context.Change;
+var shared = context.Others.Select(static other => other.Path).ToHashSet();
         var items = change.Documents.Select(one => new ReleaseItem(
             one.Path.Text,
             one.After?.Format ?? default,
@@ -78,7 +84,7 @@ public static class ReleaseEncoder
         )
         {
             DraftedBy =
-                one.Draft?.Record is { } draft && context.Others.Any(other => other.Path == one.Path)
+                one.Draft?.Record is { } draft && shared.Contains(one.Path)
                     ? [draft.Author, .. draft.Others ?? []]
                     : null,
         });
@@ -93,6 +99,7 @@ public static class ReleaseEncoder
         {
             LimitsViews = true,
             Clearance = context.Clearance,
+Commit = change.Documents.Select(static one => one.Draft?.Record).Where(static draft => draft?.Commit is { Length: > 0 }).MaxBy(static draft => draft!.TimeUnixMs)?.Commit,
         };
     }
 

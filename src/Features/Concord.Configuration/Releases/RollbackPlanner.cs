@@ -61,7 +61,7 @@ internal static class RollbackPlanner
         if (changes.Count == 0)
         {
             throw NothingToPublish.Error(
-                $"{string.Join(", ", targets)} did not change after release {toRelease}.",
+                $"{Refusal.Some(targets)} did not change after release {toRelease}.",
                 "Choose an earlier release, or other targets (see the history)."
             );
         }

@@ -13,7 +13,7 @@ public sealed class SchemaValidator : IChangeValidator
 
     public void Validate(ChangeContext context)
     {
-        if (context.Read(StoredSchema.ChangeKey) is null)
+        if (context.Read(StoredSchema.ChangeKey) is null && context.Change.Schemas.Count == 0)
         {
             return;
         }
@@ -21,10 +21,12 @@ public sealed class SchemaValidator : IChangeValidator
         var rights = context.Before.Rights;
         foreach (var scopes in ReachedViews.ScopesOf(context).GroupBy(static scope => scope.Application))
         {
-            if (StoredSchema.Find(context.Before, scopes.Key) is { } schema)
+            // With a schema of their own, publishers could guess the secrets that are checked.
+var isProposed = context.Change.Schemas.TryGetValue(scopes.Key, out var proposed);
+if ((isProposed ? proposed : StoredSchema.Find(context.Before, scopes.Key)) is { } schema)
             {
                 var check = new SchemaCheck(schema.Compile(), path =>
-                    rights.MayPublish(path) || rights.MayReadSecrets(path)
+                    (!isProposed && rights.MayPublish(path)) || rights.MayReadSecrets(path)
                 );
                 foreach (var key in scopes.SelectMany(scope => ReachedViews.Of(context, scope)))
                 {

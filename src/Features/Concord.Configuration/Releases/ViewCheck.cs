@@ -159,7 +159,7 @@ internal sealed class ViewCheck(
             )
             .Select(head => NameOf(head.Path))
             .ToHashSet();
-        var touched = changes.Select(change => NameOf(change.Path)).ToHashSet();
+        var touched = referring.Count == 0 ? [] : changes.Select(change => NameOf(change.Path)).ToHashSet();
         foreach (var name in touched.Contains(ConfigNames.DefaultName) ? staying : staying.Where(touched.Contains))
         {
             before.Checkpoint();

@@ -128,16 +128,15 @@ internal static class PrunePlanner
         foreach (var entry in entries)
         {
             var release = ConfigKeys.NumberOf(entry);
-            var left = (state.Release(release)?.Record.Items ?? [])
-                .Select(static item => item.ConfigPath)
-                .Where(path => StoredTexts.Find(state, path, release) is not null)
-                .ToList();
-            if (!left.Exists(path => path.Application == application && path.Environment == environment))
+            var record = state.Release(release)?.Record;
+bool IsKept(ReleaseItem item) => StoredTexts.Find(state, item.ConfigPath, release) is not null;
+
+if (record?.ItemsIn(scope).Any(IsKept) != true)
             {
                 deletes.Add(new DeleteOperation(KeyRange.Single(entry.Key)));
             }
 
-            if (left.Count == 0)
+            if (record?.Items.Any(IsKept) != true)
             {
                 deletes.Add(new DeleteOperation(KeyRange.Single(ConfigKeys.Release(release))));
                 deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Record(release))));

@@ -17,8 +17,11 @@ public sealed record ReviewAction(
     string Comment = "",
     string Plan = "",
     DateTimeOffset? At = null,
-    string Strategy = ""
-);
+    string Strategy = "")
+{
+/// <summary>The request comes from applying a directory.</summary>
+internal bool IsFromFiles { get; init; }
+}
 
 /// <summary>Requests, decides and publishes reviews on behalf of one caller.</summary>
 public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigReleases releases)
@@ -71,17 +74,14 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
                 time.GetUtcNow()
             );
             new SeenPlanPolicy().Apply(context);
-            foreach (var validator in ChangePipeline.Default.Validators)
-            {
-                validator.Validate(context);
-            }
+            ChangePipeline.Default.Validate(context);
 
             if (request.At is not null)
             {
                 CheckSchedule(view, request);
             }
 
-            var earlier = Replaced(view);
+            var earlier = Replaced(view, request.IsFromFiles);
             if (earlier is [var same] && same.Timeline[0].Plan == ReviewFingerprint.Of(context, same.Salt))
             {
                 return new(same.Number, null, []);
@@ -277,15 +277,16 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
     }
 
     /// <summary>A draft has one open review at most, so a release finds it without being told.</summary>
-    private static List<ReviewRecord> Replaced(ReviewView view)
+    private static List<ReviewRecord> Replaced(ReviewView view, bool isFromFiles)
     {
         var open = ApprovalRecords.Open(view.State).ToList();
-        var targets = view.Record.Targets;
+        var targets = view.Record.Targets.ToHashSet();
+var environments = targets.Select(Whole).ToHashSet();
         var overlapping = open.FindAll(one =>
             one.RollbackTo == view.Record.RollbackTo
-            && one.Targets.Any(old => targets.Any(target => Covers(old, target) || Covers(target, old)))
+            && one.Targets.Any(old => IsCovered(old) || environments.Contains(old))
         );
-        if (overlapping.Find(one => !one.Targets.All(old => targets.Any(target => Covers(target, old)))) is { } wider)
+        if (overlapping.Find(one => !one.Targets.All(old => IsCovered(old) || IsSuperseded(old))) is { } wider)
         {
             throw Refusal.Of(
                 ConfigErrorCode.Conflict,
@@ -299,8 +300,14 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             ? overlapping
             : throw Refusal.Of(ConfigErrorCode.TooLarge, $"{OpenMax} reviews are open.", "Publish or withdraw some.");
 
-        static bool Covers(ReviewTarget outer, ReviewTarget inner) =>
-            outer == inner || outer == inner with { Name = null, Selector = "" };
+        static ReviewTarget Whole(ReviewTarget target) => target with { Name = null, Selector = "" };
+
+bool IsCovered(ReviewTarget old) => targets.Contains(old) || targets.Contains(Whole(old));
+
+// Newer files may have taken a part of the change back. Its draft is then gone, or left from older files.
+bool IsSuperseded(ReviewTarget old) => view.Record.RollbackTo == 0
+&& view.State.Drafts(old.Application, old.Environment).Where(one => old.Name is null || (one.Path.Name, one.Path.Selector.Text) == (old.Name, old.Selector))
+.All(one => one.Record.Commit is not null && isFromFiles && view.State.Rights.MayEdit(one.Path));
     }
 
     private Update<long> Act(ReviewView view, ReviewStep step, ReviewAction action)

@@ -22,4 +22,6 @@ public sealed class ConfigCaches
     public KeyHistory History { get; } = new();
 
     public ImportIndex Imports { get; } = new();
+
+    internal LargeReleases Releases { get; } = new();
 }

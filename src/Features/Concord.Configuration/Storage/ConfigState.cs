@@ -64,6 +64,8 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>The planned changes by application and environment.</summary>
     private ILookup<(string, string), PlannedChange>? _plannedIn;
 
+private ILookup<string, string>? _plannedEnvironments;
+
     /// <summary>Groups and values of the planned documents that were read.</summary>
     private int _plannedNodes;
 
@@ -304,9 +306,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             StoredNames.Below(this, ConfigKeys.Heads(application), static item =>
                 ConfigKeys.PathOfHead(item) is not null
             ),
-            _planned
-                .Keys.Where(path => path.Application == application)
-                .Select(static path => path.Environment)
+            (_plannedEnvironments ??= _planned.Keys.ToLookup(static path => path.Application, static path => path.Environment))[application]
                 .Distinct()
                 .Order(StringComparer.Ordinal)
         );
@@ -355,7 +355,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         History.LastChanges(this, head.Path, head.Release, long.MaxValue)!;
 
     /// <summary>The tree of what is published.</summary>
-    /// <exception cref="ConfigException">The document is malformed, or too much is planned at once.</exception>
+    /// <exception cref="ConfigException">The document is malformed.</exception>
     public ConfigNode Tree(PublishedHead head)
     {
         Checkpoint();
@@ -372,16 +372,10 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         if (!_plannedTrees.TryGetValue(head.Path, out var tree))
         {
             if (_plannedNodes > ConfigLimits.NodesPerRelease)
-            {
-                throw new ConfigException(
-                    new ConfigError(
-                        ConfigErrorCode.TooLarge,
-                        $"The configurations together have more than {ConfigLimits.NodesPerRelease} groups and values.",
-                        "targets",
-                        "Publish or roll back in several releases: name fewer targets."
-                    )
-                );
-            }
+{
+_plannedTrees.Clear();
+_plannedNodes = 0;
+}
 
             tree = change.Document!.Parse(head.Path.Name);
             _plannedNodes += tree.Nodes;
@@ -391,7 +385,13 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         return tree;
     }
 
-    /// <summary>The text of what is published in this state.</summary>
+    /// <summary>Null if the configuration is not published.</summary>
+public ConfigDocument? PublishedDocument(ConfigPath path) => Head(path) is { } head ? Document(head) : null;
+
+/// <summary>The document of the draft, or else the published one.</summary>
+public ConfigDocument? PresentDocument(ConfigPath path) => Draft(path) is { } draft ? draft.Record.Document : PublishedDocument(path);
+
+/// <summary>The text of what is published in this state.</summary>
     public ConfigDocument? Document(PublishedHead head) =>
         _planned.TryGetValue(head.Path, out var change) ? change.Document
         : head.Removed ? null
@@ -506,7 +506,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     public (ReleaseRecord Record, long Revision)? Release(long number)
     {
         var item = store.Get(ConfigKeys.Release(number).Span);
-        return item is null ? null : (Records.DecodeRelease(item.Value.Span), item.ModRevision);
+        return item is null ? null : (caches.Releases.Decode(item), item.ModRevision);
     }
 
     /// <summary>

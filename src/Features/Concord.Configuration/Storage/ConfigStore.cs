@@ -172,6 +172,7 @@ public sealed class ConfigStore : CallerStore
         {
             Caller = IsServer ? ServerCaller : Requiring(Rights(View()).AsGranted(required)),
             Audit = audit?.By(Context),
+IsBulk = true,
         };
         var result = quota switch
         {

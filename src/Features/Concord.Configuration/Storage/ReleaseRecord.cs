@@ -23,6 +23,9 @@ public sealed record ReleaseRecord(
 
     public Clearance? Clearance { get; init; }
 
+/// <summary>The version of the files that it was applied from.</summary>
+public string? Commit { get; init; }
+
     /// <summary>
     /// See <see cref="RolloutRecords.StatusOf"/>. The history adds it, because a record never changes.
     /// </summary>
@@ -31,6 +34,12 @@ public sealed record ReleaseRecord(
 
     [JsonIgnore]
     public bool HasRollout { get; init; }
+
+public IEnumerable<ReleaseItem> ItemsIn(Scope scope)
+{
+var prefix = $"{scope.Application}/{scope.Environment}/";
+return Items.Where(item => item.Path.StartsWith(prefix, StringComparison.Ordinal));
+}
 }
 
 /// <param name="PreviousRelease">The release that the configuration was at before; 0 if it was new.</param>

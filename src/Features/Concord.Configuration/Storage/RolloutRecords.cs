@@ -46,10 +46,8 @@ internal static class RolloutRecords
         state.StagedIn(scope) is { } staged && staged.Release == release
             ?
             [
-                .. from item in state.Release(staged.Release)?.Record.Items ?? []
-                let path = item.ConfigPath
-                where path.Application == scope.Application && path.Environment == scope.Environment
-                select new PublishedHead(path, staged.Release, item.Format, item.Removed, staged.Revision),
+                .. from item in state.Release(staged.Release)?.Record.ItemsIn(scope) ?? []
+select new PublishedHead(item.ConfigPath, staged.Release, item.Format, item.Removed, staged.Revision),
             ]
             : [];
 

@@ -11,10 +11,8 @@ public static class ConfigLimits
     /// </summary>
     public const int DocumentBytes = Concord.Routing.DocumentBytes.TextMax;
 
-    /// <summary>
-    /// The size of all documents in one release. A release is one log entry, which has at most 1.5 MiB.
-    /// </summary>
-    public const int ReleaseBytes = 1024 * 1024;
+    /// <summary>The JSON body of a REST request. It has room for the values of a whole document.</summary>
+    public const int BodyBytes = 1024 * 1024;
 
     /// <summary>The size of a whole view in one message. gRPC clients take messages up to 4 MiB by default.</summary>
     public const int ViewBytes = 3 * 1024 * 1024;
@@ -104,11 +102,10 @@ public static class ConfigLimits
     public const int ImportsPerApplication = 32;
 
     /// <summary>Targets of one request, and drafts of one release. A transaction has three writes for each.</summary>
-    public const int TargetsPerRelease = 64;
+    public const int TargetsPerRelease = 10_000;
 
     /// <summary>
-    /// Groups and values of all drafts that are checked together. They take some 60 MB. Without aliases, the text of a
-    /// release makes far fewer.
+    /// Groups and values of the drafts that stay parsed while a release is checked. They take some 60 MB.
     /// </summary>
     public const int NodesPerRelease = 5 * NodesPerDocument;
 
@@ -119,7 +116,7 @@ public static class ConfigLimits
     public static readonly long DifferenceCharacters = Math.Min(32 * 1024 * 1024, ProcessLimits.MemoryBytes / 32);
 
     /// <summary>Characters of the documents that one call keeps at once. They take 16 MB.</summary>
-    public const int HeldCharacters = 8 * ReleaseBytes;
+    public const int HeldCharacters = 8 * 1024 * 1024;
 
     /// <summary>
     /// Values of lower layers in one explanation. A view may have hundreds of layers that all set the same keys, and

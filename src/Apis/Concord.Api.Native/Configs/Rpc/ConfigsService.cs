@@ -34,7 +34,7 @@ public sealed class ConfigsService(
     {
         var (applications, next) = await access
             .Reader(context.GetHttpContext())
-            .ListApplicationsAsync(Page.From(request.Limit, request.After), context.CancellationToken);
+            .ListApplicationsAsync(Page.From(request.Limit, request.After), context.CancellationToken, request.WithDeleted);
         return new()
         {
             Next = next,
