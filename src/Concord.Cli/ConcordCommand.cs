@@ -1,4 +1,3 @@
-using Concord.Cli.Files;
 using System.CommandLine;
 using System.CommandLine.Help;
 using Concord.Cli.Access;
@@ -9,6 +8,7 @@ using Concord.Cli.Completion;
 using Concord.Cli.Config;
 using Concord.Cli.Coordination;
 using Concord.Cli.Engines;
+using Concord.Cli.Files;
 using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
@@ -41,9 +41,9 @@ internal sealed class ConcordCommand : RootCommand
         Add(Global.NoColor);
         Add(ConfigCommands.Create());
         Add(new ValidateCommand());
-Add(new PlanCommand());
-Add(new ApplyCommand());
-Add(SchemaCommands.Create());
+        Add(new PlanCommand());
+        Add(new ApplyCommand());
+        Add(SchemaCommands.Create());
         Add(SecretsCommands.Create());
         Add(RolloutCommands.Create());
         Add(PolicyCommands.Create());

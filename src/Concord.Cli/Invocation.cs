@@ -11,7 +11,7 @@ internal sealed class Invocation : IAsyncDisposable
 {
     private readonly GlobalOptions _global;
     private ConcordClient? _client;
-private ConcordClient? _patientClient;
+    private ConcordClient? _patientClient;
 
     public Invocation(ParseResult parsed)
     {
@@ -50,8 +50,11 @@ private ConcordClient? _patientClient;
 
     public ConcordClient Client => _client ??= Connect(Endpoints);
 
-/// <summary>For calls that may cover thousands of documents. Without --timeout they get two minutes.</summary>
-public ConcordClient PatientClient => Parsed.GetResult(_global.Timeout) is null ? _patientClient ??= Connect(Endpoints, TimeSpan.FromMinutes(2)) : Client;
+    /// <summary>For calls that may cover thousands of documents. Without --timeout they get two minutes.</summary>
+    public ConcordClient PatientClient =>
+        Parsed.GetResult(_global.Timeout) is null
+            ? _patientClient ??= Connect(Endpoints, TimeSpan.FromMinutes(2))
+            : Client;
 
     /// <summary>Whether the user wants JSON. False if the command has no such option.</summary>
     public bool WantsJson => OutputOption.Of(Parsed) == OutputFormat.Json;
@@ -95,8 +98,8 @@ public ConcordClient PatientClient => Parsed.GetResult(_global.Timeout) is null 
     public void WriteJson<T>(T value, JsonTypeInfo<T> type) => Json.Write(Host.Out, value, type);
 
     public async ValueTask DisposeAsync()
-{
-await (_client?.DisposeAsync() ?? ValueTask.CompletedTask);
-await (_patientClient?.DisposeAsync() ?? ValueTask.CompletedTask);
-}
+    {
+        await (_client?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await (_patientClient?.DisposeAsync() ?? ValueTask.CompletedTask);
+    }
 }

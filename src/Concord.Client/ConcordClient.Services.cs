@@ -48,11 +48,11 @@ public sealed partial class ConcordClient
     /// <summary>Pruning and pinning releases.</summary>
     public HistoryClient History => field ??= new HistoryClient(Invoker);
 
-/// <summary>Compares, promotes, clones, deletes and restores environments.</summary>
-public EnvironmentsClient Environments => field ??= new EnvironmentsClient(Invoker);
+    /// <summary>Compares, promotes, clones, deletes and restores environments.</summary>
+    public EnvironmentsClient Environments => field ??= new EnvironmentsClient(Invoker);
 
-/// <summary>Exports, drafts and applies the configurations of many applications.</summary>
-public BulkClient Bulk => field ??= new BulkClient(Invoker);
+    /// <summary>Exports, drafts and applies the configurations of many applications.</summary>
+    public BulkClient Bulk => field ??= new BulkClient(Invoker);
 
     /// <summary>The schemas that releases are checked against.</summary>
     public SchemasClient Schemas => field ??= new SchemasClient(Invoker);

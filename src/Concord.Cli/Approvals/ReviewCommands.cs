@@ -3,7 +3,6 @@ using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client.Approvals;
 
-
 namespace Concord.Cli.Approvals;
 
 internal static class ReviewCommands
@@ -81,7 +80,9 @@ internal static class ReviewCommands
             };
             return ReviewPrinter.Write(
                 call,
-                await _targets.Client(call).Approvals.RequestReviewAsync(await _targets.FindAsync(call, stop), request, stop),
+                await _targets
+                    .Client(call)
+                    .Approvals.RequestReviewAsync(await _targets.FindAsync(call, stop), request, stop),
                 isFull: true
             );
         }

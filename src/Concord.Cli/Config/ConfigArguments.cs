@@ -165,9 +165,10 @@ internal static class ConfigArguments
     }
 
     /// <summary>Labels without a name mean the overlay of the configuration 'application'.</summary>
-    public static ReleaseTarget TargetOf(string text) => ParseTarget(text, out var problem) ?? throw new CommandException(ExitCode.Usage, problem);
+    public static ReleaseTarget TargetOf(string text) =>
+        ParseTarget(text, out var problem) ?? throw new CommandException(ExitCode.Usage, problem);
 
-private static ReleaseTarget? ParseTarget(string text, out string problem)
+    private static ReleaseTarget? ParseTarget(string text, out string problem)
     {
         if (!ConfigurationPath.TryParse(text, out var path, out var fault))
         {

@@ -69,10 +69,16 @@ internal sealed class DiffCommand : CliCommand
         return call.Get(_exitCode) && !diff.IsEmpty ? ExitCode.Differences : ExitCode.Ok;
     }
 
-    private static string NoDrafts(ReleaseTarget[]? targets) => "There are no drafts with changes." + (targets is [var one, var other, ..]
-? $" To compare environments: concord config compare {one.Application}/{one.Environment} " + $"{other.Application}/{other.Environment}" : "");
+    private static string NoDrafts(ReleaseTarget[]? targets) =>
+        "There are no drafts with changes."
+        + (
+            targets is [var one, var other, ..]
+                ? $" To compare environments: concord config compare {one.Application}/{one.Environment} "
+                    + $"{other.Application}/{other.Environment}"
+                : ""
+        );
 
-private async Task<ConfigurationDiff> CompareAsync(Invocation call, CancellationToken stop)
+    private async Task<ConfigurationDiff> CompareAsync(Invocation call, CancellationToken stop)
     {
         var configs = call.Client.Configs;
         IReadOnlyList<ReleaseTarget> targets = call.GetOptional(_targets) ?? [];

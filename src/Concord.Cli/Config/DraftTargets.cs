@@ -7,26 +7,37 @@ namespace Concord.Cli.Config;
 /// <summary>The drafts of a release or a review: those of the named targets, or all of the author.</summary>
 internal sealed class DraftTargets
 {
-private readonly Argument<ReleaseTarget[]> _named = ConfigArguments.Targets(required: false);
-private readonly Option<bool> _all = new("--all") { Description = "Instead of targets: every draft that only you have edited, in all applications" };
+    private readonly Argument<ReleaseTarget[]> _named = ConfigArguments.Targets(required: false);
+    private readonly Option<bool> _all = new("--all")
+    {
+        Description = "Instead of targets: every draft that only you have edited, in all applications",
+    };
 
-public void AddTo(Command command)
-{
-command.Add(_named);
-command.Add(_all);
-command.Validators.Add(result =>
-{
-if (result.GetResult(_named) is { Tokens.Count: > 0 } == result.GetValue(_all))
-{
-result.AddError("give either APP/ENV[/NAME] or --all");
-}
-});
-}
+    public void AddTo(Command command)
+    {
+        command.Add(_named);
+        command.Add(_all);
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(_named) is { Tokens.Count: > 0 } == result.GetValue(_all))
+            {
+                result.AddError("give either APP/ENV[/NAME] or --all");
+            }
+        });
+    }
 
-public ConcordClient Client(Invocation call) => call.Get(_all) ? call.PatientClient : call.Client;
+    public ConcordClient Client(Invocation call) => call.Get(_all) ? call.PatientClient : call.Client;
 
-public async Task<ReleaseTarget[]> FindAsync(Invocation call, CancellationToken stop) =>
-!call.Get(_all) ? call.Get(_named)
-: await call.Client.Bulk.ListOwnDraftsAsync(call.Author, stop) is { Count: > 0 } own ? [.. own.Select(static path => ReleaseTarget.Of(path))]
-: throw new CommandException(ExitCode.Usage, "You have no drafts of your own.", "List all drafts: concord config drafts") { Code = "nothing_to_publish" };
+    public async Task<ReleaseTarget[]> FindAsync(Invocation call, CancellationToken stop) =>
+        !call.Get(_all) ? call.Get(_named)
+        : await call.Client.Bulk.ListOwnDraftsAsync(call.Author, stop) is { Count: > 0 } own
+            ? [.. own.Select(static path => ReleaseTarget.Of(path))]
+        : throw new CommandException(
+            ExitCode.Usage,
+            "You have no drafts of your own.",
+            "List all drafts: concord config drafts"
+        )
+        {
+            Code = "nothing_to_publish",
+        };
 }

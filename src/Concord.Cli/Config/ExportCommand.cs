@@ -1,5 +1,5 @@
-using Concord.Cli.Files;
 using System.CommandLine;
+using Concord.Cli.Files;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 
@@ -20,9 +20,16 @@ internal sealed record ExportedConfiguration(
 
 internal sealed class ExportCommand : CliCommand
 {
-    private readonly Argument<string?> _target = new("APP[/ENV[/NAME]]") { Description = "An application, an environment, or one configuration (with @LABEL=VALUE,… an overlay)", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _target = new("APP[/ENV[/NAME]]")
+    {
+        Description = "An application, an environment, or one configuration (with @LABEL=VALUE,… an overlay)",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
 
-private readonly Option<bool> _all = new("--all") { Description = "All applications. Like a whole APP, they are saved as APP/ENV/NAME.EXT for 'concord apply'" };
+    private readonly Option<bool> _all = new("--all")
+    {
+        Description = "All applications. Like a whole APP, they are saved as APP/ENV/NAME.EXT for 'concord apply'",
+    };
     private readonly Option<string?> _to = new("--to")
     {
         HelpName = "DIR",
@@ -41,30 +48,38 @@ private readonly Option<bool> _all = new("--all") { Description = "All applicati
         : base("export", "Print or save configurations as they were written, with their comments.")
     {
         Add(_target);
-Add(_all);
+        Add(_all);
         Add(_to);
         Add(_release);
         Add(OutputOption.TableOrJson());
     }
 
     public override IReadOnlyList<string> Examples { get; } =
-    ["concord config export orders/prod/limits", "concord config export orders/prod --to ./backup", "concord config export --all --to ./config"];
+    [
+        "concord config export orders/prod/limits",
+        "concord config export orders/prod --to ./backup",
+        "concord config export --all --to ./config",
+    ];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var target = call.GetOptional(_target);
-if (target is null != call.Get(_all))
-{
-throw new CommandException(ExitCode.Usage, "Give either APP[/ENV[/NAME]] or --all.");
-}
+        if (target is null != call.Get(_all))
+        {
+            throw new CommandException(ExitCode.Usage, "Give either APP[/ENV[/NAME]] or --all.");
+        }
 
-if (target?.Contains('/', StringComparison.Ordinal) != true)
-{
-return call.Get(_to) is { Length: > 0 } root && call.Get(_release) is null ? await DirectoryExport.RunAsync(call, target, root, stop)
-: throw new CommandException(ExitCode.Usage, "Whole applications are exported with --to DIR, and without --release.");
-}
+        if (target?.Contains('/', StringComparison.Ordinal) != true)
+        {
+            return call.Get(_to) is { Length: > 0 } root && call.Get(_release) is null
+                ? await DirectoryExport.RunAsync(call, target, root, stop)
+                : throw new CommandException(
+                    ExitCode.Usage,
+                    "Whole applications are exported with --to DIR, and without --release."
+                );
+        }
 
-var published = await FindAsync(call, ConfigArguments.TargetOf(target), stop);
+        var published = await FindAsync(call, ConfigArguments.TargetOf(target), stop);
         if (call.Get(_to) is { } directory)
         {
             await SaveAsync(call, directory, published, stop);
@@ -144,7 +159,7 @@ var published = await FindAsync(call, ConfigArguments.TargetOf(target), stop);
         try
         {
             Directory.CreateDirectory(directory);
-await WarnOfOtherOriginAsync(call, directory, published[0].Path, stop);
+            await WarnOfOtherOriginAsync(call, directory, published[0].Path, stop);
             foreach (var one in published)
             {
                 var file = Path.Combine(directory, FileNameOf(one));
@@ -171,18 +186,29 @@ await WarnOfOtherOriginAsync(call, directory, published[0].Path, stop);
     }
 
     /// <summary>The files of all environments have the same names, so the directory remembers whose it has.</summary>
-private static async Task WarnOfOtherOriginAsync(Invocation call, string directory, ConfigurationPath path, CancellationToken stop)
-{
-var (file, origin) = (Path.Join(directory, ".exported.from"), $"{path.Application}/{path.Environment}");
-if (File.Exists(file) && (await File.ReadAllTextAsync(file, stop)).Trim() is var earlier && earlier != origin)
-{
-PublishReport.Warn(call, [$"'{directory}' has an export of {earlier}, and {origin} overwrites files of the same names. " + $"'concord config export {path.Application} --to DIR' keeps environments apart."]);
-}
+    private static async Task WarnOfOtherOriginAsync(
+        Invocation call,
+        string directory,
+        ConfigurationPath path,
+        CancellationToken stop
+    )
+    {
+        var (file, origin) = (Path.Join(directory, ".exported.from"), $"{path.Application}/{path.Environment}");
+        if (File.Exists(file) && (await File.ReadAllTextAsync(file, stop)).Trim() is var earlier && earlier != origin)
+        {
+            PublishReport.Warn(
+                call,
+                [
+                    $"'{directory}' has an export of {earlier}, and {origin} overwrites files of the same names. "
+                        + $"'concord config export {path.Application} --to DIR' keeps environments apart.",
+                ]
+            );
+        }
 
-await File.WriteAllTextAsync(file, origin + "\n", stop);
-}
+        await File.WriteAllTextAsync(file, origin + "\n", stop);
+    }
 
-private static ExportedConfiguration Describe(PublishedConfiguration one, string? content, string? file) =>
+    private static ExportedConfiguration Describe(PublishedConfiguration one, string? content, string? file) =>
         new(
             one.Path,
             one.Document.Format,

@@ -13,13 +13,16 @@ internal sealed record ConfigurationList(IReadOnlyList<ConfigurationSummary> Con
 internal sealed class ListCommand : CliCommand
 {
     private readonly Argument<Scope> _scope = ConfigArguments.Scope();
-private readonly Option<bool> _deleted = new("--deleted") { Description = "List the deleted environments, which can be restored" };
+    private readonly Option<bool> _deleted = new("--deleted")
+    {
+        Description = "List the deleted environments, which can be restored",
+    };
 
     public ListCommand()
         : base("list", "List applications, or the configurations of one.")
     {
         Add(_scope);
-Add(_deleted);
+        Add(_deleted);
         Add(OutputOption.TableOrJson());
     }
 
@@ -30,10 +33,10 @@ Add(_deleted);
     {
         var scope = call.GetOptional(_scope);
         if (call.Get(_deleted))
-{
-WriteDeleted(call, scope, await call.Client.Configs.ListApplicationsAsync(withDeleted: true, stop));
-}
-else if (scope.Application is null)
+        {
+            WriteDeleted(call, scope, await call.Client.Configs.ListApplicationsAsync(withDeleted: true, stop));
+        }
+        else if (scope.Application is null)
         {
             WriteApplications(call, await call.Client.Configs.ListApplicationsAsync(stop));
         }
@@ -49,20 +52,31 @@ else if (scope.Application is null)
     }
 
     private static void WriteDeleted(Invocation call, Scope scope, IReadOnlyList<ApplicationSummary> all)
-{
-var deleted = all.Select(application => application with { Environments = [.. application.Environments.Where(one => one is { Configurations: 0, Release: > 0 } && scope.Includes(application.Name, one.Name))] })
-.Where(static application => application.Environments.Count > 0).ToList();
-if (deleted.Count > 0 || call.WantsJson)
-{
-WriteApplications(call, deleted);
-}
-else
-{
-call.Screen.Line("Nothing is deleted.");
-}
-}
+    {
+        var deleted = all.Select(application =>
+                application with
+                {
+                    Environments =
+                    [
+                        .. application.Environments.Where(one =>
+                            one is { Configurations: 0, Release: > 0 } && scope.Includes(application.Name, one.Name)
+                        ),
+                    ],
+                }
+            )
+            .Where(static application => application.Environments.Count > 0)
+            .ToList();
+        if (deleted.Count > 0 || call.WantsJson)
+        {
+            WriteApplications(call, deleted);
+        }
+        else
+        {
+            call.Screen.Line("Nothing is deleted.");
+        }
+    }
 
-private static void WriteApplications(Invocation call, IReadOnlyList<ApplicationSummary> applications)
+    private static void WriteApplications(Invocation call, IReadOnlyList<ApplicationSummary> applications)
     {
         if (call.WantsJson)
         {

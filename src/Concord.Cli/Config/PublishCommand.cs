@@ -59,7 +59,7 @@ internal sealed class PublishCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var targets = await _targets.FindAsync(call, stop);
-var options = _publish.Options(call) with { OwnOnly = call.Get(_own) };
+        var options = _publish.Options(call) with { OwnOnly = call.Get(_own) };
         if (_at.Of(call) is { } at)
         {
             return await ScheduleAsync(call, targets, options, at, stop);
@@ -111,7 +111,8 @@ var options = _publish.Options(call) with { OwnOnly = call.Get(_own) };
 
     /// <summary>The dry run checks --own and --expect, and its plan ties the review to what it has checked.</summary>
     private async Task<ExitCode> ScheduleAsync(
-        Invocation call, ReleaseTarget[] targets,
+        Invocation call,
+        ReleaseTarget[] targets,
         PublishOptions options,
         DateTimeOffset at,
         CancellationToken stop
@@ -158,7 +159,12 @@ var options = _publish.Options(call) with { OwnOnly = call.Get(_own) };
     /// <summary>
     /// Asks before drafts by others are published. The returned options refuse what others draft in the meantime.
     /// </summary>
-    private async Task<PublishOptions> ConfirmAsync(Invocation call, ReleaseTarget[] targets, PublishOptions options, CancellationToken stop)
+    private async Task<PublishOptions> ConfirmAsync(
+        Invocation call,
+        ReleaseTarget[] targets,
+        PublishOptions options,
+        CancellationToken stop
+    )
     {
         var trial = options with { DryRun = true };
         var planned = await PublishAsync(_targets.Client(call).Configs, targets, call.Get(_expect), trial, stop);

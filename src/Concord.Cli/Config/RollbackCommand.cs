@@ -12,7 +12,12 @@ internal sealed class RollbackCommand : CliCommand
         "; without any, everything that this release and later ones changed"
     );
 
-    private readonly Option<long?> _to = NumberOption.Create("--to", "RELEASE", "The release to go back to. Default: the one before the newest release of the targets", min: 1);
+    private readonly Option<long?> _to = NumberOption.Create(
+        "--to",
+        "RELEASE",
+        "The release to go back to. Default: the one before the newest release of the targets",
+        min: 1
+    );
     private readonly PublishArguments _publish = new();
     private readonly ReleaseWait _wait = new();
 
@@ -24,13 +29,13 @@ internal sealed class RollbackCommand : CliCommand
         _publish.AddTo(this);
         _wait.AddTo(this);
         Add(OutputOption.TableOrJson());
-Validators.Add(result =>
-{
-if (result.GetResult(_to) is null && result.GetResult(_targets) is not { Tokens.Count: > 0 })
-{
-result.AddError("name what to roll back (APP/ENV), or a release with --to");
-}
-});
+        Validators.Add(result =>
+        {
+            if (result.GetResult(_to) is null && result.GetResult(_targets) is not { Tokens.Count: > 0 })
+            {
+                result.AddError("name what to roll back (APP/ENV), or a release with --to");
+            }
+        });
     }
 
     public override IReadOnlyList<string> Examples { get; } =
@@ -56,34 +61,57 @@ result.AddError("name what to roll back (APP/ENV), or a release with --to");
         );
     }
 
-private static async Task<long> PreviousAsync(ConfigsClient configs, ReleaseTarget[] targets, CancellationToken stop)
-{
-var releases = new SortedSet<long>();
-foreach (var target in targets)
-{
-releases.UnionWith(await LastLiveAsync(configs, target, stop));
-}
+    private static async Task<long> PreviousAsync(
+        ConfigsClient configs,
+        ReleaseTarget[] targets,
+        CancellationToken stop
+    )
+    {
+        var releases = new SortedSet<long>();
+        foreach (var target in targets)
+        {
+            releases.UnionWith(await LastLiveAsync(configs, target, stop));
+        }
 
-return releases.Count > 1 ? releases.Reverse().ElementAt(1) : throw new CommandException(ExitCode.NotFound, "There is no earlier release to go back to.", "See 'concord config history'. 'concord config delete' takes a first release back.");
-}
+        return releases.Count > 1
+            ? releases.Reverse().ElementAt(1)
+            : throw new CommandException(
+                ExitCode.NotFound,
+                "There is no earlier release to go back to.",
+                "See 'concord config history'. 'concord config delete' takes a first release back."
+            );
+    }
 
-/// <summary>The newest releases. An aborted rollout and the release that has taken it back cancel out.</summary>
-private static async Task<List<long>> LastLiveAsync(ConfigsClient configs, ReleaseTarget target, CancellationToken stop)
-{
-var name = target.Name is null ? null : new ConfigurationPath(target.Application, target.Environment, target.Name, target.Labels).LocalName;
-var (live, before) = (new List<long>(), 0L);
-do
-{
-var page = await configs.ListReleasesAsync(target.Application, target.Environment, before: before, cancellationToken: stop);
-foreach (var release in page.Releases.Where(one => one.Items.Any(item => Includes(item.Path))))
-{
-live = release.Status == "aborted" ? [.. live.SkipLast(1)] : [.. live, release.Number];
-}
+    /// <summary>The newest releases. An aborted rollout and the release that has taken it back cancel out.</summary>
+    private static async Task<List<long>> LastLiveAsync(
+        ConfigsClient configs,
+        ReleaseTarget target,
+        CancellationToken stop
+    )
+    {
+        var name = target.Name is null
+            ? null
+            : new ConfigurationPath(target.Application, target.Environment, target.Name, target.Labels).LocalName;
+        var (live, before) = (new List<long>(), 0L);
+        do
+        {
+            var page = await configs.ListReleasesAsync(
+                target.Application,
+                target.Environment,
+                before: before,
+                cancellationToken: stop
+            );
+            foreach (var release in page.Releases.Where(one => one.Items.Any(item => Includes(item.Path))))
+            {
+                live = release.Status == "aborted" ? [.. live.SkipLast(1)] : [.. live, release.Number];
+            }
 
-before = page.More ? page.Releases[^1].Number : 0;
-} while (before > 0 && live.Count <= 2);
-return live;
+            before = page.More ? page.Releases[^1].Number : 0;
+        } while (before > 0 && live.Count <= 2);
+        return live;
 
-bool Includes(ConfigurationPath path) => new Scope(target.Application, target.Environment).Includes(path.Application, path.Environment) && name?.Equals(path.LocalName, StringComparison.OrdinalIgnoreCase) != false;
-}
+        bool Includes(ConfigurationPath path) =>
+            new Scope(target.Application, target.Environment).Includes(path.Application, path.Environment)
+            && name?.Equals(path.LocalName, StringComparison.OrdinalIgnoreCase) != false;
+    }
 }

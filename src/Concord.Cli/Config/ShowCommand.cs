@@ -68,11 +68,11 @@ internal sealed class ShowCommand : CliCommand
         );
         screen.Line(Ink.Dim("why   "), Visible.Of(release.Message), HistoryCommand.Clearance(release));
         if (release.Commit is { } commit)
-{
-screen.Line(Ink.Dim("from  "), $"commit {Visible.Of(commit)}");
-}
+        {
+            screen.Line(Ink.Dim("from  "), $"commit {Visible.Of(commit)}");
+        }
 
-if (release.RollbackTo is { } to)
+        if (release.RollbackTo is { } to)
         {
             screen.Line(Ink.Dim("how   "), $"back to the state of release {to}");
         }

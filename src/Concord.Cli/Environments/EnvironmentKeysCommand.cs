@@ -7,33 +7,41 @@ internal sealed record EnvironmentKeysJson(IReadOnlyList<string> Keys);
 
 internal sealed class EnvironmentKeysCommand : CliCommand
 {
-private readonly Argument<string> _application = new("APP") { Description = "The application" };
-private readonly Option<string[]> _add = new("--add") { HelpName = "KEY", Description = "Mark a key or a group; * stands for any text. May be given several times" };
-private readonly Option<string[]> _remove = new("--remove") { HelpName = "KEY", Description = "Remove a mark" };
+    private readonly Argument<string> _application = new("APP") { Description = "The application" };
+    private readonly Option<string[]> _add = new("--add")
+    {
+        HelpName = "KEY",
+        Description = "Mark a key or a group; * stands for any text. May be given several times",
+    };
+    private readonly Option<string[]> _remove = new("--remove") { HelpName = "KEY", Description = "Remove a mark" };
 
-public EnvironmentKeysCommand() : base("env-keys", "List or mark the keys that belong to their environment, and are never promoted.")
-{
-Add(_application);
-Add(_add);
-Add(_remove);
-Add(OutputOption.TableOrJson());
-}
+    public EnvironmentKeysCommand()
+        : base("env-keys", "List or mark the keys that belong to their environment, and are never promoted.")
+    {
+        Add(_application);
+        Add(_add);
+        Add(_remove);
+        Add(OutputOption.TableOrJson());
+    }
 
-public override IReadOnlyList<string> Examples { get; } = ["concord config env-keys orders --add '*:Host'"];
+    public override IReadOnlyList<string> Examples { get; } = ["concord config env-keys orders --add '*:Host'"];
 
-protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
-{
-var (application, add, remove) = (call.Get(_application), call.Get(_add) ?? [], call.Get(_remove) ?? []);
-var keys = add.Length + remove.Length == 0 ? await call.Client.Environments.GetKeysAsync(application, stop) : await call.Client.Environments.EditKeysAsync(application, add, remove, call.Author, stop);
-if (call.WantsJson)
-{
-call.WriteJson(new(keys), OutputJson.Pretty.EnvironmentKeysJson);
-}
-else
-{
-call.Screen.Line(string.Join('\n', keys.Select(Visible.Of).DefaultIfEmpty("No key is marked.")));
-}
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var (application, add, remove) = (call.Get(_application), call.Get(_add) ?? [], call.Get(_remove) ?? []);
+        var keys =
+            add.Length + remove.Length == 0
+                ? await call.Client.Environments.GetKeysAsync(application, stop)
+                : await call.Client.Environments.EditKeysAsync(application, add, remove, call.Author, stop);
+        if (call.WantsJson)
+        {
+            call.WriteJson(new(keys), OutputJson.Pretty.EnvironmentKeysJson);
+        }
+        else
+        {
+            call.Screen.Line(string.Join('\n', keys.Select(Visible.Of).DefaultIfEmpty("No key is marked.")));
+        }
 
-return ExitCode.Ok;
-}
+        return ExitCode.Ok;
+    }
 }

@@ -6,24 +6,33 @@ namespace Concord.Cli.Environments;
 
 internal sealed class RestoreCommand : CliCommand
 {
-private readonly Argument<string> _scope = new("APP[/ENV]") { Description = "One deleted environment, or all those of an application" };
-private readonly Option<bool> _force = new("--force") { Description = "Also replace drafts" };
-private readonly Option<bool> _dryRun = Drafting.DryRunOption();
+    private readonly Argument<string> _scope = new("APP[/ENV]")
+    {
+        Description = "One deleted environment, or all those of an application",
+    };
+    private readonly Option<bool> _force = new("--force") { Description = "Also replace drafts" };
+    private readonly Option<bool> _dryRun = Drafting.DryRunOption();
 
-public RestoreCommand() : base("restore", "Draft what a deleted application or environment had last.")
-{
-Add(_scope);
-Add(_force);
-Add(_dryRun);
-Add(OutputOption.TableOrJson());
-}
+    public RestoreCommand()
+        : base("restore", "Draft what a deleted application or environment had last.")
+    {
+        Add(_scope);
+        Add(_force);
+        Add(_dryRun);
+        Add(OutputOption.TableOrJson());
+    }
 
-public override IReadOnlyList<string> Examples { get; } = ["concord config restore orders/test"];
+    public override IReadOnlyList<string> Examples { get; } = ["concord config restore orders/test"];
 
-protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
-{
-var options = new DraftingOptions { Author = call.Author, DryRun = call.Get(_dryRun), Force = call.Get(_force) };
-var drafted = await call.Client.Environments.RestoreAsync(Drafting.ScopeOf(call.Get(_scope)), options, stop);
-return Drafting.Report(call, drafted, options);
-}
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var options = new DraftingOptions
+        {
+            Author = call.Author,
+            DryRun = call.Get(_dryRun),
+            Force = call.Get(_force),
+        };
+        var drafted = await call.Client.Environments.RestoreAsync(Drafting.ScopeOf(call.Get(_scope)), options, stop);
+        return Drafting.Report(call, drafted, options);
+    }
 }

@@ -12,116 +12,171 @@ namespace Concord.Cli.Files;
 /// <summary>A directory with the files APP/ENV/NAME.EXT and APP/schema.json.</summary>
 internal sealed class ConfigDirectory
 {
-public const string SchemaFile = Configuration.Bulk.ApplicationFiles.SchemaFile;
+    public const string SchemaFile = Configuration.Bulk.ApplicationFiles.SchemaFile;
 
-private const string Layout = "Write APP/ENV/NAME.EXT, such as orders/prod/application.yaml, or APP/schema.json.";
+    private const string Layout = "Write APP/ENV/NAME.EXT, such as orders/prod/application.yaml, or APP/schema.json.";
 
-private readonly Dictionary<ConfigurationPath, SourceText> _sources = [];
+    private readonly Dictionary<ConfigurationPath, SourceText> _sources = [];
 
-/// <exception cref="CommandException">A file cannot be used. Skipping it could prune its configuration.</exception>
-public ConfigDirectory(string root)
-{
-if (!Directory.Exists(root))
-{
-throw new CommandException(ExitCode.Usage, $"'{root}' is not a directory.", "Create one: concord config export --all --to DIR");
-}
+    /// <exception cref="CommandException">A file cannot be used. Skipping it could prune its configuration.</exception>
+    public ConfigDirectory(string root)
+    {
+        if (!Directory.Exists(root))
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"'{root}' is not a directory.",
+                "Create one: concord config export --all --to DIR"
+            );
+        }
 
-try
-{
-var manifest = Manifest.Read(root).Applications;
-var found = Entries(root).Where(Directory.Exists).Select(folder => Read(folder, manifest)).ToList();
+        try
+        {
+            var manifest = Manifest.Read(root).Applications;
+            var found = Entries(root).Where(Directory.Exists).Select(folder => Read(folder, manifest)).ToList();
 
-// An exported application whose folder is gone has no configurations any more.
-Applications = [.. found, .. manifest.ExceptBy(found.Select(static one => one.Name), static one => one.Key).Select(static one => new ApplicationFiles(one.Key, new Dictionary<ConfigurationPath, ConfigurationDocument>()) { Stamp = one.Value.Exported ?? "" })];
-}
-catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-{
-throw new CommandException(ExitCode.Usage, $"'{root}' cannot be read: {e.Message}");
-}
+            // An exported application whose folder is gone has no configurations any more.
+            Applications =
+            [
+                .. found,
+                .. manifest
+                    .ExceptBy(found.Select(static one => one.Name), static one => one.Key)
+                    .Select(static one => new ApplicationFiles(
+                        one.Key,
+                        new Dictionary<ConfigurationPath, ConfigurationDocument>()
+                    )
+                    {
+                        Stamp = one.Value.Exported ?? "",
+                    }),
+            ];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(ExitCode.Usage, $"'{root}' cannot be read: {e.Message}");
+        }
 
-if (Applications.CountBy(static one => one.Name).FirstOrDefault(static one => one.Value > 1).Key is { } twice)
-{
-throw new CommandException(ExitCode.Usage, $"'{root}' has two folders for '{twice}'.", "Merge them.");
-}
+        if (Applications.CountBy(static one => one.Name).FirstOrDefault(static one => one.Value > 1).Key is { } twice)
+        {
+            throw new CommandException(ExitCode.Usage, $"'{root}' has two folders for '{twice}'.", "Merge them.");
+        }
 
-if (Count == 0)
-{
-throw new CommandException(ExitCode.Usage, $"'{root}' has no configuration files.", Layout);
-}
-}
+        if (Count == 0)
+        {
+            throw new CommandException(ExitCode.Usage, $"'{root}' has no configuration files.", Layout);
+        }
+    }
 
-public IReadOnlyList<ApplicationFiles> Applications { get; }
+    public IReadOnlyList<ApplicationFiles> Applications { get; }
 
-public int Count => _sources.Count;
+    public int Count => _sources.Count;
 
-public static Argument<string> Argument() => new("DIR") { Description = "A directory with the files APP/ENV/NAME.EXT" };
+    public static Argument<string> Argument() =>
+        new("DIR") { Description = "A directory with the files APP/ENV/NAME.EXT" };
 
-public SourceText? SourceOf(ConfigurationPath? path) => path is null ? null : _sources.GetValueOrDefault(path);
+    public SourceText? SourceOf(ConfigurationPath? path) => path is null ? null : _sources.GetValueOrDefault(path);
 
-/// <summary>Leaves out hidden files and Markdown. A link in a pull request could show any file of the runner.</summary>
-private static IEnumerable<string> Entries(string folder) =>
-new DirectoryInfo(folder).EnumerateFileSystemInfos()
-.Where(static one => DocumentFiles.IsEnv(one.Name) || !(one.Name.StartsWith('.') || one is FileInfo { Extension: ".md" }))
-.Select(one => one.Attributes.HasFlag(FileAttributes.ReparsePoint) && one.LinkTarget is not null
-? throw new CommandException(ExitCode.Usage, $"'{Path.Join(folder, one.Name)}' is a symbolic link.", "Share settings through defaults or imports.")
-: Path.Join(folder, one.Name))
-.Order(StringComparer.Ordinal);
+    /// <summary>Skips hidden files and Markdown. A link in a pull request could show any file of the runner.</summary>
+    private static IEnumerable<string> Entries(string folder) =>
+        new DirectoryInfo(folder)
+            .EnumerateFileSystemInfos()
+            .Where(static one =>
+                DocumentFiles.IsEnv(one.Name) || !(one.Name.StartsWith('.') || one is FileInfo { Extension: ".md" })
+            )
+            .Select(one =>
+                one.Attributes.HasFlag(FileAttributes.ReparsePoint) && one.LinkTarget is not null
+                    ? throw new CommandException(
+                        ExitCode.Usage,
+                        $"'{Path.Join(folder, one.Name)}' is a symbolic link.",
+                        "Share settings through defaults or imports."
+                    )
+                    : Path.Join(folder, one.Name)
+            )
+            .Order(StringComparer.Ordinal);
 
-private ApplicationFiles Read(string folder, SortedDictionary<string, ManifestEntry> manifest)
-{
-var name = Path.GetFileName(folder).ToLowerInvariant();
-var entry = manifest.GetValueOrDefault(name) ?? new();
-var documents = new Dictionary<ConfigurationPath, ConfigurationDocument>();
-var schema = Path.Join(folder, SchemaFile);
-foreach (var environment in Entries(folder).Where(one => one != schema))
-{
-foreach (var file in Directory.Exists(environment) ? Entries(environment) : throw Misplaced(environment))
-{
-var format = DocumentFormats.FromExtension(Path.GetExtension(file));
-var path = format == DocumentFormat.Unspecified ? throw Misplaced(file) : PathOf(name, Path.GetFileName(environment), file);
-var text = ReadText(file, format);
-if (!_sources.TryAdd(path, new(file, text)))
-{
-throw new CommandException(ExitCode.Usage, $"'{_sources[path].Name}' and '{file}' are both {path}.", "Keep one of them.");
-}
+    private ApplicationFiles Read(string folder, SortedDictionary<string, ManifestEntry> manifest)
+    {
+        var name = Path.GetFileName(folder).ToLowerInvariant();
+        var entry = manifest.GetValueOrDefault(name) ?? new();
+        var documents = new Dictionary<ConfigurationPath, ConfigurationDocument>();
+        var schema = Path.Join(folder, SchemaFile);
+        foreach (var environment in Entries(folder).Where(one => one != schema))
+        {
+            foreach (var file in Directory.Exists(environment) ? Entries(environment) : throw Misplaced(environment))
+            {
+                var format = DocumentFormats.FromExtension(Path.GetExtension(file));
+                var path =
+                    format == DocumentFormat.Unspecified
+                        ? throw Misplaced(file)
+                        : PathOf(name, Path.GetFileName(environment), file);
+                var text = ReadText(file, format);
+                if (!_sources.TryAdd(path, new(file, text)))
+                {
+                    throw new CommandException(
+                        ExitCode.Usage,
+                        $"'{_sources[path].Name}' and '{file}' are both {path}.",
+                        "Keep one of them."
+                    );
+                }
 
-var references = entry.References?.GetValueOrDefault($"{path.Environment}/{path.LocalName}");
-documents.Add(path, new(format, text) { KeepsReferences = references is null ? null : references == "keep" });
-}
-}
+                var references = entry.References?.GetValueOrDefault($"{path.Environment}/{path.LocalName}");
+                documents.Add(
+                    path,
+                    new(format, text) { KeepsReferences = references is null ? null : references == "keep" }
+                );
+            }
+        }
 
-return new(name, documents) { Schema = File.Exists(schema) ? ReadText(schema, DocumentFormat.Json) : null, Stamp = entry.Exported ?? "" };
-}
+        return new(name, documents)
+        {
+            Schema = File.Exists(schema) ? ReadText(schema, DocumentFormat.Json) : null,
+            Stamp = entry.Exported ?? "",
+        };
+    }
 
-private static ConfigurationPath PathOf(string application, string environment, string file)
-{
-try
-{
-return ConfigurationPath.TryParse($"{application}/{environment}/{Path.GetFileNameWithoutExtension(file)}", out var path, out _)
-? ConfigurationPath.Parse(ConfigPath.From(application, environment, path.Name, path.Labels, "").Text) : throw Misplaced(file);
-}
-catch (ConfigException e)
-{
-throw new CommandException(ExitCode.Usage, $"'{file}': {e.Error.Message}", e.Error.Remedy);
-}
-}
+    private static ConfigurationPath PathOf(string application, string environment, string file)
+    {
+        try
+        {
+            return ConfigurationPath.TryParse(
+                $"{application}/{environment}/{Path.GetFileNameWithoutExtension(file)}",
+                out var path,
+                out _
+            )
+                ? ConfigurationPath.Parse(ConfigPath.From(application, environment, path.Name, path.Labels, "").Text)
+                : throw Misplaced(file);
+        }
+        catch (ConfigException e)
+        {
+            throw new CommandException(ExitCode.Usage, $"'{file}': {e.Error.Message}", e.Error.Remedy);
+        }
+    }
 
-/// <summary>An export writes UTF-8, whatever encoding an XML document declares.</summary>
-private static string ReadText(string file, DocumentFormat format)
-{
-try
-{
-var bytes = new FileInfo(file).Length <= DocumentBytes.EncodedMax ? File.ReadAllBytes(file) : throw TooLarge();
-var text = Utf8.IsValid(bytes) && !bytes.Contains((byte)0) ? Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF') : DocumentBytes.Decode(bytes, DocumentFormats.NameOf(format));
-return Encoding.UTF8.GetByteCount(text) <= DocumentBytes.TextMax ? text : throw TooLarge();
-}
-catch (DocumentEncodingException e)
-{
-throw new CommandException(ExitCode.Usage, $"'{file}' {e.Message}", "Save it as UTF-8.");
-}
+    /// <summary>An export writes UTF-8, whatever encoding an XML document declares.</summary>
+    private static string ReadText(string file, DocumentFormat format)
+    {
+        try
+        {
+            var bytes =
+                new FileInfo(file).Length <= DocumentBytes.EncodedMax ? File.ReadAllBytes(file) : throw TooLarge();
+            var text =
+                Utf8.IsValid(bytes) && !bytes.Contains((byte)0)
+                    ? Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF')
+                    : DocumentBytes.Decode(bytes, DocumentFormats.NameOf(format));
+            return Encoding.UTF8.GetByteCount(text) <= DocumentBytes.TextMax ? text : throw TooLarge();
+        }
+        catch (DocumentEncodingException e)
+        {
+            throw new CommandException(ExitCode.Usage, $"'{file}' {e.Message}", "Save it as UTF-8.");
+        }
 
-CommandException TooLarge() => new(ExitCode.Usage, $"'{file}' has more than {DocumentBytes.TextMax} bytes.", "Divide it into several configurations.");
-}
+        CommandException TooLarge() =>
+            new(
+                ExitCode.Usage,
+                $"'{file}' has more than {DocumentBytes.TextMax} bytes.",
+                "Divide it into several configurations."
+            );
+    }
 
-private static CommandException Misplaced(string file) => new(ExitCode.Usage, $"'{file}' is neither a configuration nor a schema.", Layout);
+    private static CommandException Misplaced(string file) =>
+        new(ExitCode.Usage, $"'{file}' is neither a configuration nor a schema.", Layout);
 }

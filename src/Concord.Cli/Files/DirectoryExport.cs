@@ -9,98 +9,129 @@ internal sealed record ExportedDirectory(List<string> Files, List<string> Remove
 /// <summary>Writes or refreshes a <see cref="ConfigDirectory"/>. Files that the server never had stay.</summary>
 internal sealed class DirectoryExport(string root)
 {
-private readonly ExportedDirectory _done = new([], []);
+    private readonly ExportedDirectory _done = new([], []);
 
-/// <param name="application">Null exports all.</param>
-public static async Task<ExitCode> RunAsync(Invocation call, string? application, string root, CancellationToken stop)
-{
-var export = await call.PatientClient.Bulk.ExportAsync(application is null ? [] : [application], withDrafts: false, stop);
-if (export.Applications.Count == 0)
-{
-throw new CommandException(ExitCode.NotFound, $"Nothing is published{(application is null ? " that you may read" : $" in {application}")}.", "List the applications: concord config list");
-}
+    /// <param name="application">Null exports all.</param>
+    public static async Task<ExitCode> RunAsync(
+        Invocation call,
+        string? application,
+        string root,
+        CancellationToken stop
+    )
+    {
+        var export = await call.PatientClient.Bulk.ExportAsync(
+            application is null ? [] : [application],
+            withDrafts: false,
+            stop
+        );
+        if (export.Applications.Count == 0)
+        {
+            throw new CommandException(
+                ExitCode.NotFound,
+                $"Nothing is published{(application is null ? " that you may read" : $" in {application}")}.",
+                "List the applications: concord config list"
+            );
+        }
 
-var done = new DirectoryExport(root).Write(export);
-if (call.WantsJson)
-{
-call.WriteJson(done, OutputJson.Pretty.ExportedDirectory);
-}
-else
-{
-done.Removed.ForEach(file => call.Screen.Line($"Removed {Visible.Of(file)}."));
-call.Screen.Line($"Exported {done.Files.Count} {(done.Files.Count == 1 ? "file" : "files")} to {root}.");
-}
+        var done = new DirectoryExport(root).Write(export);
+        if (call.WantsJson)
+        {
+            call.WriteJson(done, OutputJson.Pretty.ExportedDirectory);
+        }
+        else
+        {
+            done.Removed.ForEach(file => call.Screen.Line($"Removed {Visible.Of(file)}."));
+            call.Screen.Line($"Exported {done.Files.Count} {(done.Files.Count == 1 ? "file" : "files")} to {root}.");
+        }
 
-return ExitCode.Ok;
-}
+        return ExitCode.Ok;
+    }
 
-private ExportedDirectory Write(ConfigurationExport export)
-{
-try
-{
-Directory.CreateDirectory(root);
-var manifest = Manifest.Read(root);
-foreach (var application in export.Applications.Where(one => one.Documents.Count > 0 || manifest.Applications.ContainsKey(one.Name)))
-{
-manifest.Applications[application.Name] = Write(application);
-}
+    private ExportedDirectory Write(ConfigurationExport export)
+    {
+        try
+        {
+            Directory.CreateDirectory(root);
+            var manifest = Manifest.Read(root);
+            foreach (
+                var application in export.Applications.Where(one =>
+                    one.Documents.Count > 0 || manifest.Applications.ContainsKey(one.Name)
+                )
+            )
+            {
+                manifest.Applications[application.Name] = Write(application);
+            }
 
-export.Deleted.SelectMany(FilesOf).ToList().ForEach(Remove);
+            export.Deleted.SelectMany(FilesOf).ToList().ForEach(Remove);
 
-// It comes last, because its stamps say that the files have everything up to them.
-manifest.Write(root);
-return _done;
-}
-catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-{
-throw new CommandException(ExitCode.Failure, $"'{root}' cannot be written: {e.Message}");
-}
-}
+            // It comes last, because its stamps say that the files have everything up to them.
+            manifest.Write(root);
+            return _done;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(ExitCode.Failure, $"'{root}' cannot be written: {e.Message}");
+        }
+    }
 
-private ManifestEntry Write(ApplicationFiles application)
-{
-var references = new Dictionary<string, string>();
-foreach (var (path, document) in application.Documents)
-{
-var present = FilesOf(path);
-var file = present.Find(one => DocumentFormats.FromExtension(Path.GetExtension(one)) == document.Format)
-?? Path.Join(Folder(path.Application, path.Environment), path.LocalName + DocumentFormats.ExtensionOf(document.Format));
-Save(file, document.Content);
-present.FindAll(one => one != file).ForEach(Remove);
-if (document.KeepsReferences is true || document.Content.Contains("${", StringComparison.Ordinal))
-{
-references[$"{path.Environment}/{path.LocalName}"] = document.KeepsReferences is true ? "keep" : "fill";
-}
-}
+    private ManifestEntry Write(ApplicationFiles application)
+    {
+        var references = new Dictionary<string, string>();
+        foreach (var (path, document) in application.Documents)
+        {
+            var present = FilesOf(path);
+            var file = present.Find(one => DocumentFormats.FromExtension(Path.GetExtension(one)) == document.Format)
+                ?? Path.Join(
+                    Folder(path.Application, path.Environment),
+                    path.LocalName + DocumentFormats.ExtensionOf(document.Format)
+                );
+            Save(file, document.Content);
+            present.FindAll(one => one != file).ForEach(Remove);
+            if (document.KeepsReferences is true || document.Content.Contains("${", StringComparison.Ordinal))
+            {
+                references[$"{path.Environment}/{path.LocalName}"] = document.KeepsReferences is true ? "keep" : "fill";
+            }
+        }
 
-if (application.Schema is { } schema)
-{
-Save(Path.Join(Folder(application.Name), ConfigDirectory.SchemaFile), schema);
-}
+        if (application.Schema is { } schema)
+        {
+            Save(Path.Join(Folder(application.Name), ConfigDirectory.SchemaFile), schema);
+        }
 
-return new(application.Stamp, references.Count > 0 ? references : null);
-}
+        return new(application.Stamp, references.Count > 0 ? references : null);
+    }
 
-private List<string> FilesOf(ConfigurationPath path) =>
-ConfigPath.Find(path.ToString()) is null ? throw Unsafe(path.ToString())
-: Folder(path.Application, path.Environment) is var folder && Directory.Exists(folder)
-? [.. Directory.EnumerateFiles(folder).Where(file => Path.GetFileNameWithoutExtension(file) == path.LocalName && DocumentFormats.FromExtension(Path.GetExtension(file)) != DocumentFormat.Unspecified)] : [];
+    private List<string> FilesOf(ConfigurationPath path) =>
+        path.LocalName.AsSpan().ContainsAny(Path.GetInvalidFileNameChars()) ? throw Unsafe(path.ToString())
+        : Folder(path.Application, path.Environment) is var folder && Directory.Exists(folder)
+            ?
+            [
+                .. Directory
+                    .EnumerateFiles(folder)
+                    .Where(file =>
+                        Path.GetFileNameWithoutExtension(file) == path.LocalName
+                        && DocumentFormats.FromExtension(Path.GetExtension(file)) != DocumentFormat.Unspecified
+                    ),
+            ]
+        : [];
 
-private string Folder(params string[] names) => names.All(ConfigNames.IsName) ? Path.Join([root, .. names]) : throw Unsafe(string.Join('/', names));
+    private string Folder(params string[] names) =>
+        names.All(ConfigNames.IsName) ? Path.Join([root, .. names]) : throw Unsafe(string.Join('/', names));
 
-/// <summary>The names come from a server, so they must not lead out of the directory.</summary>
-private static CommandException Unsafe(string name) => new(ExitCode.Failure, $"'{name}' cannot be the name of a file.");
+    /// <summary>The names come from a server, so they must not lead out of the directory.</summary>
+    private static CommandException Unsafe(string name) =>
+        new(ExitCode.Failure, $"'{name}' cannot be the name of a file.");
 
-private void Save(string file, string content)
-{
-Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-File.WriteAllText(file, content);
-_done.Files.Add(file);
-}
+    private void Save(string file, string content)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+        File.WriteAllText(file, content);
+        _done.Files.Add(file);
+    }
 
-private void Remove(string file)
-{
-File.Delete(file);
-_done.Removed.Add(file);
-}
+    private void Remove(string file)
+    {
+        File.Delete(file);
+        _done.Removed.Add(file);
+    }
 }

@@ -10,33 +10,51 @@ internal sealed record ManifestEntry(string? Exported = null, Dictionary<string,
 /// <summary>The optional file that says what the documents of a directory cannot say themselves.</summary>
 internal sealed record Manifest(int Version, SortedDictionary<string, ManifestEntry> Applications)
 {
-public const string FileName = "concord.json";
+    public const string FileName = "concord.json";
 
-public static Manifest Read(string root)
-{
-var file = Path.Join(root, FileName);
-if (!File.Exists(file))
-{
-return new(1, []);
+    public static Manifest Read(string root)
+    {
+        var file = Path.Join(root, FileName);
+        if (!File.Exists(file))
+        {
+            return new(1, []);
+        }
+
+        try
+        {
+            return
+                JsonSerializer.Deserialize(File.ReadAllText(file), ManifestJson.Default.Manifest)
+                    is { Version: 1 } manifest
+                && manifest.Applications.Values.All(static one =>
+                    one is not null && (one.References ?? []).Values.All(static word => word is "keep" or "fill")
+                )
+                ? manifest
+                : throw Invalid("it needs version 1, an object for each application, and 'keep' or 'fill'");
+        }
+        catch (JsonException e)
+        {
+            throw Invalid($"see line {e.LineNumber + 1}, at {e.Path}");
+        }
+
+        CommandException Invalid(string reason) =>
+            new(ExitCode.Usage, $"'{file}' is not valid: {reason}.", "Correct it, or delete it and export again.");
+    }
+
+    public void Write(string root) =>
+        File.WriteAllText(
+            Path.Join(root, FileName),
+            JsonSerializer.Serialize(this, ManifestJson.Default.Manifest) + "\n"
+        );
 }
 
-try
-{
-return JsonSerializer.Deserialize(File.ReadAllText(file), ManifestJson.Default.Manifest) is { Version: 1 } manifest
-&& manifest.Applications.Values.All(static one => one is not null && (one.References ?? []).Values.All(static word => word is "keep" or "fill"))
-? manifest : throw Invalid("it needs version 1, an object for each application, and 'keep' or 'fill'");
-}
-catch (JsonException e)
-{
-throw Invalid($"see line {e.LineNumber + 1}, at {e.Path}");
-}
-
-CommandException Invalid(string reason) => new(ExitCode.Usage, $"'{file}' is not valid: {reason}.", "Correct it, or delete it and export again.");
-}
-
-public void Write(string root) => File.WriteAllText(Path.Join(root, FileName), JsonSerializer.Serialize(this, ManifestJson.Default.Manifest) + "\n");
-}
-
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true, WriteIndented = true, NewLine = "\n")]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true,
+    WriteIndented = true,
+    NewLine = "\n"
+)]
 [JsonSerializable(typeof(Manifest))]
 internal sealed partial class ManifestJson : JsonSerializerContext;

@@ -1,54 +1,70 @@
 using System.CommandLine;
-using Concord.Cli.Output;
-using Concord.Client.Configs;
-using Concord.Client;
 using Concord.Cli.Errors;
+using Concord.Cli.Output;
+using Concord.Client;
+using Concord.Client.Configs;
 
 namespace Concord.Cli.Files;
 
 internal sealed class PlanCommand : CliCommand
 {
-private readonly Argument<string> _directory = ConfigDirectory.Argument();
-private readonly Option<bool> _prune = PruneOption();
-private readonly Option<bool> _exitCode = new("--exit-code") { Description = "Exit with code 7 if there are changes, 0 if there are none" };
+    private readonly Argument<string> _directory = ConfigDirectory.Argument();
+    private readonly Option<bool> _prune = PruneOption();
+    private readonly Option<bool> _exitCode = new("--exit-code")
+    {
+        Description = "Exit with code 7 if there are changes, 0 if there are none",
+    };
 
-public PlanCommand() : base("plan", "Show what applying a directory would change, and which changes by hand it would overwrite.")
-{
-Add(_directory);
-Add(_prune);
-Add(_exitCode);
-Add(new OutputOption(OutputFormat.Table, OutputFormat.Json, OutputFormat.Markdown));
-}
+    public PlanCommand()
+        : base("plan", "Show what applying a directory would change, and which changes by hand it would overwrite.")
+    {
+        Add(_directory);
+        Add(_prune);
+        Add(_exitCode);
+        Add(new OutputOption(OutputFormat.Table, OutputFormat.Json, OutputFormat.Markdown));
+    }
 
-public override IReadOnlyList<string> Examples { get; } = ["concord plan ./config --exit-code", "concord plan ./config -o markdown"];
+    public override IReadOnlyList<string> Examples { get; } =
+    ["concord plan ./config --exit-code", "concord plan ./config -o markdown"];
 
-public static Option<bool> PruneOption() => new("--prune") { Description = "Delete what has no file, in the applications that the directory names" };
+    public static Option<bool> PruneOption() =>
+        new("--prune") { Description = "Delete what has no file, in the applications that the directory names" };
 
-/// <summary>Sends the files and prints the result. An error gets the line of its file.</summary>
-public static async Task<ApplyResult> SendAsync(Invocation call, ConfigDirectory directory, ApplyOptions options, CancellationToken stop)
-{
-if (directory.Count > 500 && !call.WantsJson)
-{
-call.ErrorScreen.Hint($"Comparing {directory.Count} files…");
-}
+    /// <summary>Sends the files and prints the result. An error gets the line of its file.</summary>
+    public static async Task<ApplyResult> SendAsync(
+        Invocation call,
+        ConfigDirectory directory,
+        ApplyOptions options,
+        CancellationToken stop
+    )
+    {
+        if (directory.Count > 500 && !call.WantsJson)
+        {
+            call.ErrorScreen.Hint($"Comparing {directory.Count} files…");
+        }
 
-try
-{
-var result = await call.PatientClient.Bulk.ApplyAsync(directory.Applications, options, stop);
-PlanReport.Write(call, result);
-return result;
-}
-catch (ConcordServerException refused)
-{
-call.Source = directory.SourceOf(ErrorReport.Of(refused).Path);
-throw;
-}
-}
+        try
+        {
+            var result = await call.PatientClient.Bulk.ApplyAsync(directory.Applications, options, stop);
+            PlanReport.Write(call, result);
+            return result;
+        }
+        catch (ConcordServerException refused)
+        {
+            call.Source = directory.SourceOf(ErrorReport.Of(refused).Path);
+            throw;
+        }
+    }
 
-protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
-{
-var options = new ApplyOptions { Author = call.Author, DryRun = true, Prune = call.Get(_prune) };
-var plan = await SendAsync(call, new(call.Get(_directory)), options, stop);
-return call.Get(_exitCode) && plan.Items.Count > 0 ? ExitCode.Differences : ExitCode.Ok;
-}
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var options = new ApplyOptions
+        {
+            Author = call.Author,
+            DryRun = true,
+            Prune = call.Get(_prune),
+        };
+        var plan = await SendAsync(call, new(call.Get(_directory)), options, stop);
+        return call.Get(_exitCode) && plan.Items.Count > 0 ? ExitCode.Differences : ExitCode.Ok;
+    }
 }

@@ -7,109 +7,142 @@ namespace Concord.Cli.Files;
 /// <summary>Prints a plan for a terminal, a script or a pull request.</summary>
 internal static class PlanReport
 {
-/// <summary>A comment on GitHub has at most 65,536 characters.</summary>
-private const int ChangesCharacters = 45_000;
+    /// <summary>A comment on GitHub has at most 65,536 characters.</summary>
+    private const int ChangesCharacters = 45_000;
 
-private const int NotesCharacters = 7_000;
-private const int LineCharacters = 500;
-private const int NamesShown = 10;
+    private const int NotesCharacters = 7_000;
+    private const int LineCharacters = 500;
+    private const int NamesShown = 10;
 
-public static void Write(Invocation call, ApplyResult plan)
-{
-if (OutputOption.Of(call.Parsed) == OutputFormat.Markdown)
-{
-WriteMarkdown(call.Screen, plan);
-return;
-}
+    public static void Write(Invocation call, ApplyResult plan)
+    {
+        if (OutputOption.Of(call.Parsed) == OutputFormat.Markdown)
+        {
+            WriteMarkdown(call.Screen, plan);
+            return;
+        }
 
-PublishReport.Warn(call, Notes(plan));
-if (call.WantsJson)
-{
-call.WriteJson(plan, OutputJson.Pretty.ApplyResult);
-return;
-}
+        PublishReport.Warn(call, Notes(plan));
+        if (call.WantsJson)
+        {
+            call.WriteJson(plan, OutputJson.Pretty.ApplyResult);
+            return;
+        }
 
-WriteItems(call.Screen, plan);
-foreach (var drift in plan.Drift)
-{
-call.Screen.Line(new Ink("drift: ", Palette.Warning), Describe(drift));
-}
+        WriteItems(call.Screen, plan);
+        foreach (var drift in plan.Drift)
+        {
+            call.Screen.Line(new Ink("drift: ", Palette.Warning), Describe(drift));
+        }
 
-call.Screen.Line(Ink.Strong(Summary(plan)));
-}
+        call.Screen.Line(Ink.Strong(Summary(plan)));
+    }
 
-private static void WriteItems(Screen screen, ApplyResult plan)
-{
-foreach (var item in plan.Items)
-{
-var what = item.Kind switch
-{
-ChangeKind.Added => "  new",
-ChangeKind.Removed => "  deleted",
-_ => item.Changes.Count == 0 ? "  the text differs" : "",
-};
-screen.Line(Ink.Strong(item.Path), Ink.Dim(what));
-ChangeList.WriteKeys(screen, item.Changes);
-}
-}
+    private static void WriteItems(Screen screen, ApplyResult plan)
+    {
+        foreach (var item in plan.Items)
+        {
+            var what = item.Kind switch
+            {
+                ChangeKind.Added => "  new",
+                ChangeKind.Removed => "  deleted",
+                _ => item.Changes.Count == 0 ? "  the text differs" : "",
+            };
+            screen.Line(Ink.Strong(item.Path), Ink.Dim(what));
+            ChangeList.WriteKeys(screen, item.Changes);
+        }
+    }
 
-private static void WriteMarkdown(Screen screen, ApplyResult plan)
-{
-using var changes = new StringWriter();
-WriteItems(new(changes, isTerminal: false, colors: false, screen.Width, screen.Time), plan);
+    private static void WriteMarkdown(Screen screen, ApplyResult plan)
+    {
+        using var changes = new StringWriter();
+        WriteItems(new(changes, isTerminal: false, colors: false, screen.Width, screen.Time), plan);
 
-// A diff is coloured by the first character of each line.
-var lines = changes.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line switch
-{
-[' ', ' ', '~', .. var rest] => "!" + rest,
-[' ', ' ', .. var rest] => rest,
-_ => $"@@ {line} @@",
-});
-screen.Line($"### Concord\n\n{Summary(plan)}");
-WriteBlock(screen, "Drift: `apply` overwrites it only with `--force`", "text", plan.Drift.Select(Describe), NotesCharacters);
-WriteBlock(screen, "Changes", "diff", lines, ChangesCharacters);
-WriteBlock(screen, "Warnings", "text", Notes(plan).Select(Visible.Of), NotesCharacters);
-}
+        // A diff is coloured by the first character of each line.
+        var lines = changes
+            .ToString()
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static line =>
+                line switch
+                {
+                    [' ', ' ', '~', .. var rest] => "!" + rest,
+                    [' ', ' ', .. var rest] => rest,
+                    _ => $"@@ {line} @@",
+                }
+            );
+        screen.Line($"### Concord\n\n{Summary(plan)}");
+        WriteBlock(
+            screen,
+            "Drift: `apply` overwrites it only with `--force`",
+            "text",
+            plan.Drift.Select(Describe),
+            NotesCharacters
+        );
+        WriteBlock(screen, "Changes", "diff", lines, ChangesCharacters);
+        WriteBlock(screen, "Warnings", "text", Notes(plan).Select(Visible.Of), NotesCharacters);
+    }
 
-/// <summary>Users' text appears only here, within a fence that it cannot close.</summary>
-private static void WriteBlock(Screen screen, string title, string language, IEnumerable<string> lines, int characters)
-{
-var all = lines.Select(static line => line.Length > LineCharacters ? line[..LineCharacters] + "…" : line).ToList();
-if (all.Count == 0)
-{
-return;
-}
+    /// <summary>Users' text appears only here, within a fence that it cannot close.</summary>
+    private static void WriteBlock(
+        Screen screen,
+        string title,
+        string language,
+        IEnumerable<string> lines,
+        int characters
+    )
+    {
+        var all = lines
+            .Select(static line => line.Length > LineCharacters ? line[..LineCharacters] + "…" : line)
+            .ToList();
+        if (all.Count == 0)
+        {
+            return;
+        }
 
-var shown = all.TakeWhile(line => (characters -= line.Length + 1) >= 0).ToList();
-var (text, fence) = (string.Join('\n', shown), "```");
-while (text.Contains(fence, StringComparison.Ordinal))
-{
-fence += '`';
-}
+        var shown = all.TakeWhile(line => (characters -= line.Length + 1) >= 0).ToList();
+        var (text, fence) = (string.Join('\n', shown), "```");
+        while (text.Contains(fence, StringComparison.Ordinal))
+        {
+            fence += '`';
+        }
 
-screen.Line($"\n**{title}**\n\n{fence}{language}\n{text}\n{fence}");
-if (shown.Count < all.Count)
-{
-screen.Line($"\n{all.Count - shown.Count} more lines are left out. `concord plan` shows all.");
-}
-}
+        screen.Line($"\n**{title}**\n\n{fence}{language}\n{text}\n{fence}");
+        if (shown.Count < all.Count)
+        {
+            screen.Line($"\n{all.Count - shown.Count} more lines are left out. `concord plan` shows all.");
+        }
+    }
 
-private static IEnumerable<string> Notes(ApplyResult plan) => plan.Unmanaged.Count == 0 ? plan.Warnings : plan.Warnings.Prepend($"Without a file, and deleted only with --prune: {Some(plan.Unmanaged)}.");
+    private static IEnumerable<string> Notes(ApplyResult plan) =>
+        plan.Unmanaged.Count == 0
+            ? plan.Warnings
+            : plan.Warnings.Prepend($"Without a file, and deleted only with --prune: {Some(plan.Unmanaged)}.");
 
-private static string Describe(ConfigurationDrift drift) => Visible.Of($"{drift.Author} changed {drift.Path}" + (drift.Release is { } release ? $" in release {release}" : "")
-+ (drift.Message.Length > 0 ? $" ({drift.Message})" : "") + (drift.Keys.Count > 0 ? $": {Some(drift.Keys)}" : ""));
+    private static string Describe(ConfigurationDrift drift) =>
+        Visible.Of(
+            $"{drift.Author} changed {drift.Path}"
+                + (drift.Release is { } release ? $" in release {release}" : "")
+                + (drift.Message.Length > 0 ? $" ({drift.Message})" : "")
+                + (drift.Keys.Count > 0 ? $": {Some(drift.Keys)}" : "")
+        );
 
-private static string Some(IReadOnlyList<string> names) => string.Join(", ", names.Take(NamesShown)) + (names.Count > NamesShown ? $" and {names.Count - NamesShown} more" : "");
+    private static string Some(IReadOnlyList<string> names) =>
+        string.Join(", ", names.Take(NamesShown))
+        + (names.Count > NamesShown ? $" and {names.Count - NamesShown} more" : "");
 
-private static string Summary(ApplyResult plan)
-{
-return plan.Items.Count == 0 ? "No changes." : $"Files: {Count(ChangeKind.Added)} new, {Count(ChangeKind.Changed)} changed, " + $"{Count(ChangeKind.Removed)} deleted." + plan switch
-{
-{ Release: { } release } => $" Release {release} is published.",
-{ Review: { } review } => $" Not published yet: see 'concord review show {review}'.",
-_ => plan.NeedsReview ? " A policy requires a review." : "",
-};
+    private static string Summary(ApplyResult plan)
+    {
+        return plan.Items.Count == 0
+            ? "No changes."
+            : $"Files: {Count(ChangeKind.Added)} new, {Count(ChangeKind.Changed)} changed, "
+                + $"{Count(ChangeKind.Removed)} deleted."
+                + plan switch
+                {
+                    { Release: { } release } => $" Release {release} is published.",
+                    { Review: { } review } => $" Not published yet: see 'concord review show {review}'.",
+                    _ => plan.NeedsReview ? " A policy requires a review." : "",
+                };
 
-int Count(ChangeKind kind) => plan.Items.Count(one => one.Kind == kind);
-}
+        int Count(ChangeKind kind) => plan.Items.Count(one => one.Kind == kind);
+    }
 }

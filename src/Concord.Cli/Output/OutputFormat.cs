@@ -17,8 +17,8 @@ internal enum OutputFormat
     /// <summary>Only the value, without anything around it.</summary>
     Value,
 
-/// <summary>For a pull request.</summary>
-Markdown,
+    /// <summary>For a pull request.</summary>
+    Markdown,
 }
 
 /// <summary>The option -o, with the formats that the command can print.</summary>
@@ -70,6 +70,6 @@ internal sealed class OutputOption : Option<OutputFormat>
             OutputFormat.Yaml => "yaml",
             OutputFormat.Properties => "properties",
             OutputFormat.Markdown => "markdown",
-_ => "value",
+            _ => "value",
         };
 }

@@ -21,10 +21,15 @@ public sealed class ConfigsClient
 
     internal ConfigsClient(CallInvoker invoker) => _configs = new V1.Configs.ConfigsClient(invoker);
 
-    public Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(CancellationToken cancellationToken = default) => ListApplicationsAsync(withDeleted: false, cancellationToken);
+    public Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(
+        CancellationToken cancellationToken = default
+    ) => ListApplicationsAsync(withDeleted: false, cancellationToken);
 
-/// <summary>A deleted environment has neither configurations nor drafts.</summary>
-public async Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(bool withDeleted, CancellationToken cancellationToken)
+    /// <summary>A deleted environment has neither configurations nor drafts.</summary>
+    public async Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(
+        bool withDeleted,
+        CancellationToken cancellationToken
+    )
     {
         var applications = new List<ApplicationSummary>();
         var request = new V1.ListApplicationsRequest { Limit = PageSize, WithDeleted = withDeleted };

@@ -167,7 +167,7 @@ internal static class ConfigsMapping
             Review = release.Review == 0 ? null : release.Review,
             ApprovedBy = release.ApprovedBy.Count == 0 ? null : [.. release.ApprovedBy],
             Emergency = release.Emergency.Length == 0 ? null : release.Emergency,
-Commit = release.Commit.Length == 0 ? null : release.Commit,
+            Commit = release.Commit.Length == 0 ? null : release.Commit,
             Items =
             [
                 .. release.Items.Select(item => new ReleaseItem

@@ -3,17 +3,19 @@ namespace Concord.Client.Configs;
 /// <summary>An environment, or without one a whole application.</summary>
 public sealed record ConfigurationScope(string Application, string? Environment = null)
 {
-public override string ToString() => Environment is null ? Application : $"{Application}/{Environment}";
+    public override string ToString() => Environment is null ? Application : $"{Application}/{Environment}";
 }
 
 /// <summary>Why a setting is not promoted or cloned.</summary>
 public enum SkipReason
 {
-None, Secret, EnvironmentKey,
+    None,
+    Secret,
+    EnvironmentKey,
 
-/// <summary>A promotion that names the key removes it from the target.</summary>
-OnlyInTarget,
-Imported,
+    /// <summary>A promotion that names the key removes it from the target.</summary>
+    OnlyInTarget,
+    Imported,
 }
 
 /// <summary>A column of a comparison. A restricted one may not be read, and is not compared.</summary>
@@ -23,12 +25,26 @@ public sealed record ComparedEnvironment(string Name, long Release, bool Restric
 public sealed record ComparedValue(string? Value, bool Secret, bool Inherited);
 
 /// <summary>A key with its value in each environment, or null where it is not set.</summary>
-public sealed record ComparedSetting(string Configuration, string Key, IReadOnlyList<ComparedValue?> Values, SkipReason Stays);
+public sealed record ComparedSetting(
+    string Configuration,
+    string Key,
+    IReadOnlyList<ComparedValue?> Values,
+    SkipReason Stays
+);
 
 /// <summary>The keys that differ, and the number of all keys. The values of secrets are not compared.</summary>
-public sealed record EnvironmentDifferences(IReadOnlyList<ComparedEnvironment> Environments, IReadOnlyList<ComparedSetting> Differences, int Total);
+public sealed record EnvironmentDifferences(
+    IReadOnlyList<ComparedEnvironment> Environments,
+    IReadOnlyList<ComparedSetting> Differences,
+    int Total
+);
 
 public sealed record SkippedSetting(ConfigurationPath Path, string Key, SkipReason Reason);
 
 /// <summary>The drafts that a promotion, a clone, a deletion or a restoration has made.</summary>
-public sealed record DraftedChanges(IReadOnlyList<ConfigurationPath> Drafts, IReadOnlyList<KeyChange> Changes, IReadOnlyList<SkippedSetting> Skipped, IReadOnlyList<string> Notes);
+public sealed record DraftedChanges(
+    IReadOnlyList<ConfigurationPath> Drafts,
+    IReadOnlyList<KeyChange> Changes,
+    IReadOnlyList<SkippedSetting> Skipped,
+    IReadOnlyList<string> Notes
+);

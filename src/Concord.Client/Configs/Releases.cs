@@ -26,8 +26,8 @@ public sealed record Release
     /// <summary>The reason if it has skipped the policies.</summary>
     public string? Emergency { get; init; }
 
-/// <summary>The version of the files that it was applied from.</summary>
-public string? Commit { get; init; }
+    /// <summary>The version of the files that it was applied from.</summary>
+    public string? Commit { get; init; }
 
     /// <summary>For people: "rolling out", "aborted" or "rejected by 3 instances". Otherwise null.</summary>
     public string? Status { get; init; }

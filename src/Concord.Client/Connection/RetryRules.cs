@@ -52,10 +52,10 @@ internal static class RetryRules
         "/concord.v1.Configs/ListReleases",
         "/concord.v1.Configs/GetRelease",
         "/concord.v1.History/ListPins",
-"/concord.v1.ConfigEnvironments/CompareEnvironments",
-"/concord.v1.ConfigEnvironments/GetEnvironmentKeys",
-"/concord.v1.BulkConfigs/ExportConfigs",
-"/concord.v1.BulkConfigs/ListOwnDrafts",
+        "/concord.v1.ConfigEnvironments/CompareEnvironments",
+        "/concord.v1.ConfigEnvironments/GetEnvironmentKeys",
+        "/concord.v1.BulkConfigs/ExportConfigs",
+        "/concord.v1.BulkConfigs/ListOwnDrafts",
         "/concord.v1.Configs/GetEffective",
         "/concord.v1.SecretKeys/GetStatus",
         "/concord.v1.Configs/Explain",
@@ -74,7 +74,8 @@ internal static class RetryRules
 
     /// <param name="method">The full name, <c>/package.Service/Method</c>.</param>
     public static bool IsRead(string method, object request) =>
-        Reads.Contains(method) || request is Protocol.V1.ApplyConfigsRequest { DryRun: true }
+        Reads.Contains(method)
+        || request is Protocol.V1.ApplyConfigsRequest { DryRun: true }
         || request is Etcd.TxnRequest transaction && transaction.Success.Concat(transaction.Failure).All(IsRead);
 
     public static bool MayRepeat(Exception error, bool isRead) =>

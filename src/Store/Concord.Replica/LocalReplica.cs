@@ -49,7 +49,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         _engine = engine;
         _shared = engine.Shared;
         _requestBytesMax = RequestBytesMaxWith(options.VoterStore);
-_hasVoterStore = options.VoterStore is not null;
+        _hasVoterStore = options.VoterStore is not null;
         _timeoutTimestamps = (long)(options.RequestTimeout.TotalSeconds * options.Time.TimestampFrequency);
     }
 
@@ -170,7 +170,7 @@ _hasVoterStore = options.VoterStore is not null;
     {
         _engine.Use(store);
         _requestBytesMax = RequestBytesMaxWith(store);
-_hasVoterStore = store is not null;
+        _hasVoterStore = store is not null;
     }
 
     private int RequestBytesMaxWith(Stores.VoterStoreOptions? store) =>
@@ -370,12 +370,20 @@ _hasVoterStore = store is not null;
     }
 
     /// <summary>For a command above the request limit. Engines and older leaders take no bulk writes.</summary>
-private StoreException? SizeRefusal(Command command, int bytes) =>
-command is not WriteCommand { IsBulk: true } || _options.BulkBytesMax <= _requestBytesMax || _hasVoterStore || !this.HasNewFeatures()
-? StoreFailures.TooLarge(bytes, _requestBytesMax)
-: bytes > _options.BulkBytesMax ? new(StoreFailure.RequestTooLarge, $"The change has {bytes} bytes, and at most {_options.BulkBytesMax} are written at once. Split it.") : null;
+    private StoreException? SizeRefusal(Command command, int bytes) =>
+        command is not WriteCommand { IsBulk: true }
+        || _options.BulkBytesMax <= _requestBytesMax
+        || _hasVoterStore
+        || !this.HasNewFeatures()
+            ? StoreFailures.TooLarge(bytes, _requestBytesMax)
+        : bytes > _options.BulkBytesMax
+            ? new(
+                StoreFailure.RequestTooLarge,
+                $"The change has {bytes} bytes, and at most {_options.BulkBytesMax} are written at once. Split it."
+            )
+        : null;
 
-private ValueTask<CommandResult> Enqueue(Command command, bool isBrief, CancellationToken cancellation)
+    private ValueTask<CommandResult> Enqueue(Command command, bool isBrief, CancellationToken cancellation)
     {
         if (_engine.IsDiskFull)
         {
@@ -387,9 +395,9 @@ private ValueTask<CommandResult> Enqueue(Command command, bool isBrief, Cancella
 
         var encoded = CommandCodec.Encode(command);
         if (encoded.Length > _requestBytesMax && SizeRefusal(command, encoded.Length) is { } tooLarge)
-{
-return ValueTask.FromException<CommandResult>(tooLarge);
-}
+        {
+            return ValueTask.FromException<CommandResult>(tooLarge);
+        }
 
         // One command may go beyond the quota only by as much as a request may contain.
         var copied = CommandGrowth.CopiedBytes(command, View);

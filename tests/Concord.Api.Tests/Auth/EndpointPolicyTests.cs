@@ -64,8 +64,8 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
     [
         "concord.v1.Configs",
         "concord.v1.History",
-"concord.v1.ConfigEnvironments",
-"concord.v1.BulkConfigs",
+        "concord.v1.ConfigEnvironments",
+        "concord.v1.BulkConfigs",
         "concord.v1.Schemas",
         "concord.v1.Rollouts",
         "concord.v1.Registry",

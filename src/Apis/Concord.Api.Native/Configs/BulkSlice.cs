@@ -7,34 +7,47 @@ namespace Concord.Api.Native.Configs;
 /// <summary>Registers the calls that work on whole environments and on many applications.</summary>
 internal static class BulkSlice
 {
-/// <summary>A plan gets all files, also the unchanged ones. The memory budget may allow less.</summary>
-internal const int RequestBytesMax = 64 << 20;
+    /// <summary>A plan gets all files, also the unchanged ones. The memory budget may allow less.</summary>
+    internal const int RequestBytesMax = 64 << 20;
 
-public static void AddBulk(this IServiceCollection services) =>
-services.AddSingleton<EnvironmentsService>().AddSingleton<BulkConfigsService>().AddGrpc()
-.AddServiceOptions<EnvironmentsService>(static options => options.Interceptors.Add<NativeInterceptor>())
-.AddServiceOptions<BulkConfigsService>(static options =>
-{
-options.Interceptors.Add<NativeInterceptor>();
-options.MaxReceiveMessageSize = RequestBytesMax;
-});
+    public static void AddBulk(this IServiceCollection services) =>
+        services
+            .AddSingleton<EnvironmentsService>()
+            .AddSingleton<BulkConfigsService>()
+            .AddGrpc()
+            .AddServiceOptions<EnvironmentsService>(static options => options.Interceptors.Add<NativeInterceptor>())
+            .AddServiceOptions<BulkConfigsService>(static options =>
+            {
+                options.Interceptors.Add<NativeInterceptor>();
+                options.MaxReceiveMessageSize = RequestBytesMax;
+            });
 
-public static void MapBulk(this LazyRoutes routes)
-{
-var read = EndpointPolicy.User with { Work = WorkClass.ConfigRead, IsReadOnly = true };
-var edit = EndpointPolicy.User with { Work = WorkClass.ConfigEdit };
-routes.AddGrpc<EnvironmentsService>("concord.v1.ConfigEnvironments", method => method switch
-{
-"CompareEnvironments" or "GetEnvironmentKeys" => read,
-"PromoteSettings" or "CloneScope" or "DeleteScope" or "RestoreScope" => edit,
-"EditEnvironmentKeys" => edit,
-_ => null,
-}, unknown: edit);
-routes.AddGrpc<BulkConfigsService>("concord.v1.BulkConfigs", method => method switch
-{
-"ExportConfigs" or "ListOwnDrafts" => read,
-"PutDrafts" or "ApplyConfigs" => edit,
-_ => null,
-}, unknown: edit);
-}
+    public static void MapBulk(this LazyRoutes routes)
+    {
+        var read = EndpointPolicy.User with { Work = WorkClass.ConfigRead, IsReadOnly = true };
+        var edit = EndpointPolicy.User with { Work = WorkClass.ConfigEdit };
+        routes.AddGrpc<EnvironmentsService>(
+            "concord.v1.ConfigEnvironments",
+            method =>
+                method switch
+                {
+                    "CompareEnvironments" or "GetEnvironmentKeys" => read,
+                    "PromoteSettings" or "CloneScope" or "DeleteScope" or "RestoreScope" => edit,
+                    "EditEnvironmentKeys" => edit,
+                    _ => null,
+                },
+            unknown: edit
+        );
+        routes.AddGrpc<BulkConfigsService>(
+            "concord.v1.BulkConfigs",
+            method =>
+                method switch
+                {
+                    "ExportConfigs" or "ListOwnDrafts" => read,
+                    "PutDrafts" or "ApplyConfigs" => edit,
+                    _ => null,
+                },
+            unknown: edit
+        );
+    }
 }

@@ -21,7 +21,7 @@ public static class ConfigsSlice
         services.AddSingleton<FleetInstances>();
         services.AddSingleton<ReportRelay>();
         services.AddHistory();
-services.AddBulk();
+        services.AddBulk();
         services.AddHostedService<ConfigStoreFollower>();
 
         services
@@ -56,7 +56,7 @@ services.AddBulk();
             unknown: edit
         );
         routes.MapHistory();
-routes.MapBulk();
+        routes.MapBulk();
         routes.AddGrpc<SchemasService>(
             "concord.v1.Schemas",
             method =>

@@ -10,22 +10,24 @@ public sealed record ConfigFile(ConfigPath Path, ConfigDocument Document);
 /// <param name="Stamp">See <see cref="ExportStamp"/>. Empty if the files were not exported.</param>
 public sealed record ApplicationFiles(string Name, IReadOnlyList<ConfigFile> Files, string? Schema, string Stamp)
 {
-public const string SchemaFile = "schema.json";
+    public const string SchemaFile = "schema.json";
 
-public string SchemaPath => $"{Name}/{SchemaFile}";
+    public string SchemaPath => $"{Name}/{SchemaFile}";
 
-/// <exception cref="ConfigException">The schema is not valid.</exception>
-internal StoredSchema? ToSchema(string author, DateTimeOffset time)
-{
-StoredSchema? schema = Schema is null ? null : new(StoredSchema.CurrentVersion, Schema, author, time.ToUnixTimeMilliseconds());
-try
-{
-schema?.Compile();
-return schema;
-}
-catch (ConfigException e)
-{
-throw new ConfigException(e.Error with { Message = $"{SchemaPath}: {e.Error.Message}" }, e);
-}
-}
+    /// <exception cref="ConfigException">The schema is not valid.</exception>
+    internal StoredSchema? ToSchema(string author, DateTimeOffset time)
+    {
+        StoredSchema? schema = Schema is null
+            ? null
+            : new(StoredSchema.CurrentVersion, Schema, author, time.ToUnixTimeMilliseconds());
+        try
+        {
+            schema?.Compile();
+            return schema;
+        }
+        catch (ConfigException e)
+        {
+            throw new ConfigException(e.Error with { Message = $"{SchemaPath}: {e.Error.Message}" }, e);
+        }
+    }
 }

@@ -9,10 +9,10 @@ namespace Concord.Configuration.Bulk;
 /// <summary>The numbers are those of the protocol.</summary>
 public enum DraftEffect
 {
-Created = 1,
-Changed = 2,
-AlreadyDrafted = 3,
-AlreadyPublished = 4,
+    Created = 1,
+    Changed = 2,
+    AlreadyDrafted = 3,
+    AlreadyPublished = 4,
 }
 
 public sealed record NewDraft(ConfigPath Path, ConfigDocument Document, SecretMarks Marks);
@@ -22,41 +22,65 @@ public sealed record BulkDraft(ConfigPath Path, DraftEffect Effect, IReadOnlyLis
 /// <summary>Writes and finds the drafts of many applications.</summary>
 public sealed class BulkDrafts(ConfigStore store)
 {
-/// <summary>Writes all drafts or none.</summary>
-/// <param name="force">Allows a document to replace a different draft or published one.</param>
-public async Task<List<BulkDraft>> PutAsync(IReadOnlyList<NewDraft> drafts, string author, bool isDryRun, bool force, CancellationToken cancellation)
-{
-return (await store.UpdateAsync(DraftBatch.Options(isDryRun), Plan, cancellation)).Result;
+    /// <summary>Writes all drafts or none.</summary>
+    /// <param name="force">Allows a document to replace a different draft or published one.</param>
+    public async Task<List<BulkDraft>> PutAsync(
+        IReadOnlyList<NewDraft> drafts,
+        string author,
+        bool isDryRun,
+        bool force,
+        CancellationToken cancellation
+    )
+    {
+        return (await store.UpdateAsync(DraftBatch.Options(isDryRun), Plan, cancellation)).Result;
 
-Update<List<BulkDraft>> Plan(ConfigState state)
-{
-using var batch = new DraftBatch(store, state, author);
-var results = drafts.Select(one => Put(batch, state.Spelled(one.Path), one)).ToList();
-DraftBatch.RequireDistinct(state, results.Select(static one => one.Path));
-var changed = results.FindAll(static one => one.Effect == DraftEffect.Changed).ConvertAll(static one => one.Path);
-return force || isDryRun || changed.Count == 0
-? batch.ToUpdate(results, "draft.edit", $"{drafts.Count} whole documents")
-: throw Refusal.Of(ConfigErrorCode.Conflict, $"This would replace other content of {Refusal.Some(changed)}.", "Compare the two, or overwrite it with --force.", "force");
-}
-}
+        Update<List<BulkDraft>> Plan(ConfigState state)
+        {
+            using var batch = new DraftBatch(store, state, author);
+            var results = drafts.Select(one => Put(batch, state.Spelled(one.Path), one)).ToList();
+            DraftBatch.RequireDistinct(state, results.Select(static one => one.Path));
+            var changed = results
+                .FindAll(static one => one.Effect == DraftEffect.Changed)
+                .ConvertAll(static one => one.Path);
+            return force || isDryRun || changed.Count == 0
+                ? batch.ToUpdate(results, "draft.edit", $"{drafts.Count} whole documents")
+                : throw Refusal.Of(
+                    ConfigErrorCode.Conflict,
+                    $"This would replace other content of {Refusal.Some(changed)}.",
+                    "Compare the two, or overwrite it with --force.",
+                    "force"
+                );
+        }
+    }
 
-/// <summary>The drafts that nobody but the caller has edited.</summary>
-public Task<List<ConfigPath>> ListOwnAsync(string author, CancellationToken cancellation) =>
-store.ReadAsync(state =>
-{
-var self = store.ActorOf(author).Author;
-var own = state.VisibleApplications().SelectMany(application => state.Drafts(application))
-.Where(draft => state.Rights.MayReadDraft(draft.Path) && DraftAuthors.Others(state, draft, self).Count == 0)
-.Select(static draft => draft.Path);
-return store.Retain(own, static path => path.HeldBytes).ToList();
-}, cancellation);
+    /// <summary>The drafts that nobody but the caller has edited.</summary>
+    public Task<List<ConfigPath>> ListOwnAsync(string author, CancellationToken cancellation) =>
+        store.ReadAsync(
+            state =>
+            {
+                var self = store.ActorOf(author).Author;
+                var own = state
+                    .VisibleApplications()
+                    .SelectMany(application => state.Drafts(application))
+                    .Where(draft =>
+                        state.Rights.MayReadDraft(draft.Path) && DraftAuthors.Others(state, draft, self).Count == 0
+                    )
+                    .Select(static draft => draft.Path);
+                return store.Retain(own, static path => path.HeldBytes).ToList();
+            },
+            cancellation
+        );
 
-private static BulkDraft Put(DraftBatch batch, ConfigPath path, NewDraft draft)
-{
-var written = batch.Put(path, draft.Document, draft.Marks);
-var hadDraft = batch.State.Draft(path) is not null;
-return written is null
-? new(path, hadDraft ? DraftEffect.AlreadyDrafted : DraftEffect.AlreadyPublished, [])
-: new(path, hadDraft || batch.State.Head(path) is { Removed: false } ? DraftEffect.Changed : DraftEffect.Created, written.Notes);
-}
+    private static BulkDraft Put(DraftBatch batch, ConfigPath path, NewDraft draft)
+    {
+        var written = batch.Put(path, draft.Document, draft.Marks);
+        var hadDraft = batch.State.Draft(path) is not null;
+        return written is null
+            ? new(path, hadDraft ? DraftEffect.AlreadyDrafted : DraftEffect.AlreadyPublished, [])
+            : new(
+                path,
+                hadDraft || batch.State.Head(path) is { Removed: false } ? DraftEffect.Changed : DraftEffect.Created,
+                written.Notes
+            );
+    }
 }

@@ -10,96 +10,151 @@ namespace Concord.Configuration.Bulk;
 /// <summary>Makes files the published state: in one release if the policies allow it, or else in one review.</summary>
 public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, ConfigReviews reviews)
 {
-public async Task<ApplyReport> ApplyAsync(ApplyRequest request, CancellationToken cancellation)
-{
-Check(request);
-var ((report, targets), _) = await store.UpdateAsync(DraftBatch.Options(request.DryRun), state => Prepare(state, request), cancellation);
-if (report is null)
-{
-var release = new DirectRelease(store, request);
-var outcome = await releases.With(release).ReleaseAsync(release.Plan, [], new(request.Author, request.Message), cancellation);
-return release.Report! with { Release = outcome.Plan.Number, Warnings = [.. release.Report!.Warnings, .. outcome.Warnings] };
-}
+    public async Task<ApplyReport> ApplyAsync(ApplyRequest request, CancellationToken cancellation)
+    {
+        Check(request);
+        var ((report, targets), _) = await store.UpdateAsync(
+            DraftBatch.Options(request.DryRun),
+            state => Prepare(state, request),
+            cancellation
+        );
+        if (report is null)
+        {
+            var release = new DirectRelease(store, request);
+            var outcome = await releases
+                .With(release)
+                .ReleaseAsync(release.Plan, [], new(request.Author, request.Message), cancellation);
+            return release.Report! with
+            {
+                Release = outcome.Plan.Number,
+                Warnings = [.. release.Report!.Warnings, .. outcome.Warnings],
+            };
+        }
 
-if (request.DryRun || !report.NeedsReview)
-{
-return report;
-}
+        if (request.DryRun || !report.NeedsReview)
+        {
+            return report;
+        }
 
-// If this fails, the drafts stay, and the next call requests their review.
-var review = await reviews.RequestAsync(targets, rollbackTo: 0, new(request.Author, request.Message) { IsFromFiles = true }, cancellation);
-return report with { Review = review.Review.Number };
-}
+        // If this fails, the drafts stay, and the next call requests their review.
+        var review = await reviews.RequestAsync(
+            targets,
+            rollbackTo: 0,
+            new(request.Author, request.Message) { IsFromFiles = true },
+            cancellation
+        );
+        return report with { Review = review.Review.Number };
+    }
 
-private static void Check(ApplyRequest request)
-{
-RequestText.CheckLength(request.Message, ConfigLimits.MessageCharacters, "message");
-RequestText.CheckLength(request.Commit, ConfigLimits.AuthorCharacters, "commit");
-if (request.Applications.All(static one => one.Files.Count == 0))
-{
-throw Refusal.Invalid("There is no document to apply.", "applications", "Check the directory.");
-}
+    private static void Check(ApplyRequest request)
+    {
+        RequestText.CheckLength(request.Message, ConfigLimits.MessageCharacters, "message");
+        RequestText.CheckLength(request.Commit, ConfigLimits.AuthorCharacters, "commit");
+        if (request.Applications.All(static one => one.Files.Count == 0))
+        {
+            throw Refusal.Invalid("There is no document to apply.", "applications", "Check the directory.");
+        }
 
-var names = new HashSet<string>();
-if (request.Applications.FirstOrDefault(one => !names.Add(one.Name) || one.Files.Any(file => file.Path.Application != one.Name)) is { } mixed)
-{
-throw Refusal.Invalid($"'{mixed.Name}' is listed twice, or has documents of another application.", "applications", "List each application once, with its own documents.");
-}
-}
+        var names = new HashSet<string>();
+        if (
+            request.Applications.FirstOrDefault(one =>
+                !names.Add(one.Name) || one.Files.Any(file => file.Path.Application != one.Name)
+            ) is
+            { } mixed
+        )
+        {
+            throw Refusal.Invalid(
+                $"'{mixed.Name}' is listed twice, or has documents of another application.",
+                "applications",
+                "List each application once, with its own documents."
+            );
+        }
+    }
 
-/// <summary>Does all but the release or the review. There is no report if the change can be released now.</summary>
-private Update<(ApplyReport? Report, List<ReleaseTarget> Targets)> Prepare(ConfigState state, ApplyRequest request)
-{
-using var batch = new DraftBatch(store, state, request.Author);
-var plan = new ApplyPlan(batch, request, store.ActorOf(request.Author), store.Time.GetUtcNow());
-var context = new ChangeContext(state, plan.Change, new(request.Author, request.Message, DryRun: true), store.Time.GetUtcNow());
-var targets = plan.Change.Paths.Select(static path => new ReleaseTarget(path.Application, path.Environment, path.Name, path.Selector, null)).ToList();
+    /// <summary>Does all but the release or the review. There is no report if the change can be released now.</summary>
+    private Update<(ApplyReport? Report, List<ReleaseTarget> Targets)> Prepare(ConfigState state, ApplyRequest request)
+    {
+        using var batch = new DraftBatch(store, state, request.Author);
+        var plan = new ApplyPlan(batch, request, store.ActorOf(request.Author), store.Time.GetUtcNow());
+        var context = new ChangeContext(
+            state,
+            plan.Change,
+            new(request.Author, request.Message, DryRun: true),
+            store.Time.GetUtcNow()
+        );
+        var targets = plan
+            .Change.Paths.Select(static path => new ReleaseTarget(
+                path.Application,
+                path.Environment,
+                path.Name,
+                path.Selector,
+                null
+            ))
+            .ToList();
 
-// Approvals are left out: an approved review is published by a person or its schedule, not by the next call.
-var required = PolicyRequirements.Of(new(context, review: null));
-var needsReview = targets.Count > 0 && (request.Review || !required.IsApproved || required.Strategy.Length > 0 || !(required.MayPublish || request.DryRun));
-if (!request.DryRun)
-{
-store.RequireNewFeatures("Applied files");
-if (targets.Count > 0 && !needsReview)
-{
-return new((null, targets), null, []);
-}
+        // Approvals are left out: an approved review is published by a person or its schedule, not by the next call.
+        var required = PolicyRequirements.Of(new(context, review: null));
+        var needsReview =
+            targets.Count > 0
+            && (
+                request.Review
+                || !required.IsApproved
+                || required.Strategy.Length > 0
+                || !(required.MayPublish || request.DryRun)
+            );
+        if (!request.DryRun)
+        {
+            store.RequireNewFeatures("Applied files");
+            if (targets.Count > 0 && !needsReview)
+            {
+                return new((null, targets), null, []);
+            }
 
-plan.Write(asDrafts: true);
-}
+            plan.Write(asDrafts: true);
+        }
 
-releases.Pipeline.Validate(context);
-var report = plan.Report(context) with { NeedsReview = needsReview };
-return batch.ToUpdate<(ApplyReport?, List<ReleaseTarget>)>(
-(required.Freeze.Length == 0 ? report : report with { Warnings = [required.Freeze, .. report.Warnings] }, targets),
-"draft.apply", plan.Detail, targets.Count > 0 ? null : string.Join(", ", request.Applications.Select(static one => one.Name)));
-}
+        releases.Pipeline.Validate(context);
+        var report = plan.Report(context) with { NeedsReview = needsReview };
+        return batch.ToUpdate<(ApplyReport?, List<ReleaseTarget>)>(
+            (
+                required.Freeze.Length == 0 ? report : report with { Warnings = [required.Freeze, .. report.Warnings] },
+                targets
+            ),
+            "draft.apply",
+            plan.Detail,
+            targets.Count > 0 ? null : string.Join(", ", request.Applications.Select(static one => one.Name))
+        );
+    }
 
-/// <summary>Plans each attempt of the release, and commits the plan's other writes with it.</summary>
-private sealed class DirectRelease(ConfigStore store, ApplyRequest request) : IChangePolicy
-{
-private Update<ApplyPlan>? _attempt;
+    /// <summary>Plans each attempt of the release, and commits the plan's other writes with it.</summary>
+    private sealed class DirectRelease(ConfigStore store, ApplyRequest request) : IChangePolicy
+    {
+        private Update<ApplyPlan>? _attempt;
 
-public ApplyReport? Report { get; private set; }
+        public ApplyReport? Report { get; private set; }
 
-public ChangeSet Plan(ConfigState state, IReadOnlyList<ReleaseTarget> _, Actor actor)
-{
-using var batch = new DraftBatch(store, state, request.Author);
-var plan = new ApplyPlan(batch, request, actor, store.Time.GetUtcNow());
-plan.Write(asDrafts: false);
-_attempt = batch.ToUpdate(plan, "draft.apply", plan.Detail);
-return plan.Change.Documents.Count > 0 ? plan.Change : throw NothingToPublish.Error("Somebody has just published the same documents.", "Apply again.");
-}
+        public ChangeSet Plan(ConfigState state, IReadOnlyList<ReleaseTarget> _, Actor actor)
+        {
+            using var batch = new DraftBatch(store, state, request.Author);
+            var plan = new ApplyPlan(batch, request, actor, store.Time.GetUtcNow());
+            plan.Write(asDrafts: false);
+            _attempt = batch.ToUpdate(plan, "draft.apply", plan.Detail);
+            return plan.Change.Documents.Count > 0
+                ? plan.Change
+                : throw NothingToPublish.Error("Somebody has just published the same documents.", "Apply again.");
+        }
 
-public void Apply(ChangeContext context)
-{
-var (plan, transaction, _) = _attempt!;
-context.Require(transaction?.Comparisons ?? []);
-context.Require(plan.Change.Paths.Where(path => !context.Before.Exists(path.Application, path.Environment)).SelectMany(path => ConfigDrafts.TwinStaysMissing(context.Before, path)));
-context.Write(transaction?.Success ?? []);
-context.Audit = context.Audit with { Detail = $"{context.Audit.Detail}; {plan.Detail}" };
-Report = plan.Report(context);
-}
-}
+        public void Apply(ChangeContext context)
+        {
+            var (plan, transaction, _) = _attempt!;
+            context.Require(transaction?.Comparisons ?? []);
+            context.Require(
+                plan.Change.Paths.Where(path => !context.Before.Exists(path.Application, path.Environment))
+                    .SelectMany(path => ConfigDrafts.TwinStaysMissing(context.Before, path))
+            );
+            context.Write(transaction?.Success ?? []);
+            context.Audit = context.Audit with { Detail = $"{context.Audit.Detail}; {plan.Detail}" };
+            Report = plan.Report(context);
+        }
+    }
 }

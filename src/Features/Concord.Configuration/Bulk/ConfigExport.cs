@@ -4,45 +4,65 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Bulk;
 
 /// <summary>Everything that a caller may read, from one state of the store.</summary>
-public sealed record ConfigExport(List<ApplicationFiles> Applications, List<PublishedHead> Heads, List<StoredDraft> Drafts)
+public sealed record ConfigExport(
+    List<ApplicationFiles> Applications,
+    List<PublishedHead> Heads,
+    List<StoredDraft> Drafts
+)
 {
-/// <summary>A character is in memory as text, and again in the encoded answer.</summary>
-private const long BytesPerCharacter = 3;
+    /// <summary>A character is in memory as text, and again in the encoded answer.</summary>
+    private const long BytesPerCharacter = 3;
 
-/// <param name="names">Empty means all applications.</param>
-public static Task<ConfigExport> ReadAsync(ConfigStore store, IReadOnlyList<string> names, bool withDrafts, CancellationToken cancellation) =>
-store.ReadAsync(state => Read(store, state, names, withDrafts), cancellation);
+    /// <param name="names">Empty means all applications.</param>
+    public static Task<ConfigExport> ReadAsync(
+        ConfigStore store,
+        IReadOnlyList<string> names,
+        bool withDrafts,
+        CancellationToken cancellation
+    ) => store.ReadAsync(state => Read(store, state, names, withDrafts), cancellation);
 
-private static ConfigExport Read(ConfigStore store, ConfigState state, IReadOnlyList<string> names, bool withDrafts)
-{
-var (export, bytes) = (new ConfigExport([], [], []), 0L);
-var applications = names.Count == 0 ? state.VisibleApplications() : names.Select(static name => ConfigNames.Application(name, "applications")).Distinct();
-foreach (var name in applications)
-{
-state.Rights.RequireSome(name, null);
-var heads = state.AllHeads(name).Where(head => state.Rights.MayRead(head.Path)).ToList();
-var files = Retain(heads.Where(static head => !head.Removed).Select(head => new ConfigFile(head.Path, state.Document(head)!)), static file => file.Path.HeldBytes + file.Document.Content.Length);
-var schema = StoredSchema.Find(state, name);
-if (heads.Count > 0)
-{
-bytes += BytesPerCharacter * (schema?.Content.Length ?? 0);
-export.Heads.AddRange(heads);
-export.Applications.Add(new(name, files, schema?.Content, ExportStamp.Of(state, heads, schema)));
-}
+    private static ConfigExport Read(ConfigStore store, ConfigState state, IReadOnlyList<string> names, bool withDrafts)
+    {
+        var (export, bytes) = (new ConfigExport([], [], []), 0L);
+        var applications =
+            names.Count == 0
+                ? state.VisibleApplications()
+                : names.Select(static name => ConfigNames.Application(name, "applications")).Distinct();
+        foreach (var name in applications)
+        {
+            state.Rights.RequireSome(name, null);
+            var heads = state.AllHeads(name).Where(head => state.Rights.MayRead(head.Path)).ToList();
+            var files = Retain(
+                heads
+                    .Where(static head => !head.Removed)
+                    .Select(head => new ConfigFile(head.Path, state.Document(head)!)),
+                static file => file.Path.HeldBytes + file.Document.Content.Length
+            );
+            var schema = StoredSchema.Find(state, name);
+            if (heads.Count > 0)
+            {
+                bytes += BytesPerCharacter * (schema?.Content.Length ?? 0);
+                export.Heads.AddRange(heads);
+                export.Applications.Add(new(name, files, schema?.Content, ExportStamp.Of(state, heads, schema)));
+            }
 
-if (withDrafts)
-{
-export.Drafts.AddRange(Retain(state.Drafts(name).Where(draft => state.Rights.MayReadDraft(draft.Path)), static draft => draft.Characters));
-}
-}
+            if (withDrafts)
+            {
+                export.Drafts.AddRange(
+                    Retain(state.Drafts(name).Where(draft => state.Rights.MayReadDraft(draft.Path)), static draft =>
+                        draft.Characters
+                    )
+                );
+            }
+        }
 
-return export;
+        return export;
 
-List<T> Retain<T>(IEnumerable<T> items, Func<T, int> characters)
-{
-var list = store.Retain(items, one => BytesPerCharacter * characters(one), bytes).ToList();
-bytes += BytesPerCharacter * list.Sum(characters);
-return list;
-}
-}
+        List<T> Retain<T>(IEnumerable<T> items, Func<T, int> characters)
+        {
+            var list = store.Retain(items, one => BytesPerCharacter * characters(one), bytes).ToList();
+            bytes += BytesPerCharacter * list.Sum(characters);
+            return list;
+        }
+    }
 }

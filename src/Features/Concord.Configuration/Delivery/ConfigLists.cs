@@ -29,7 +29,9 @@ internal static class ConfigLists
     public static (IReadOnlyList<ApplicationEntry> Applications, string Next) Applications(
         ConfigStore store,
         ConfigState state,
-        Page page, bool withDeleted)
+        Page page,
+        bool withDeleted
+    )
     {
         var (names, next) = page.Of(store.Retain(state.VisibleApplications(page.After), BytesOf), static name => name);
         var bytes = names.Sum(BytesOf);
@@ -37,7 +39,9 @@ internal static class ConfigLists
         foreach (var name in names)
         {
             // One application may have more environments than the budget holds.
-            var environments = store.Retain(Environments(state, name, withDeleted), static one => BytesOf(one.Name), bytes).ToList();
+            var environments = store
+                .Retain(Environments(state, name, withDeleted), static one => BytesOf(one.Name), bytes)
+                .ToList();
             bytes += environments.Sum(static one => BytesOf(one.Name));
             if (environments.Count > 0)
             {
@@ -123,7 +127,7 @@ internal static class ConfigLists
             )
             {
                 isSeen |= withDeleted || !head.Removed || head.IsUnreadable;
-(release, count) = ( Math.Max(release, head.Release), count + (head.Removed ? 0 : 1));
+                (release, count) = (Math.Max(release, head.Release), count + (head.Removed ? 0 : 1));
             }
 
             var drafts = state.DraftPaths(application, environment).Count(state.Rights.MayReadDraft);

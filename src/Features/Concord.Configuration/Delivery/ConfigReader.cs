@@ -82,8 +82,9 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
 
     public Task<(IReadOnlyList<ApplicationEntry> Applications, string Next)> ListApplicationsAsync(
         Page page,
-        CancellationToken cancellation
-    , bool withDeleted = false) => store.ReadAsync(state => ConfigLists.Applications(store, state, page, withDeleted), cancellation);
+        CancellationToken cancellation,
+        bool withDeleted = false
+    ) => store.ReadAsync(state => ConfigLists.Applications(store, state, page, withDeleted), cancellation);
 
     /// <param name="environment">Null is every environment.</param>
     /// <param name="release">The state after this release, without drafts. 0 is the present state with drafts.</param>
@@ -144,14 +145,18 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         new LongPoll(this, store, hub, query, poll).RunAsync(cancellation);
 
     /// <summary>As <see cref="PollAsync"/>, without a time limit.</summary>
-    public Task<ResolvedView> WaitForChangeAsync(ConfigQuery query, ResumePoint known, CancellationToken cancellation) =>
-        PollAsync(query, new(known, Timeout.InfiniteTimeSpan), cancellation);
+    public Task<ResolvedView> WaitForChangeAsync(
+        ConfigQuery query,
+        ResumePoint known,
+        CancellationToken cancellation
+    ) => PollAsync(query, new(known, Timeout.InfiniteTimeSpan), cancellation);
 
     /// <summary>
     /// Lists the instance of a query for some minutes after it has read a view. It is never chosen as a canary, because
     /// it may not read again.
     /// </summary>
-    public void NoteRead(ConfigQuery query, ResolvedView view) => NoteRead(query, store.User, view.Version, view.Release);
+    public void NoteRead(ConfigQuery query, ResolvedView view) =>
+        NoteRead(query, store.User, view.Version, view.Release);
 
     /// <summary>The same, for a protocol that checks rights itself.</summary>
     /// <param name="isConnected">The instance stays listed while this is true.</param>

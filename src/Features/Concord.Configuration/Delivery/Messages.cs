@@ -106,7 +106,7 @@ public static class Messages
             Emergency = record.Clearance?.Emergency ?? "",
             Status = record.Status ?? "",
             HasRollout = record.HasRollout,
-Commit = record.Commit ?? "",
+            Commit = record.Commit ?? "",
             Items =
             {
                 record.Items.Select(static item => new Release.Types.Item

@@ -267,10 +267,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
 
     internal static void CheckEnvironmentLimit(ConfigState state, ConfigPath path, long limit)
     {
-        if (
-            !state.Exists(path.Application, path.Environment)
-            && state.HasEnvironments(path.Application, limit)
-        )
+        if (!state.Exists(path.Application, path.Environment) && state.HasEnvironments(path.Application, limit))
         {
             throw new ConfigException(
                 new ConfigError(

@@ -157,11 +157,12 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
     }
 
     /// <summary>A key that <see cref="Seal(ConfigDocument, bool)"/> would mask. It decrypts nothing.</summary>
-public string? FirstClearSecret(ConfigDocument document) => SecretBefore.Count == 0 ? null : SecretSealer.PlainKeys(path, document).FirstOrDefault(IsSecret);
+    public string? FirstClearSecret(ConfigDocument document) =>
+        SecretBefore.Count == 0 ? null : SecretSealer.PlainKeys(path, document).FirstOrDefault(IsSecret);
 
-/// <summary>What must be committed with the draft. Null if it has no new secret.</summary>
+    /// <summary>What must be committed with the draft. Null if it has no new secret.</summary>
     /// <param name="shared">For the drafts of one transaction, because only one may create the first data key.</param>
-public TransactionOperation? WritesFor(DraftRecord draft, SecretValues? shared = null)
+    public TransactionOperation? WritesFor(DraftRecord draft, SecretValues? shared = null)
     {
         if (_sealer.Added.Count == 0)
         {

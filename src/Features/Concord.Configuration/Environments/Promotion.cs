@@ -11,7 +11,13 @@ namespace Concord.Configuration.Environments;
 
 /// <param name="Name">Null promotes all configurations.</param>
 /// <param name="Keys">Patterns. Empty means all keys that the source sets.</param>
-public sealed record PromotionRequest(string Application, string From, string To, string? Name, IReadOnlyList<string> Keys);
+public sealed record PromotionRequest(
+    string Application,
+    string From,
+    string To,
+    string? Name,
+    IReadOnlyList<string> Keys
+);
 
 /// <summary>
 /// Drafts the published values of one environment in another. It copies them as written, so a reference is filled in
@@ -19,117 +25,152 @@ public sealed record PromotionRequest(string Application, string From, string To
 /// </summary>
 internal sealed class Promotion(DraftBatch batch, PromotionRequest request, ScopeDrafts result)
 {
-private readonly ConfigState _state = batch.State;
-private readonly KeyPatterns _named = KeyPatterns.From(request.Keys, "keys");
-private readonly KeyPatterns _marked = EnvironmentKeys.Of(batch.State, request.Application).Patterns();
-private readonly HashSet<string> _seen = new(KeyText.Identity);
+    private readonly ConfigState _state = batch.State;
+    private readonly KeyPatterns _named = KeyPatterns.From(request.Keys, "keys");
+    private readonly KeyPatterns _marked = EnvironmentKeys.Of(batch.State, request.Application).Patterns();
+    private readonly HashSet<string> _seen = new(KeyText.Identity);
 
-public void Plan()
-{
-var (from, to) = (Require(request.From, "from"), Require(request.To, "to"));
-if (from == to)
-{
-throw Refusal.Invalid("The source and the target are the same environment.", "to", "Name another one.");
-}
+    public void Plan()
+    {
+        var (from, to) = (Require(request.From, "from"), Require(request.To, "to"));
+        if (from == to)
+        {
+            throw Refusal.Invalid("The source and the target are the same environment.", "to", "Name another one.");
+        }
 
-foreach (var name in EnvironmentComparison.NamesOf(_state, [from, to], request.Name))
-{
-ConfigPath source = new(request.Application, from.Environment, name, Labels.Empty);
-Promote(source, source with { Environment = to.Environment });
-}
+        foreach (var name in EnvironmentComparison.NamesOf(_state, [from, to], request.Name))
+        {
+            ConfigPath source = new(request.Application, from.Environment, name, Labels.Empty);
+            Promote(source, source with { Environment = to.Environment });
+        }
 
-_named.RequireIn(_seen, $"{request.Application}/{from.Environment}", "keys");
-if (_state.DraftPaths(from.Application, from.Environment).Any(_state.Rights.MayReadDraft))
-{
-result.Notes.Add($"{from.Application}/{from.Environment} has drafts. Only published values are promoted.");
-}
+        _named.RequireIn(_seen, $"{request.Application}/{from.Environment}", "keys");
+        if (_state.DraftPaths(from.Application, from.Environment).Any(_state.Rights.MayReadDraft))
+        {
+            result.Notes.Add($"{from.Application}/{from.Environment} has drafts. Only published values are promoted.");
+        }
 
-if (_state.Heads(from.Application, from.Environment).Any(static one => one is { Removed: false, Path.IsOverlay: true }))
-{
-result.Notes.Add("Overlays are not promoted.");
-}
-}
+        if (
+            _state
+                .Heads(from.Application, from.Environment)
+                .Any(static one => one is { Removed: false, Path.IsOverlay: true })
+        )
+        {
+            result.Notes.Add("Overlays are not promoted.");
+        }
+    }
 
-/// <summary>
-/// Groups keys that change together: a list, and a value with the group that it replaces in the other tree.
-/// </summary>
-private static Func<string, string> UnitsOf(ResolvedView source, ResolvedView target)
-{
-var units = SettingsCopy.ListsOf(source.Tree).Concat(SettingsCopy.ListsOf(target.Tree)).Select(static one => one.Key)
-.Concat(Leaves(source)).Concat(Leaves(target)).ToHashSet(KeyText.Identity);
-return key => KeyText.Upwards(key).LastOrDefault(units.Contains, key);
+    /// <summary>
+    /// Groups keys that change together: a list, and a value with the group that it replaces in the other tree.
+    /// </summary>
+    private static Func<string, string> UnitsOf(ResolvedView source, ResolvedView target)
+    {
+        var units = SettingsCopy
+            .ListsOf(source.Tree)
+            .Concat(SettingsCopy.ListsOf(target.Tree))
+            .Select(static one => one.Key)
+            .Concat(Leaves(source))
+            .Concat(Leaves(target))
+            .ToHashSet(KeyText.Identity);
+        return key => KeyText.Upwards(key).LastOrDefault(units.Contains, key);
 
-static IEnumerable<string> Leaves(ResolvedView view) =>
-view.Settings.Where(static one => one.Raw.Kind != ScalarKind.EmptyObject).Select(static one => one.Key).Except(view.Settings.SelectMany(static one => KeyText.Upwards(one.Key).Skip(1)), KeyText.Identity);
-}
+        static IEnumerable<string> Leaves(ResolvedView view) =>
+            view
+                .Settings.Where(static one => one.Raw.Kind != ScalarKind.EmptyObject)
+                .Select(static one => one.Key)
+                .Except(view.Settings.SelectMany(static one => KeyText.Upwards(one.Key).Skip(1)), KeyText.Identity);
+    }
 
-private static HashSet<(string, string, bool)> AsWritten(IEnumerable<ResolvedSetting> settings) =>
-[.. settings.Where(static one => one.Raw.Kind != ScalarKind.EmptyObject).Select(static one => (one.Key.ToUpperInvariant(), one.Raw.Text, one.IsNull))];
+    private static HashSet<(string, string, bool)> AsWritten(IEnumerable<ResolvedSetting> settings) =>
+        [
+            .. settings
+                .Where(static one => one.Raw.Kind != ScalarKind.EmptyObject)
+                .Select(static one => (one.Key.ToUpperInvariant(), one.Raw.Text, one.IsNull)),
+        ];
 
-private Scope Require(string environment, string field)
-{
-environment = _state.Spelled(request.Application, environment);
-_state.Rights.RequireSome(request.Application, environment);
-Known.RequireEnvironment(_state, request.Application, environment, field);
-return new(request.Application, environment);
-}
+    private Scope Require(string environment, string field)
+    {
+        environment = _state.Spelled(request.Application, environment);
+        _state.Rights.RequireSome(request.Application, environment);
+        Known.RequireEnvironment(_state, request.Application, environment, field);
+        return new(request.Application, environment);
+    }
 
-private void Promote(ConfigPath from, ConfigPath to)
-{
-batch.RequireEdit(to);
-var start = StartOf(to);
-var (source, target) = (View(_state, from), View(_state.With([new(to, start)]), to));
-var unitOf = UnitsOf(source, target);
-var (wanted, present) = (source.Settings.ToLookup(one => unitOf(one.Key), KeyText.Identity), target.Settings.ToLookup(one => unitOf(one.Key), KeyText.Identity));
-var published = SecretSealer.SecretsOf(to, _state.PublishedDocument(to)).Select(one => unitOf(one.Key)).ToHashSet(KeyText.Identity);
-var copied = new HashSet<string>(KeyText.Identity);
-foreach (var unit in wanted.Concat(present).Select(static one => one.Key).Distinct(KeyText.Identity))
-{
-var both = wanted[unit].Concat(present[unit]).ToList();
-_seen.UnionWith(both.Select(static one => one.Key));
-var isNamed = both.Exists(one => _named.Includes(one.Key));
-if ((request.Keys.Count > 0 && !isNamed) || AsWritten(wanted[unit]).SetEquals(AsWritten(present[unit])))
-{
-continue;
-}
+    private void Promote(ConfigPath from, ConfigPath to)
+    {
+        batch.RequireEdit(to);
+        var start = StartOf(to);
+        var (source, target) = (View(_state, from), View(_state.With([new(to, start)]), to));
+        var unitOf = UnitsOf(source, target);
+        var (wanted, present) = (
+            source.Settings.ToLookup(one => unitOf(one.Key), KeyText.Identity),
+            target.Settings.ToLookup(one => unitOf(one.Key), KeyText.Identity)
+        );
+        var published = SecretSealer
+            .SecretsOf(to, _state.PublishedDocument(to))
+            .Select(one => unitOf(one.Key))
+            .ToHashSet(KeyText.Identity);
+        var copied = new HashSet<string>(KeyText.Identity);
+        foreach (var unit in wanted.Concat(present).Select(static one => one.Key).Distinct(KeyText.Identity))
+        {
+            var both = wanted[unit].Concat(present[unit]).ToList();
+            _seen.UnionWith(both.Select(static one => one.Key));
+            var isNamed = both.Exists(one => _named.Includes(one.Key));
+            if ((request.Keys.Count > 0 && !isNamed) || AsWritten(wanted[unit]).SetEquals(AsWritten(present[unit])))
+            {
+                continue;
+            }
 
-var (sourceSets, targetSets) = (Sets(source, wanted[unit], from), Sets(target, present[unit], to));
-var stays = !sourceSets && !targetSets ? StayReason.Imported
-: published.Contains(unit) || both.Exists(static one => SecretMask.IsIn(one.Raw.Text)) ? StayReason.Secret
-: both.Exists(one => _marked.Includes(one.Key)) ? StayReason.EnvironmentKey
-: sourceSets || isNamed ? StayReason.None
-: StayReason.OnlyInTarget;
-if (stays == StayReason.None)
-{
-copied.Add(unit);
-}
-else if (stays != StayReason.Imported || to.Name == ConfigNames.DefaultName)
-{
-result.Skipped.Add(new(to, unit, stays));
-}
-}
+            var (sourceSets, targetSets) = (Sets(source, wanted[unit], from), Sets(target, present[unit], to));
+            var stays =
+                !sourceSets && !targetSets ? StayReason.Imported
+                : published.Contains(unit) || both.Exists(static one => SecretMask.IsIn(one.Raw.Text))
+                    ? StayReason.Secret
+                : both.Exists(one => _marked.Includes(one.Key)) ? StayReason.EnvironmentKey
+                : sourceSets || isNamed ? StayReason.None
+                : StayReason.OnlyInTarget;
+            if (stays == StayReason.None)
+            {
+                copied.Add(unit);
+            }
+            else if (stays != StayReason.Imported || to.Name == ConfigNames.DefaultName)
+            {
+                result.Skipped.Add(new(to, unit, stays));
+            }
+        }
 
-if (copied.Count > 0)
-{
-result.Put(batch, to, start, DraftBatch.Naming(to, () => Copy(from, start, copied)));
-}
+        if (copied.Count > 0)
+        {
+            result.Put(batch, to, start, DraftBatch.Naming(to, () => Copy(from, start, copied)));
+        }
 
-static bool Sets(ResolvedView view, IEnumerable<ResolvedSetting> settings, ConfigPath path) => settings.Any(one => view.Layers.Layers[one.Raw.Layer].Head.Path == path);
-}
+        static bool Sets(ResolvedView view, IEnumerable<ResolvedSetting> settings, ConfigPath path) =>
+            settings.Any(one => view.Layers.Layers[one.Raw.Layer].Head.Path == path);
+    }
 
-private ConfigDocument Copy(ConfigPath from, ConfigDocument? target, HashSet<string> keys) =>
-SettingsCopy.Into(target, _state.PublishedDocument(from) ?? new(ConfigFormat.Properties, ""), from.Name, keys, _state.Checkpoint);
+    private ConfigDocument Copy(ConfigPath from, ConfigDocument? target, HashSet<string> keys) =>
+        SettingsCopy.Into(
+            target,
+            _state.PublishedDocument(from) ?? new(ConfigFormat.Properties, ""),
+            from.Name,
+            keys,
+            _state.Checkpoint
+        );
 
-/// <summary>The target as a publish of its present draft would leave it.</summary>
-private ConfigDocument? StartOf(ConfigPath path) =>
-_state.Draft(path) is not { } draft ? _state.PublishedDocument(path)
-: DraftRebase.Of(_state, draft) is { Collisions.Count: 0, Document: { } document } ? document
-: throw Refusal.Of(ConfigErrorCode.Conflict, $"The draft of {path} deletes it, or collides with a newer release.", $"Publish or discard it first: 'concord config discard {path}'.");
+    /// <summary>The target as a publish of its present draft would leave it.</summary>
+    private ConfigDocument? StartOf(ConfigPath path) =>
+        _state.Draft(path) is not { } draft ? _state.PublishedDocument(path)
+        : DraftRebase.Of(_state, draft) is { Collisions.Count: 0, Document: { } document } ? document
+        : throw Refusal.Of(
+            ConfigErrorCode.Conflict,
+            $"The draft of {path} deletes it, or collides with a newer release.",
+            $"Publish or discard it first: 'concord config discard {path}'."
+        );
 
-private ResolvedView View(ConfigState state, ConfigPath path)
-{
-var view = ResolvedView.Of(state, new ViewKey(path.Application, path.Environment, [path.Name], Labels.Empty));
-view.Access.Require(_state.Rights);
-return view;
-}
+    private ResolvedView View(ConfigState state, ConfigPath path)
+    {
+        var view = ResolvedView.Of(state, new ViewKey(path.Application, path.Environment, [path.Name], Labels.Empty));
+        view.Access.Require(_state.Rights);
+        return view;
+    }
 }

@@ -14,36 +14,36 @@ public sealed record SkippedKey(ConfigPath Path, string Key, StayReason Reason);
 /// <summary>The drafts that a promotion, a clone, a deletion or a restoration makes.</summary>
 public sealed class ScopeDrafts
 {
-private long _characters;
+    private long _characters;
 
-public List<ConfigPath> Paths { get; } = [];
+    public List<ConfigPath> Paths { get; } = [];
 
-public List<KeyDifference> Changes { get; } = [];
+    public List<KeyDifference> Changes { get; } = [];
 
-public List<SkippedKey> Skipped { get; } = [];
+    public List<SkippedKey> Skipped { get; } = [];
 
-public List<string> Notes { get; } = [];
+    public List<string> Notes { get; } = [];
 
-/// <summary>Identifies the changes. The caller may see all of them, so a hash discloses nothing.</summary>
-public string Plan => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Changes))));
+    /// <summary>Identifies the changes. The caller may see all of them, so a hash discloses nothing.</summary>
+    public string Plan => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Changes))));
 
-internal void Put(DraftBatch batch, ConfigPath path, ConfigDocument? before, ConfigDocument? after)
-{
-Paths.Add(path);
-if (batch.Put(path, after) is not { } draft)
-{
-return;
-}
+    internal void Put(DraftBatch batch, ConfigPath path, ConfigDocument? before, ConfigDocument? after)
+    {
+        Paths.Add(path);
+        if (batch.Put(path, after) is not { } draft)
+        {
+            return;
+        }
 
-foreach (var change in KeyDiff.Of(path, before, draft.Record.Document))
-{
-KeyDiff.CheckSize(_characters += change.Characters);
-Changes.Add(SecretDiffs.Masked(change));
-}
+        foreach (var change in KeyDiff.Of(path, before, draft.Record.Document))
+        {
+            KeyDiff.CheckSize(_characters += change.Characters);
+            Changes.Add(SecretDiffs.Masked(change));
+        }
 
-if (draft.Record.Others is { } others)
-{
-Notes.Add($"The draft of {path} also has changes by {string.Join(", ", others)}.");
-}
-}
+        if (draft.Record.Others is { } others)
+        {
+            Notes.Add($"The draft of {path} also has changes by {string.Join(", ", others)}.");
+        }
+    }
 }

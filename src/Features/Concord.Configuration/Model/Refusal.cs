@@ -9,8 +9,9 @@ internal static class Refusal
         new(new ConfigError(code, message, field, remedy));
 
     /// <summary>The first of many names, because an error must fit into a gRPC trailer.</summary>
-public static string Some<T>(IReadOnlyCollection<T> names) => string.Join(", ", names.Take(5)) + (names.Count > 5 ? $" and {names.Count - 5} more" : "");
+    public static string Some<T>(IReadOnlyCollection<T> names) =>
+        string.Join(", ", names.Take(5)) + (names.Count > 5 ? $" and {names.Count - 5} more" : "");
 
-public static ConfigException Invalid(string message, string field, string remedy) =>
+    public static ConfigException Invalid(string message, string field, string remedy) =>
         Of(ConfigErrorCode.InvalidRequest, message, remedy, field);
 }

@@ -140,6 +140,10 @@ public sealed class ApprovalPolicy : IChangePolicy
     }
 
     private static string Arguments(ChangeSet change) =>
-        (change.Paths.Select(static path => $"{path.Application}/{path.Environment}").Distinct().ToList() is { Count: <= 20 } few ? string.Join(' ', few) : "APP/ENV…")
-        + (change.RollbackTo > 0 ? $" --rollback-to {change.RollbackTo}" : "");
+        (
+            change.Paths.Select(static path => $"{path.Application}/{path.Environment}").Distinct().ToList()
+                is { Count: <= 20 } few
+                ? string.Join(' ', few)
+                : "APP/ENV…"
+        ) + (change.RollbackTo > 0 ? $" --rollback-to {change.RollbackTo}" : "");
 }

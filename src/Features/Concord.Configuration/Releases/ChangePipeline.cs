@@ -48,15 +48,15 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
     public ChangePipeline With(IChangePolicy policy) => this with { Policies = [.. Policies, policy] };
 
     /// <exception cref="ConfigException">A validator has refused the change.</exception>
-public void Validate(ChangeContext context)
-{
-foreach (var validator in Validators)
-{
-validator.Validate(context);
-}
-}
+    public void Validate(ChangeContext context)
+    {
+        foreach (var validator in Validators)
+        {
+            validator.Validate(context);
+        }
+    }
 
-/// <summary>Authorizes, validates, applies the policies and encodes.</summary>
+    /// <summary>Authorizes, validates, applies the policies and encodes.</summary>
     /// <param name="targets">What the request has named. A refusal may repeat these names.</param>
     /// <exception cref="ConfigException">A stage has refused the change.</exception>
     public TransactionOperation Run(ChangeContext context, IReadOnlyList<ReleaseTarget> targets)

@@ -51,9 +51,9 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     public IReadOnlyList<StoredDraft> UnchangedDrafts { get; init; } = [];
 
     /// <summary>The schemas that are stored with the release, by application. Null deletes one.</summary>
-public IReadOnlyDictionary<string, StoredSchema?> Schemas { get; init; } = new Dictionary<string, StoredSchema?>();
+    public IReadOnlyDictionary<string, StoredSchema?> Schemas { get; init; } = new Dictionary<string, StoredSchema?>();
 
-public IEnumerable<ConfigPath> Paths => Documents.Select(static document => document.Path);
+    public IEnumerable<ConfigPath> Paths => Documents.Select(static document => document.Path);
 
     /// <summary>
     /// Identifies which draft replaces which release. It is made from their numbers, because somebody who may not read

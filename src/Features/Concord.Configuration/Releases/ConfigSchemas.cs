@@ -130,7 +130,12 @@ public sealed class ConfigSchemas(ConfigStore store)
             )
         );
 
-    internal static SchemaFindings Check(ConfigState state, string application, ConfigSchema schema, bool opensSecrets = true)
+    internal static SchemaFindings Check(
+        ConfigState state,
+        string application,
+        ConfigSchema schema,
+        bool opensSecrets = true
+    )
     {
         var check = new SchemaCheck(schema, path => opensSecrets && state.Rights.MayReadSecrets(path));
         var byAccess = state

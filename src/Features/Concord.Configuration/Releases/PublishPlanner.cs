@@ -116,10 +116,15 @@ internal static class PublishPlanner
     }
 
     internal static void CheckCount(int documents)
-{
-if (documents > ConfigLimits.TargetsPerRelease)
-{
-throw Refusal.Of(ConfigErrorCode.TooLarge, $"{documents} configurations; one release can have at most {ConfigLimits.TargetsPerRelease}.", "Publish in several releases: name fewer targets.", "targets");
-}
-}
+    {
+        if (documents > ConfigLimits.TargetsPerRelease)
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.TooLarge,
+                $"{documents} configurations; one release can have at most {ConfigLimits.TargetsPerRelease}.",
+                "Publish in several releases: name fewer targets.",
+                "targets"
+            );
+        }
+    }
 }

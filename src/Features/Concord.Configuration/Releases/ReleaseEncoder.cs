@@ -55,10 +55,10 @@ public static class ReleaseEncoder
                 yield return Delete(draft);
             }
 
-if (document.Draft?.Record is { Commit: not null } applied && applied.Document == document.After)
-{
-yield return AppliedVersions.Put(document.Path.Text, number);
-}
+            if (document.Draft?.Record is { Commit: not null } applied && applied.Document == document.After)
+            {
+                yield return AppliedVersions.Put(document.Path.Text, number);
+            }
         }
 
         foreach (var path in change.Paths.DistinctBy(static path => (path.Application, path.Environment)))
@@ -75,7 +75,7 @@ yield return AppliedVersions.Put(document.Path.Text, number);
     private static ReleaseRecord Record(ChangeContext context)
     {
         var change = context.Change;
-var shared = context.Others.Select(static other => other.Path).ToHashSet();
+        var shared = context.Others.Select(static other => other.Path).ToHashSet();
         var items = change.Documents.Select(one => new ReleaseItem(
             one.Path.Text,
             one.After?.Format ?? default,
@@ -99,7 +99,11 @@ var shared = context.Others.Select(static other => other.Path).ToHashSet();
         {
             LimitsViews = true,
             Clearance = context.Clearance,
-Commit = change.Documents.Select(static one => one.Draft?.Record).Where(static draft => draft?.Commit is { Length: > 0 }).MaxBy(static draft => draft!.TimeUnixMs)?.Commit,
+            Commit = change
+                .Documents.Select(static one => one.Draft?.Record)
+                .Where(static draft => draft?.Commit is { Length: > 0 })
+                .MaxBy(static draft => draft!.TimeUnixMs)
+                ?.Commit,
         };
     }
 

@@ -200,7 +200,7 @@ public sealed class ReleaseHistory(ConfigStore store)
                 Author = "",
                 Message = "",
                 Clearance = null,
-Commit = null,
+                Commit = null,
             };
     }
 

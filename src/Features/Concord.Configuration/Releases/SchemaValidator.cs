@@ -22,8 +22,8 @@ public sealed class SchemaValidator : IChangeValidator
         foreach (var scopes in ReachedViews.ScopesOf(context).GroupBy(static scope => scope.Application))
         {
             // With a schema of their own, publishers could guess the secrets that are checked.
-var isProposed = context.Change.Schemas.TryGetValue(scopes.Key, out var proposed);
-if ((isProposed ? proposed : StoredSchema.Find(context.Before, scopes.Key)) is { } schema)
+            var isProposed = context.Change.Schemas.TryGetValue(scopes.Key, out var proposed);
+            if ((isProposed ? proposed : StoredSchema.Find(context.Before, scopes.Key)) is { } schema)
             {
                 var check = new SchemaCheck(schema.Compile(), path =>
                     (!isProposed && rights.MayPublish(path)) || rights.MayReadSecrets(path)

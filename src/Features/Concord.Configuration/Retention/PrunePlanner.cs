@@ -129,9 +129,9 @@ internal static class PrunePlanner
         {
             var release = ConfigKeys.NumberOf(entry);
             var record = state.Release(release)?.Record;
-bool IsKept(ReleaseItem item) => StoredTexts.Find(state, item.ConfigPath, release) is not null;
+            bool IsKept(ReleaseItem item) => StoredTexts.Find(state, item.ConfigPath, release) is not null;
 
-if (record?.ItemsIn(scope).Any(IsKept) != true)
+            if (record?.ItemsIn(scope).Any(IsKept) != true)
             {
                 deletes.Add(new DeleteOperation(KeyRange.Single(entry.Key)));
             }

@@ -17,10 +17,11 @@ public sealed record ReviewAction(
     string Comment = "",
     string Plan = "",
     DateTimeOffset? At = null,
-    string Strategy = "")
+    string Strategy = ""
+)
 {
-/// <summary>The request comes from applying a directory.</summary>
-internal bool IsFromFiles { get; init; }
+    /// <summary>The request comes from applying a directory.</summary>
+    internal bool IsFromFiles { get; init; }
 }
 
 /// <summary>Requests, decides and publishes reviews on behalf of one caller.</summary>
@@ -281,7 +282,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
     {
         var open = ApprovalRecords.Open(view.State).ToList();
         var targets = view.Record.Targets.ToHashSet();
-var environments = targets.Select(Whole).ToHashSet();
+        var environments = targets.Select(Whole).ToHashSet();
         var overlapping = open.FindAll(one =>
             one.RollbackTo == view.Record.RollbackTo
             && one.Targets.Any(old => IsCovered(old) || environments.Contains(old))
@@ -302,12 +303,14 @@ var environments = targets.Select(Whole).ToHashSet();
 
         static ReviewTarget Whole(ReviewTarget target) => target with { Name = null, Selector = "" };
 
-bool IsCovered(ReviewTarget old) => targets.Contains(old) || targets.Contains(Whole(old));
+        bool IsCovered(ReviewTarget old) => targets.Contains(old) || targets.Contains(Whole(old));
 
-// Newer files may have taken a part of the change back. Its draft is then gone, or left from older files.
-bool IsSuperseded(ReviewTarget old) => view.Record.RollbackTo == 0
-&& view.State.Drafts(old.Application, old.Environment).Where(one => old.Name is null || (one.Path.Name, one.Path.Selector.Text) == (old.Name, old.Selector))
-.All(one => one.Record.Commit is not null && isFromFiles && view.State.Rights.MayEdit(one.Path));
+        // Newer files may have taken a part of the change back. Its draft is then gone, or left from older files.
+        bool IsSuperseded(ReviewTarget old) =>
+            view.Record.RollbackTo == 0
+            && view.State.Drafts(old.Application, old.Environment)
+                .Where(one => old.Name is null || (one.Path.Name, one.Path.Selector.Text) == (old.Name, old.Selector))
+                .All(one => one.Record.Commit is not null && isFromFiles && view.State.Rights.MayEdit(one.Path));
     }
 
     private Update<long> Act(ReviewView view, ReviewStep step, ReviewAction action)

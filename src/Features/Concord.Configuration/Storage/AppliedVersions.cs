@@ -13,11 +13,15 @@ namespace Concord.Configuration.Storage;
 /// </summary>
 internal static class AppliedVersions
 {
-/// <summary>0 if it was never applied.</summary>
-public static long Of(ConfigState state, string path) =>
-state.Store.Get(Key(path)) is { } item && long.TryParse(item.ValueSpan, CultureInfo.InvariantCulture, out var version) ? version : 0;
+    /// <summary>0 if it was never applied.</summary>
+    public static long Of(ConfigState state, string path) =>
+        state.Store.Get(Key(path)) is { } item
+        && long.TryParse(item.ValueSpan, CultureInfo.InvariantCulture, out var version)
+            ? version
+            : 0;
 
-public static PutOperation Put(string path, long version) => new(Key(path), Encoding.UTF8.GetBytes(version.ToString(CultureInfo.InvariantCulture)));
+    public static PutOperation Put(string path, long version) =>
+        new(Key(path), Encoding.UTF8.GetBytes(version.ToString(CultureInfo.InvariantCulture)));
 
-private static byte[] Key(string path) => Encoding.UTF8.GetBytes($"{ConfigKeys.Prefix}applied/v1/{path}");
+    private static byte[] Key(string path) => Encoding.UTF8.GetBytes($"{ConfigKeys.Prefix}applied/v1/{path}");
 }

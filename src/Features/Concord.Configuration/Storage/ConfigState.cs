@@ -64,7 +64,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>The planned changes by application and environment.</summary>
     private ILookup<(string, string), PlannedChange>? _plannedIn;
 
-private ILookup<string, string>? _plannedEnvironments;
+    private ILookup<string, string>? _plannedEnvironments;
 
     /// <summary>Groups and values of the planned documents that were read.</summary>
     private int _plannedNodes;
@@ -306,7 +306,12 @@ private ILookup<string, string>? _plannedEnvironments;
             StoredNames.Below(this, ConfigKeys.Heads(application), static item =>
                 ConfigKeys.PathOfHead(item) is not null
             ),
-            (_plannedEnvironments ??= _planned.Keys.ToLookup(static path => path.Application, static path => path.Environment))[application]
+            (
+                _plannedEnvironments ??= _planned.Keys.ToLookup(
+                    static path => path.Application,
+                    static path => path.Environment
+                )
+            )[application]
                 .Distinct()
                 .Order(StringComparer.Ordinal)
         );
@@ -372,10 +377,10 @@ private ILookup<string, string>? _plannedEnvironments;
         if (!_plannedTrees.TryGetValue(head.Path, out var tree))
         {
             if (_plannedNodes > ConfigLimits.NodesPerRelease)
-{
-_plannedTrees.Clear();
-_plannedNodes = 0;
-}
+            {
+                _plannedTrees.Clear();
+                _plannedNodes = 0;
+            }
 
             tree = change.Document!.Parse(head.Path.Name);
             _plannedNodes += tree.Nodes;
@@ -386,12 +391,13 @@ _plannedNodes = 0;
     }
 
     /// <summary>Null if the configuration is not published.</summary>
-public ConfigDocument? PublishedDocument(ConfigPath path) => Head(path) is { } head ? Document(head) : null;
+    public ConfigDocument? PublishedDocument(ConfigPath path) => Head(path) is { } head ? Document(head) : null;
 
-/// <summary>The document of the draft, or else the published one.</summary>
-public ConfigDocument? PresentDocument(ConfigPath path) => Draft(path) is { } draft ? draft.Record.Document : PublishedDocument(path);
+    /// <summary>The document of the draft, or else the published one.</summary>
+    public ConfigDocument? PresentDocument(ConfigPath path) =>
+        Draft(path) is { } draft ? draft.Record.Document : PublishedDocument(path);
 
-/// <summary>The text of what is published in this state.</summary>
+    /// <summary>The text of what is published in this state.</summary>
     public ConfigDocument? Document(PublishedHead head) =>
         _planned.TryGetValue(head.Path, out var change) ? change.Document
         : head.Removed ? null

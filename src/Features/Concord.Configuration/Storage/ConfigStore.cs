@@ -172,7 +172,7 @@ public sealed class ConfigStore : CallerStore
         {
             Caller = IsServer ? ServerCaller : Requiring(Rights(View()).AsGranted(required)),
             Audit = audit?.By(Context),
-IsBulk = true,
+            IsBulk = true,
         };
         var result = quota switch
         {

@@ -25,8 +25,8 @@ public sealed record DraftRecord(
     /// <summary>The other people with changes in it; null if there are none.</summary>
     public IReadOnlyList<string>? Others { get; init; }
 
-/// <summary>The version of the files that it was applied from, or empty. Null after any other edit.</summary>
-public string? Commit { get; init; }
+    /// <summary>The version of the files that it was applied from, or empty. Null after any other edit.</summary>
+    public string? Commit { get; init; }
 
     [JsonIgnore]
     public ConfigDocument? Document =>

@@ -23,8 +23,8 @@ public sealed record ReleaseRecord(
 
     public Clearance? Clearance { get; init; }
 
-/// <summary>The version of the files that it was applied from.</summary>
-public string? Commit { get; init; }
+    /// <summary>The version of the files that it was applied from.</summary>
+    public string? Commit { get; init; }
 
     /// <summary>
     /// See <see cref="RolloutRecords.StatusOf"/>. The history adds it, because a record never changes.
@@ -35,11 +35,11 @@ public string? Commit { get; init; }
     [JsonIgnore]
     public bool HasRollout { get; init; }
 
-public IEnumerable<ReleaseItem> ItemsIn(Scope scope)
-{
-var prefix = $"{scope.Application}/{scope.Environment}/";
-return Items.Where(item => item.Path.StartsWith(prefix, StringComparison.Ordinal));
-}
+    public IEnumerable<ReleaseItem> ItemsIn(Scope scope)
+    {
+        var prefix = $"{scope.Application}/{scope.Environment}/";
+        return Items.Where(item => item.Path.StartsWith(prefix, StringComparison.Ordinal));
+    }
 }
 
 /// <param name="PreviousRelease">The release that the configuration was at before; 0 if it was new.</param>

@@ -47,7 +47,7 @@ internal static class RolloutRecords
             ?
             [
                 .. from item in state.Release(staged.Release)?.Record.ItemsIn(scope) ?? []
-select new PublishedHead(item.ConfigPath, staged.Release, item.Format, item.Removed, staged.Revision),
+                select new PublishedHead(item.ConfigPath, staged.Release, item.Format, item.Removed, staged.Revision),
             ]
             : [];
 

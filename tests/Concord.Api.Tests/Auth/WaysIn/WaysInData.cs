@@ -200,18 +200,58 @@ internal static class WaysInData
             Subscribe = new() { Subscription = 1, View = ShopView },
         }),
         ["concord.v1.Configs/ListInstances"] = ("grep", static _ => new ListInstancesRequest()),
-        ["concord.v1.ConfigEnvironments/CompareEnvironments"] = ("rep", static _ => new CompareEnvironmentsRequest { Columns = { new ScopeId { Application = "shop", Environment = "prod" } } }),
-["concord.v1.ConfigEnvironments/PromoteSettings"] = ("rep", static _ => new PromoteSettingsRequest { Application = "shop", From = "prod", To = "prod" }),
-["concord.v1.ConfigEnvironments/CloneScope"] = ("e", static _ => new CloneScopeRequest { From = new() { Application = "shop", Environment = "prod" }, To = new() { Application = "shop", Environment = "copy" }, DryRun = true }),
-["concord.v1.ConfigEnvironments/DeleteScope"] = ("e", static _ => new ChangeScopeRequest { Scope = new() { Application = "shop", Environment = "prod" }, DryRun = true }),
-["concord.v1.ConfigEnvironments/RestoreScope"] = ("e", static _ => new ChangeScopeRequest { Scope = new() { Application = "shop", Environment = "prod" } }),
-["concord.v1.ConfigEnvironments/GetEnvironmentKeys"] = ("rep", static _ => new GetEnvironmentKeysRequest { Application = "shop" }),
-["concord.v1.ConfigEnvironments/EditEnvironmentKeys"] = ("e", static _ => new EditEnvironmentKeysRequest { Application = "shop" }),
-["concord.v1.BulkConfigs/ExportConfigs"] = ("grep", static _ => new ExportConfigsRequest { WithDrafts = true }),
-["concord.v1.BulkConfigs/ListOwnDrafts"] = ("grep", static _ => new ListOwnDraftsRequest()),
-["concord.v1.BulkConfigs/PutDrafts"] = ("e", static _ => new PutDraftsRequest { Documents = { ShopFile }, DryRun = true }),
-["concord.v1.BulkConfigs/ApplyConfigs"] = ("rep", static _ => new ApplyConfigsRequest { Applications = { new ApplicationBundle { Name = "shop", Documents = { ShopFile } } }, DryRun = true }),
-["concord.v1.Schemas/GetSchema"] = ("rep", static _ => new GetSchemaRequest { Application = "shop" }),
+        ["concord.v1.ConfigEnvironments/CompareEnvironments"] = ("rep", static _ => new CompareEnvironmentsRequest
+        {
+            Columns =
+            {
+                new ScopeId { Application = "shop", Environment = "prod" },
+            },
+        }),
+        ["concord.v1.ConfigEnvironments/PromoteSettings"] = ("rep", static _ => new PromoteSettingsRequest
+        {
+            Application = "shop",
+            From = "prod",
+            To = "prod",
+        }),
+        ["concord.v1.ConfigEnvironments/CloneScope"] = ("e", static _ => new CloneScopeRequest
+        {
+            From = new() { Application = "shop", Environment = "prod" },
+            To = new() { Application = "shop", Environment = "copy" },
+            DryRun = true,
+        }),
+        ["concord.v1.ConfigEnvironments/DeleteScope"] = ("e", static _ => new ChangeScopeRequest
+        {
+            Scope = new() { Application = "shop", Environment = "prod" },
+            DryRun = true,
+        }),
+        ["concord.v1.ConfigEnvironments/RestoreScope"] = ("e", static _ => new ChangeScopeRequest
+        {
+            Scope = new() { Application = "shop", Environment = "prod" },
+        }),
+        ["concord.v1.ConfigEnvironments/GetEnvironmentKeys"] = ("rep", static _ => new GetEnvironmentKeysRequest
+        {
+            Application = "shop",
+        }),
+        ["concord.v1.ConfigEnvironments/EditEnvironmentKeys"] = ("e", static _ => new EditEnvironmentKeysRequest
+        {
+            Application = "shop",
+        }),
+        ["concord.v1.BulkConfigs/ExportConfigs"] = ("grep", static _ => new ExportConfigsRequest { WithDrafts = true }),
+        ["concord.v1.BulkConfigs/ListOwnDrafts"] = ("grep", static _ => new ListOwnDraftsRequest()),
+        ["concord.v1.BulkConfigs/PutDrafts"] = ("e", static _ => new PutDraftsRequest
+        {
+            Documents = { ShopFile },
+            DryRun = true,
+        }),
+        ["concord.v1.BulkConfigs/ApplyConfigs"] = ("rep", static _ => new ApplyConfigsRequest
+        {
+            Applications =
+            {
+                new ApplicationBundle { Name = "shop", Documents = { ShopFile } },
+            },
+            DryRun = true,
+        }),
+        ["concord.v1.Schemas/GetSchema"] = ("rep", static _ => new GetSchemaRequest { Application = "shop" }),
         ["concord.v1.Schemas/CheckSchema"] = ("rep", static _ => new CheckSchemaRequest { Application = "shop" }),
         ["concord.v1.Schemas/DescribeKeys"] = ("rep", static _ => new DescribeKeysRequest { Application = "shop" }),
         ["concord.v1.Schemas/PutSchema"] = ("", static _ => new PutSchemaRequest { Application = "shop" }),
@@ -350,9 +390,14 @@ internal static class WaysInData
 
     private static ConfigurationId Shop => new() { Application = "shop", Environment = "prod" };
 
-    private static BundledDocument ShopFile => new() { Id = Shop, Document = new() { Format = Format.Properties, Content = "a=1" } };
+    private static BundledDocument ShopFile =>
+        new()
+        {
+            Id = Shop,
+            Document = new() { Format = Format.Properties, Content = "a=1" },
+        };
 
-private static Target ShopTarget => new() { Application = "shop", Environment = "prod" };
+    private static Target ShopTarget => new() { Application = "shop", Environment = "prod" };
 
     private static ViewId ShopView => new() { Application = "shop", Environment = "prod" };
 

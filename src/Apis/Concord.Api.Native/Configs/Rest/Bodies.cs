@@ -241,7 +241,7 @@ internal sealed record ReleaseBody(
     string Message,
     long RollbackTo,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Clearance? Clearance,
-[property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Commit,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Commit,
     [property: Description("Set if it is being rolled out, was aborted, or was rejected by instances.")] string? Status,
     IReadOnlyList<ReleaseItemBody> Items
 )
@@ -255,7 +255,7 @@ internal sealed record ReleaseBody(
             record.Message ?? "",
             record.RollbackTo,
             record.Clearance,
-record.Commit,
+            record.Commit,
             record.Status,
             record
                 .Items.Select(static item => new ReleaseItemBody(

@@ -34,7 +34,11 @@ public sealed class ConfigsService(
     {
         var (applications, next) = await access
             .Reader(context.GetHttpContext())
-            .ListApplicationsAsync(Page.From(request.Limit, request.After), context.CancellationToken, request.WithDeleted);
+            .ListApplicationsAsync(
+                Page.From(request.Limit, request.After),
+                context.CancellationToken,
+                request.WithDeleted
+            );
         return new()
         {
             Next = next,
