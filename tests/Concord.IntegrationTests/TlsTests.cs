@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Concord.IntegrationTests;
 
 /// <summary>
-/// TLS with a real server and the real command line. The certificates are made as docs/secure/tls.md describes it.
+/// TLS with a real server and the real command line.
 /// </summary>
 [SystemTest]
 public sealed partial class TlsTests

@@ -66,7 +66,7 @@ public static class BalancingPolicies
     /// <param name="caller">Identifies this caller, for example by host and process. The same text gives the same
     /// part.</param>
     /// <param name="size">The number of instances in the part. With 20 or more, the load stays even (see
-    /// docs/services/balancing.md).</param>
+    /// docs/reference/balancing.md).</param>
     public static IBalancingPolicy Subset(
         string caller,
         int size,

@@ -117,7 +117,7 @@ internal static class GatewayCommand
         var root = new RootCommand(
             """
             Runs a gateway: a reverse proxy. Its routes are configuration in Concord, and its backends are the instances in
-            the service registry. docs/services/gateway.md explains the routes.
+            the service registry. docs/reference/gateway.md explains the routes.
 
             Example:
               concord-gateway --endpoints http://10.0.0.1:2379 --listen-urls http://0.0.0.0:8080

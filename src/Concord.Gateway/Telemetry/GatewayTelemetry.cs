@@ -7,7 +7,7 @@ using Concord.Gateway.Routes;
 
 namespace Concord.Gateway.Telemetry;
 
-/// <summary>What the gateway counts. docs/services/gateway.md explains each instrument.</summary>
+/// <summary>What the gateway counts. docs/reference/gateway.md explains each instrument.</summary>
 internal sealed class GatewayTelemetry : IDisposable
 {
     public const string MeterName = "Concord.Gateway";

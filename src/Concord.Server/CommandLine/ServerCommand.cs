@@ -18,7 +18,7 @@ internal static class ServerCommand
             Examples:
               concord-server --dev                          a server with a demonstration, for experiments
               concord-server --data-dir /var/lib/concord    a single server
-            docs/operate/operating.md shows how to start a cluster.
+            docs/operate/cluster.md shows how to start a cluster.
 
             Every option can also be set as an environment variable (--data-dir is CONCORD_DATA_DIR) or in the YAML file of
             --config-file (data-dir: …). Options take precedence over variables, and variables over the file. etcd's variables

@@ -97,7 +97,7 @@ internal static class RegionCopy
             throw new RegionRefusalException(
                 $"The value '{name}' takes {bytes} bytes, which is too much for one write in region '{region.Name}'. "
                     + $"Make the value smaller, then change the regions. You can also raise --max-request-bytes there, "
-                    + $"but not above the limit of the region's engine (docs/operate/engines.md)."
+                    + $"but not above the limit of the region's engine (docs/reference/limits.md)."
             );
         }
         catch (RegionException error)

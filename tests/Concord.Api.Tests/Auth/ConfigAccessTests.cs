@@ -401,7 +401,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         }
     }
 
-    /// <summary>The refusal shows that the name exists. It is the limit that docs/secure/security.md states.</summary>
+    /// <summary>The refusal shows that the name exists. See docs/reference/threat-model.md.</summary>
     [Fact]
     public async Task A_reference_to_a_key_that_a_hidden_one_covers_is_refused()
     {

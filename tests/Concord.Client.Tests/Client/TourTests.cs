@@ -10,10 +10,8 @@ namespace Concord.Tests.Client;
 /// <summary>Runs the snippets of docs/connect/client.md unchanged.</summary>
 public sealed class TourTests(EtcdServer server) : IClassFixture<EtcdServer>
 {
-    /// <summary>
-    /// These snippets are not run here. One names other servers, and one needs a host (see LeaderElectedTests).
-    /// </summary>
-    private static readonly string[] Elsewhere = ["new ConcordClient(", "builder."];
+    /// <summary>This snippet is not run here, because it names other servers.</summary>
+    private static readonly string[] Elsewhere = ["new ConcordClient("];
 
     [Fact]
     public async Task Keys_and_transactions()
@@ -190,7 +188,7 @@ public sealed class TourTests(EtcdServer server) : IClassFixture<EtcdServer>
                 && !Elsewhere.Any(one => line.Contains(one, StringComparison.Ordinal))
             );
 
-        Assert.Equal(7, snippets.Count);
+        Assert.Equal(6, snippets.Count);
         Assert.Empty(missing);
     }
 

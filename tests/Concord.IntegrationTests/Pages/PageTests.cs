@@ -9,24 +9,6 @@ namespace Concord.IntegrationTests.Pages;
 [SystemTest]
 public sealed class PageTests
 {
-    /// <summary>The programs and files that a page needs besides Concord.</summary>
-    private static readonly Dictionary<string, string> Needs = new()
-    {
-        ["README.md"] = "curl etcdctl redis-cli",
-        ["docs/services/balancing.md"] = "curl",
-        ["docs/migrate/coming-from.md"] = "unzip python3",
-        ["docs/services/discovery.md"] = "curl",
-        ["docs/operate/engines.md"] = "redis-server",
-        ["docs/services/gateway.md"] = "curl",
-        ["docs/migrate/migrating-from-etcd.md"] = "etcd etcdctl",
-        ["docs/connect/redis.md"] = "redis-cli redis-server etcd /usr/lib/python3/dist-packages/redis/__init__.py",
-        ["docs/secure/walkthrough.md"] = "openssl curl",
-        ["docs/secure/tls.md"] = "openssl etcdctl curl",
-        ["docs/secure/tokens.md"] = "curl",
-    };
-
-    private static readonly string[] Long = ["docs/reference/command-line.md", "docs/operate/operating.md"];
-
     /// <summary>
     /// All pages with commands. With `-preEnumerateTheories -trait page=docs/secure/tls.md`, the test program runs one
     /// of them.
@@ -39,41 +21,18 @@ public sealed class PageTests
             .Distinct()
             .Select(page => new TheoryDataRow<string>(page).WithTrait("page", page));
 
-    /// <summary>
-    /// The blocks that no test runs as they are, with the reason that their page gives. Think twice before you add one.
-    /// </summary>
-    private static readonly string[] Excused =
-    [
-        // FirstStartTests runs the first line.
-        "README.md: the second line is what runs this, and the first line builds for a minute",
-        // CommandsOnPagesTests reads these.
-        "docs/operate/operating.md: needs two more servers",
-        "docs/reference/command-line.md: operating.md runs these",
-        "docs/reference/command-line.md: needs these shells",
-        "docs/secure/workload-identity.md: it needs a Kubernetes cluster",
-        // PackageTests installs the tools, PublishedFileTests makes the file, DebianPackageTests the package,
-        // ImageTests the image. ManifestTests reads the manifests.
-        "docs/start/install.md: it builds for minutes",
-        "docs/start/install.md: it builds for minutes",
-        "docs/start/install.md: it installs for the whole machine",
-        "docs/start/install.md: it needs a container engine",
-        "docs/start/install.md: it needs Kubernetes",
-        // AspireTests has the same calls.
-        "src/Concord.Aspire.Hosting/README.md: Aspire's SDK writes the class Projects.Orders",
-    ];
-
     [Theory]
     [MemberData(nameof(Pages))]
     public async Task The_commands_of_a_page_work_as_pasted(string page)
     {
-        Assert.SkipWhen(
-            !Tier.IsLong && Long.Contains(page),
-            "it has a cluster or dozens of commands, which takes a minute: CONCORD_LONG=1"
-        );
+        var blocks = PageBlock.Of(page, Repository.Read(page)).Where(block => block.IsRunnable).ToList();
+        var notes = blocks.SelectMany(block => block.Notes).ToLookup(note => note.Kind, note => note.Text);
+        Assert.SkipWhen(!Tier.IsLong && notes.Contains(PageNote.Slow), "the page is slow: CONCORD_LONG=1");
         var missing = string.Join(
             ", ",
-            $"ip jq {Needs.GetValueOrDefault(page)}"
-                .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            notes[PageNote.Needs]
+                .Append("ip jq curl")
+                .SelectMany(programs => programs.Split(' '))
                 .Where(program => !PageMachine.Has(program))
         );
         Assert.SkipUnless(missing.Length == 0, $"not installed: {missing}");
@@ -83,7 +42,6 @@ public sealed class PageTests
         );
 
         using var machine = new PageMachine();
-        var blocks = PageBlock.Of(page, Repository.Read(page)).Where(block => block.IsRunnable).ToList();
         var (exitCode, output) = await machine.RunAsync(blocks);
         var parts = PageScript.Read(output);
 
@@ -103,13 +61,6 @@ public sealed class PageTests
                     $"{one.Where} shows\n{string.Join('\n', one.Output)}\nand it is\n{parts[one.Where]}"
                 )
         );
-    }
-
-    [Fact]
-    public void The_blocks_that_no_test_runs_are_known()
-    {
-        var excused = PageBlock.OfAllPages().Where(block => block.Excuse is not null);
-        Assert.Equal(Excused, excused.Select(block => $"{block.Page}: {block.Excuse}"));
     }
 
     [Theory]

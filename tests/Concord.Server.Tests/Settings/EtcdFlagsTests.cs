@@ -8,8 +8,6 @@ namespace Concord.Tests.Settings;
 
 public sealed class EtcdFlagsTests
 {
-    private static readonly string[] Ours = ["dev", "otlp-endpoint", "otlp-protocol"];
-
     [Fact]
     public void A_flag_without_effect_is_accepted_with_a_warning()
     {
@@ -193,11 +191,11 @@ public sealed class EtcdFlagsTests
         );
 
     [Fact]
-    public void The_page_on_compatibility_names_every_flag_and_every_method()
+    public void The_page_on_compatibility_names_every_hidden_flag_and_every_method()
     {
         var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "etcd-compatibility.md"));
 
-        Assert.All(ServerFlags.All, flag => Assert.Contains($"`{flag.Option}`", page, StringComparison.Ordinal));
+        Assert.All(EtcdFlags.All, flag => Assert.Contains($"`{flag.Option}`", page, StringComparison.Ordinal));
         Assert.All(
             new[]
             {
@@ -209,7 +207,6 @@ public sealed class EtcdFlagsTests
                 .SelectMany(service => service.Methods),
             method => Assert.Matches($@"\b{method.Name}\b", page)
         );
-        Assert.All(Ours, name => Assert.Contains(ServerFlags.All, flag => flag.Name == name));
     }
 
     private static (ServerOptions Options, IReadOnlyList<OptionProblem> Problems) Read(

@@ -139,7 +139,7 @@ public sealed class DisruptionTests
     }
 
     /// <summary>
-    /// The figure in docs/services/balancing.md: with subsets of 20 the busiest of 100 instances has at most 1.5 times
+    /// The figure in docs/reference/balancing.md: with subsets of 20 the busiest of 100 instances has at most 1.5 times
     /// the mean number of callers.
     /// </summary>
     [Fact]

@@ -6,7 +6,7 @@ namespace Concord.WebConsole.Pages.Access;
 
 /// <summary>
 /// A permission in words. Permissions are about keys. Those about Concord's own keys are rights for configurations and
-/// services; docs/secure/security.md has the table.
+/// services; docs/reference/permissions.md has the table.
 /// </summary>
 internal static class Right
 {
