@@ -1,3 +1,4 @@
+using Concord.Client;
 using Concord.Client.Configs;
 
 namespace Concord.Tests.Cli;
