@@ -10,6 +10,7 @@ var root = new RootCommand("Measures servers that speak the etcd API: Concord an
     LoadCommand.Create(),
     ZooKeeperCommand.Create(),
     FleetCommand.Create(),
+    BlockingQueriesCommand.Create(),
     FanOutCommand.Create(),
     LeasesCommand.Create(),
     FillCommand.Create(),

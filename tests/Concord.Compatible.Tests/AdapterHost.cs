@@ -106,6 +106,23 @@ internal sealed class AdapterHost(TestCluster cluster) : IAsyncDisposable
         return new((int)response.StatusCode, await response.Content.ReadAsStringAsync(), response.Headers);
     }
 
+    /// <summary>Repeats a request to a program that may still be starting, until the answer has this text.</summary>
+    public Task UntilAsync(Uri server, string request, string text) =>
+        Wait.UntilAsync(
+            async () =>
+            {
+                try
+                {
+                    return (await SendAsync(server, request)).Text.Contains(text, StringComparison.Ordinal);
+                }
+                catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConnectionError)
+                {
+                    return false;
+                }
+            },
+            $"{request} shows {text}"
+        );
+
     public ValueTask DisposeAsync()
     {
         _http.Dispose();

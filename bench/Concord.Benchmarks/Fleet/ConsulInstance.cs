@@ -9,7 +9,7 @@ namespace Concord.Benchmarks.Fleet;
 /// <summary>
 /// Follows a prefix with blocking queries. It does not register: with Consul, an agent on each host does that.
 /// </summary>
-internal sealed class ConsulInstance(FleetTarget target) : FleetInstance(target)
+internal sealed class ConsulInstance(FleetTarget target, string folder = "fleet") : FleetInstance(target)
 {
     public override async Task<long> PublishAsync(Dictionary<string, string> settings, CancellationToken cancellation)
     {
@@ -18,7 +18,7 @@ internal sealed class ConsulInstance(FleetTarget target) : FleetInstance(target)
         foreach (var (key, value) in settings)
         {
             using var content = new StringContent(value);
-            using var response = await http.PutAsync($"/v1/kv/fleet/{key}", content, cancellation);
+            using var response = await http.PutAsync($"/v1/kv/{folder}/{key}", content, cancellation);
             response.EnsureSuccessStatusCode();
         }
 
@@ -32,7 +32,7 @@ internal sealed class ConsulInstance(FleetTarget target) : FleetInstance(target)
         for (var index = "0"; ; IsUp = true)
         {
             using var response = await http.GetAsync(
-                $"/v1/kv/fleet/?recurse&index={index}",
+                $"/v1/kv/{folder}/?recurse&index={index}",
                 HttpCompletionOption.ResponseHeadersRead,
                 cancellation
             );

@@ -25,7 +25,7 @@ internal sealed class AdapterRegistry(
     /// <param name="service">Empty selects all services.</param>
     /// <param name="environment">Empty is the server's environment.</param>
     public InstanceQuery Query(string service, string environment) =>
-        InstanceQuery.From(service, "", [], "", "", [], healthy: false, "");
+        InstanceQuery.From(service, "", [], "", "", [], healthy: false, "").In(Environment(environment), "environment");
 
     public string Environment(string? named) => string.IsNullOrEmpty(named) ? options.Environment : named;
 
@@ -38,7 +38,14 @@ internal sealed class AdapterRegistry(
 
     public Task MaintainAsync(RequestContext request, RegistryInstance instance, bool enabled, string reason) =>
         Writer(request)
-            .MaintainAsync(instance.Service, instance.Id, enabled, UntilDeregistered + reason, "", request.Cancellation);
+            .MaintainAsync(
+                instance.Service,
+                instance.Id,
+                enabled,
+                UntilDeregistered + reason,
+                "",
+                request.Cancellation
+            );
 
     public async Task DeregisterAsync(RequestContext request, RegistryInstance instance)
     {

@@ -1,3 +1,6 @@
+using Concord.Api.Compatible.Consul;
+using Concord.Api.Compatible.Dns;
+using Concord.Api.Compatible.Eureka;
 using Concord.Settings;
 
 namespace Concord.Api.Compatible;
@@ -14,6 +17,21 @@ public static class CompatibleSlice
     public static void AddCompatibleApis(this IServiceCollection services, ServerOptions options)
     {
         services.AddSingleton(options.Compatible);
+        if (services.AddAdapter<ConsulApi>("consul", options, ConsulApi.Policy))
+        {
+            ConsulApi.AddServices(services);
+        }
+
+        if (services.AddAdapter<EurekaApi>("eureka", options, EurekaApi.Policy))
+        {
+            services.AddSingleton<EurekaChanges>();
+            services.AddHostedService(static all => all.GetRequiredService<EurekaChanges>());
+        }
+
+        if (options.Compatible.DnsUrls.Count > 0)
+        {
+            DnsPort.AddServices(services, options.Compatible.DnsUrls);
+        }
 
         services.AddSingleton<AdapterRegistry>();
     }

@@ -40,7 +40,8 @@ internal sealed record ForeignInstance(string Service, string Id)
             return text;
         }
 
-        var letters = text.Take(RegistryLimits.WordCharacters).Select(static c => char.IsAsciiLetterOrDigit(c) ? c : '-');
+        var letters = text.Take(RegistryLimits.WordCharacters)
+            .Select(static c => char.IsAsciiLetterOrDigit(c) ? c : '-');
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 8));
         return $"{string.Concat(letters)}-{hash}".TrimStart('-');
     }
@@ -49,6 +50,7 @@ internal sealed record ForeignInstance(string Service, string Id)
     public Registration ToRegistration() =>
         new(RegistryNames.Service(Service, "service"), IdOf(Id))
         {
+            Environment = RegistryNames.Environment(Environment, "environment"),
             Endpoints = Registration.CheckEndpoints(Endpoints, "endpoints"),
             Zone = WordOrNone(Zone ?? Metadata.GetValueOrDefault("zone")),
             Region = WordOrNone(Metadata.GetValueOrDefault("region")),

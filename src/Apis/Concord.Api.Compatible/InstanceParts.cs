@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Concord.Registry;
 using Concord.Registry.Model;
 
 namespace Concord.Api.Compatible;
@@ -23,6 +24,10 @@ internal static class InstanceParts
             return null;
         }
     }
+
+    /// <summary>A service may have the right to register without the right to see its instances.</summary>
+    public static bool MayKnow(this RegistryRights rights, RegistryInstance instance) =>
+        rights.MaySee(instance) || rights.MayRegister(instance.Service, instance.Id, instance.Environment);
 
     /// <summary>For APIs in which an instance has one address. Null if it has none.</summary>
     public static InstanceEndpoint? MainEndpoint(this RegistryInstance instance) =>

@@ -41,6 +41,28 @@ public sealed class ExpiryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Persistent_instances_that_stay_critical_for_their_time_are_removed_within_the_share()
+    {
+        foreach (var (id, seconds) in new[] { ("a", 60), ("b", 60), ("kept", 0) })
+        {
+            var instance = RegistryCentre.Instance("orders", id) with
+            {
+                Persistent = true,
+                State = InstanceState.Critical,
+                RemoveAfterSeconds = seconds,
+            };
+            await _centre.Writer.RegisterAsync(instance, 0, 0, default);
+        }
+
+        foreach (var (seconds, left) in new[] { (50, "a b kept"), (10, "b kept"), (30, "kept"), (3600, "kept") })
+        {
+            _centre.Time.Advance(TimeSpan.FromSeconds(seconds));
+            await _centre.Sweeper.RunOnceAsync(default);
+            Assert.Equal(left, _centre.Ids(RegistryCentre.Query("orders")));
+        }
+    }
+
+    [Fact]
     public async Task A_write_that_times_out_counts_towards_the_share()
     {
         await RegisterAsync(5);

@@ -1,0 +1,104 @@
+using Concord.Http;
+using Concord.Registry;
+using Concord.Registry.Model;
+using Concord.Registry.Push;
+using Concord.Registry.Views;
+
+namespace Concord.Api.Compatible.Consul;
+
+/// <summary>The blocking queries about services and their health.</summary>
+internal sealed class ConsulCatalog(AdapterRegistry registry, RegistryStore server, RegistryHub hub)
+{
+    public Task ServicesAsync(HttpContext http) =>
+        AnswerAsync(http, static (instances, _) =>
+            ConsulJson.Of(
+                instances
+                    .GroupBy(static one => one.Service.Service, StringComparer.OrdinalIgnoreCase)
+                    .ToDictionary(
+                        static service => service.Key,
+                        static service => service.SelectMany(static one => one.Service.Tags).Distinct()
+                    )
+            )
+        );
+
+    public Task ServiceAsync(HttpContext http) =>
+        AnswerAsync(http, static (instances, datacenter) =>
+            ConsulJson.Of(instances.Select(one => one.CatalogEntry(datacenter)))
+        );
+
+    public Task NodesAsync(HttpContext http) =>
+        AnswerAsync(http, static (instances, datacenter) =>
+            ConsulJson.Of(instances.DistinctBy(static one => one.Source.Node).Select(one => one.Node(datacenter)))
+        );
+
+    public Task HealthAsync(HttpContext http) =>
+        AnswerAsync(http, static (instances, datacenter) =>
+            ConsulJson.Of(instances.Select(one => one.Health(datacenter)))
+        );
+
+    public Task ChecksAsync(HttpContext http)
+    {
+        var state = http.PathPart("state");
+        return AnswerAsync(http, (instances, _) =>
+            ConsulJson.Of(
+                instances
+                    .SelectMany(static one => one.Checks())
+                    .Where(one => state is "" or "any" || one.Status == state)
+            )
+        );
+    }
+
+    private async Task AnswerAsync(HttpContext http, Func<IEnumerable<ConsulInstance>, string, byte[]> encode)
+    {
+        var asked = new ConsulQuery(http);
+        var (tags, onlyPassing) = (http.Request.Query["tag"], asked.Flag("passing"));
+        var query = registry.Query(http.PathPart("service"), asked.Environment);
+        var caller = registry.Store(http.Context());
+
+        // Few users may follow all services. Consul shows the others their part, so the server follows for them.
+        var (view, index) = await ReadAsync(
+            query.Service.Length == 0 && asked.Index > 0 ? server : caller,
+            query,
+            asked
+        );
+        var body = await caller.Lists.RunAsync(caller, _ => view.Instances.Count, Encode, http.RequestAborted);
+        await ConsulQuery.RespondAsync(http, index, body);
+
+        byte[] Encode(RegistryState state)
+        {
+            // Who has got the view of one service may see all of it.
+            var viewer = query.Service.Length == 0 ? (caller.User, state.Store.Auth.Changes) : default;
+            var instances = ConsulInstance
+                .AllOf(view.Instances.Where(one => query.Service.Length > 0 || state.Rights.MaySee(one)))
+                .Where(one => tags.All(one.HasTag) && (!onlyPassing || one.Instance.State == InstanceState.Passing));
+            var question = (http.Request.Path.Value, asked.Datacenter, tags, onlyPassing, viewer);
+            return SharedAnswers.Get(view, question, () => encode(instances, asked.Datacenter));
+        }
+    }
+
+    private async Task<(ResolvedInstances View, long Index)> ReadAsync(
+        RegistryStore store,
+        InstanceQuery query,
+        ConsulQuery asked
+    )
+    {
+        var (reader, aborted) = (new RegistryReader(store), asked.Http.RequestAborted);
+        if (asked.Index == 0)
+        {
+            var view = await reader.InstancesAsync(query, aborted);
+            return (view, view.Revision);
+        }
+
+        using var following = await InstancesSubscription.StartAsync(hub, store, query, asked.Index, aborted);
+        try
+        {
+            await following.WaitAsync(asked.Wait);
+        }
+        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
+        {
+            // The server is stopping. The client gets the present state, and then asks another member.
+        }
+
+        return await reader.PresentAsync(following, asked.Index, aborted);
+    }
+}

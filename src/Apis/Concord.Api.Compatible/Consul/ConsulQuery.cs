@@ -1,0 +1,91 @@
+using System.Globalization;
+using Concord.Documents.Model;
+using Concord.Settings;
+using Concord.Store;
+
+namespace Concord.Api.Compatible.Consul;
+
+/// <summary>The parameters and response headers that Consul's reads share.</summary>
+internal sealed class ConsulQuery
+{
+    /// <summary>A client with the index 0 would not block, so even an empty answer has this one.</summary>
+    public const long FirstIndex = 1;
+
+    private static readonly TimeSpan WaitDefault = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
+
+    public ConsulQuery(HttpContext http)
+    {
+        Http = http;
+        RefuseFilters(http);
+        Index =
+            this["index"].Length == 0 ? 0
+            : long.TryParse(this["index"], CultureInfo.InvariantCulture, out var index) ? Math.Max(index, 0)
+            : throw AdapterErrors.Invalid("Invalid index.", "index", "Send the last X-Consul-Index.");
+        var wait = Duration(this["wait"], "wait") ?? WaitDefault;
+        Wait = wait < WaitMax ? wait : WaitMax;
+    }
+
+    public HttpContext Http { get; }
+
+    /// <summary>The query blocks until its result differs from that at this index. 0 does not block.</summary>
+    public long Index { get; }
+
+    public TimeSpan Wait { get; }
+
+    /// <summary>Empty for the server's environment.</summary>
+    public string Environment => this["dc"] == ConsulApi.Datacenter ? "" : this["dc"];
+
+    public string Datacenter => Environment.Length == 0 ? ConsulApi.Datacenter : Environment;
+
+    public string this[string name] => Http.Request.Query[name].ToString();
+
+    /// <summary>Ignoring a filter would send calls to the wrong instances.</summary>
+    public static void RefuseFilters(HttpContext http)
+    {
+        foreach (var name in (ReadOnlySpan<string>)["filter", "node-meta"])
+        {
+            if (!string.IsNullOrEmpty(http.Request.Query[name]))
+            {
+                throw AdapterErrors.Invalid($"Concord does not support '{name}'.", name, "Use 'tag' and 'passing'.");
+            }
+        }
+    }
+
+    /// <summary>Null for none and for zero, which both mean the default.</summary>
+    public static TimeSpan? Duration(string? text, string field) =>
+        text is null or "" or "0" ? null
+        : GoDuration.TryRead(text, TimeSpan.FromDays(3650), out var time) ? (time == TimeSpan.Zero ? null : time)
+        : throw AdapterErrors.Invalid(
+            $"'{ConfigNames.Shorten(text)}' is not a duration for '{field}'.",
+            field,
+            "Write it with a unit, such as 10s."
+        );
+
+    /// <param name="body">Null if nothing was found.</param>
+    public static Task RespondAsync(HttpContext http, long index, byte[]? body, string contentType = ConsulApi.Json)
+    {
+        var headers = http.Response.Headers;
+        headers["X-Consul-Index"] = Math.Max(index, FirstIndex).ToString(CultureInfo.InvariantCulture);
+        headers["X-Consul-KnownLeader"] =
+            http.RequestServices.GetRequiredService<IStore>().LeaderId != 0 ? "true" : "false";
+        headers["X-Consul-LastContact"] = "0";
+        if (body is not null)
+        {
+            return http.RespondAsync(body, contentType);
+        }
+
+        http.Response.StatusCode = StatusCodes.Status404NotFound;
+        return Task.CompletedTask;
+    }
+
+    /// <summary>A parameter without a value is on.</summary>
+    public bool Flag(string name) =>
+        Http.Request.Query.ContainsKey(name)
+        && this[name].ToLowerInvariant() switch
+        {
+            "" or "1" or "t" or "true" => true,
+            "0" or "f" or "false" => false,
+            _ => throw AdapterErrors.Invalid($"Invalid value for ?{name}.", name, "Send true or false."),
+        };
+}

@@ -1,0 +1,144 @@
+using System.Text;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Http;
+using Concord.Kernel;
+using Concord.Settings;
+using Concord.Store;
+
+namespace Concord.Api.Compatible.Consul;
+
+/// <summary>
+/// Serves published settings in the layout of Spring Cloud Consul: <c>config/APP,ENV/a/b[0]</c>. The index is the
+/// revision of the release that last changed the view, because Spring refreshes the application for each new index.
+/// </summary>
+internal sealed class ConsulSettings(
+    ConfigReader configs,
+    IStore store,
+    CompatibleOptions options,
+    IHostApplicationLifetime lifetime
+)
+{
+    public const string Root = "config/";
+
+    /// <summary>Spring's folder for all applications. Its settings are imports, which each view has already.</summary>
+    private const string SharedFolder = "application";
+
+    /// <summary>Spring waits this long for one folder after another, so a change would take minutes.</summary>
+    private static readonly TimeSpan SpringWait = TimeSpan.FromSeconds(55);
+
+    private static readonly TimeSpan ShortenedWait = TimeSpan.FromSeconds(5);
+
+    /// <summary>A subscriber stays listed while Spring waits for its other folders: seven with three profiles.</summary>
+    private static readonly TimeSpan SpringLinger = 8 * ShortenedWait;
+
+    /// <summary>Nobody can subscribe to a view that does not exist, so it is looked up this often.</summary>
+    private static readonly TimeSpan MissingInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ConfigFormat? _document =
+        options.ConsulConfigFormat == "keys" ? null : ConfigFormats.Parse(options.ConsulConfigFormat, "format");
+
+    public async Task ReadAsync(KeyRead read)
+    {
+        var folder = read.Key[Root.Length..].Split('/', 2)[0];
+        var view = await WaitAsync(read.Query, folder);
+        await read.RespondAsync(
+            view?.Revision ?? ConsulQuery.FirstIndex,
+            view is null ? null : SharedAnswers.Get(view, read.Question, () => Encode(view, folder, read))
+        );
+    }
+
+    private byte[]? Encode(ResolvedView view, string folder, KeyRead read)
+    {
+        // Clients that read single keys ask too many questions to share answers, but they share the names.
+        var settings = SharedAnswers.Get<(string Name, string Value)[]>(view.Settings, Root, () =>
+            _document is { } format
+                ? [("data", ViewRenderer.Render(view, format))]
+                : [.. JavaKeys.Of(view, '/').Select(static one => (one.Name, one.Setting.Value))]
+        );
+        return read.Encode([
+            .. from setting in settings
+            let key = $"{Root}{folder}/{setting.Name}"
+            where read.Selects(key)
+            select new KeyBody(key, Encoding.UTF8.GetBytes(setting.Value), view.Revision, view.Revision),
+        ]);
+    }
+
+    /// <summary>The view as soon as its index differs from the client's. Null if the folder does not exist.</summary>
+    private async Task<ResolvedView?> WaitAsync(ConsulQuery asked, string folder)
+    {
+        var request = asked.Http.Context();
+        var names = folder.Split(',', 2);
+        var hasProfile = names is [_, not ConfigNames.DefaultEnvironment];
+        var query = new ConfigQuery(
+            ViewKey.From(names[0], hasProfile ? names[1] : options.Environment, [], [], "key"),
+            InstanceIdentity.At(asked.Http.CallerAddress(), "consul")
+        )
+        {
+            IsTyped = _document is ConfigFormat.Json or ConfigFormat.Yaml,
+        };
+        var reader = configs.For(request);
+        var wait = asked.Wait == SpringWait ? ShortenedWait : asked.Wait;
+        var (began, seen) = (store.Time.GetTimestamp(), store.View.Revision);
+        var view = await FindAsync();
+        while (view is null && asked.Index == ConsulQuery.FirstIndex && Left() is { Ticks: > 0 } left)
+        {
+            await Task.Delay(left < MissingInterval ? left : MissingInterval, store.Time, request.Cancellation);
+            if (seen != store.View.Revision)
+            {
+                seen = store.View.Revision;
+                view = await FindAsync();
+            }
+        }
+
+        if (view is null)
+        {
+            return null;
+        }
+
+        if (asked.Index == 0)
+        {
+            reader.NoteRead(query, view);
+            return view;
+        }
+
+        // A client with another index gets the view at once, unless this member is behind it.
+        var poll = new Poll(new(asked.Index, asked.Index == view.Revision ? query.VersionOf(view) : ""), wait);
+        return await reader.PollAsync(
+            query,
+            asked.Wait == SpringWait ? poll with { Linger = SpringLinger } : poll,
+            request.Cancellation
+        );
+
+        TimeSpan Left() =>
+            lifetime.ApplicationStopping.IsCancellationRequested ? default : wait - store.Time.GetElapsedTime(began);
+
+        async Task<ResolvedView?> FindAsync()
+        {
+            try
+            {
+                var found = names[0] == SharedFolder ? null : await reader.GetAsync(query, request.Cancellation);
+                return found is not null && hasProfile && !IsEnvironment(found, reader, request) ? null : found;
+            }
+            catch (ConfigException e) when (e.Error.Kind == ErrorKind.NotFound)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <summary>Any other profile must have no keys, or its defaults would override those of an earlier one.</summary>
+    private bool IsEnvironment(ResolvedView view, ConfigReader reader, RequestContext request)
+    {
+        if (view.Layers.Layers.Any(static one => one.Head.Path.Environment != ConfigNames.DefaultEnvironment))
+        {
+            return true;
+        }
+
+        var snapshot = reader.At(store.View, request.Deadline);
+        var environment = snapshot.Spelled(view.Key.Application, view.Key.Environment);
+        return snapshot.Published(view.Key.Application).Any(path => path.Environment == environment);
+    }
+}

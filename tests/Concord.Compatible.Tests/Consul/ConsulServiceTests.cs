@@ -1,0 +1,136 @@
+using Concord.Tests.Client;
+
+namespace Concord.Tests.Compatible.Consul;
+
+public sealed class ConsulServiceTests(SecuredCluster cluster) : SecuredClusterTests(cluster, "consul")
+{
+    private const string Register = "PUT /v1/agent/service/register";
+
+    [Fact]
+    public async Task Spring_replicas_with_the_same_id_stay_apart()
+    {
+        const string Body = """
+            {"ID": "spring-8080", "Name": "spring", "Address": null, "Port": 8080, "Tags": [], "Checks": null,
+             "Meta": {"secure": "false"}, "Check": {"TTL": "3000s", "HTTP": null, "Header": {}, "TLSSkipVerify": null}}
+            """;
+        (await SendAsync(Register, Body, from: "127.0.0.2")).Is(200);
+        (await SendAsync(Register, Body, from: "127.0.0.3")).Is(200);
+        (await SendAsync("PUT /v1/agent/check/pass/service:spring-8080", from: "127.0.0.3")).Is(200);
+        (await SendAsync(Register, Body, from: "127.0.0.3")).Is(200);
+        Assert.Equal("127.0.0.2 127.0.0.3", await NodesAsync("spring?passing=false"));
+        Assert.Equal("127.0.0.3", await NodesAsync("spring?passing"));
+
+        (await SendAsync("PUT /v1/agent/service/deregister/spring-8080", from: "127.0.0.2")).Is(200);
+        (await SendAsync("PUT /v1/agent/service/deregister/spring-8080", from: "127.0.0.2")).Is(
+            404,
+            "--trusted-proxies"
+        );
+        Assert.Equal("127.0.0.3", await NodesAsync("spring"));
+    }
+
+    [Fact]
+    public async Task An_instance_without_heartbeats_is_critical_until_the_next_one()
+    {
+        (await SendAsync(Register, """{"name": "silent", "check": {"ttl": "2s", "status": "passing"}}""")).Is(200);
+        await Wait.UntilAsync(async () => await NodesAsync("silent?passing") == "", "the check fails");
+
+        await Wait.UntilAsync(
+            async () =>
+            {
+                (await SendAsync("PUT /v1/agent/check/pass/service:silent", from: "127.0.0.9")).Is(200);
+                return await NodesAsync("silent?passing") == "127.0.0.1";
+            },
+            "a heartbeat through another proxy counts"
+        );
+    }
+
+    [Fact]
+    public async Task The_servers_run_an_HTTP_check_and_its_result_ends_a_query()
+    {
+        var body = $$"""{"Name": "probed", "Checks": [{"HTTP": "{{Host.Url("concord")}}health", "Interval": "1s"}]}""";
+        var reply = await SendAsync("GET /v1/health/service/probed?passing");
+        (await SendAsync(Register, body)).Is(200);
+        while (reply.Is(200).Text == "[]")
+        {
+            reply = await SendAsync($"GET /v1/health/service/probed?passing&index={reply.Header("X-Consul-Index")}");
+        }
+
+        reply.Is(200, "\"Type\":\"http\"");
+    }
+
+    [Fact]
+    public async Task Only_the_maintenance_of_this_API_ends_with_the_registration()
+    {
+        (await SendAsync(Register, """{"Name": "kept"}""")).Is(200);
+        (await SendAsync("PUT /v1/agent/service/maintenance/kept?enable=true")).Is(200);
+        (await SendAsync("GET /v1/health/checks/kept")).Is(200, "Service Maintenance Mode");
+        Assert.Equal("127.0.0.1", await RestartAsync());
+
+        await Host.CliAsync("service", "maintenance", "kept", "kept@127.0.0.1");
+        Assert.Equal("", await RestartAsync());
+
+        async Task<string> RestartAsync()
+        {
+            (await SendAsync("PUT /v1/agent/service/deregister/kept")).Is(200);
+            (await SendAsync(Register, """{"Name": "kept"}""")).Is(200);
+            return await NodesAsync("kept?passing");
+        }
+    }
+
+    [Fact]
+    public async Task A_datacenter_is_an_environment()
+    {
+        (await SendAsync($"{Register}?dc=prod", """{"Name": "staged"}""", from: "127.0.0.2")).Is(200);
+        (await SendAsync(Register, """{"Name": "staged", "Meta": {"concord-environment": "test"}}""")).Is(200);
+
+        Assert.Equal("127.0.0.2", await NodesAsync("staged?dc=prod"));
+        Assert.Equal("127.0.0.1", await NodesAsync("staged?dc=test"));
+    }
+
+    [Fact]
+    public async Task A_user_sees_and_changes_only_the_services_of_its_rights()
+    {
+        const string Alice = SecuredCluster.Alice;
+        (await SendAsync(Register, """{"Name": "private", "Check": {"TTL": "1h"}}""")).Is(200);
+        (await SendAsync(Register, """{"Name": "alices"}""", Alice)).Is(200);
+
+        foreach (var path in (string[])["catalog/services", "catalog/services?index=1&wait=1s", "agent/services"])
+        {
+            (await SendAsync($"GET /v1/{path}")).Is(200, "private");
+            Assert.DoesNotContain("private", (await SendAsync($"GET /v1/{path}", user: Alice)).Is(200).Text);
+        }
+
+        (await SendAsync("GET /v1/catalog/services", user: Alice)).Is(200, "alices");
+        (await SendAsync(Register, """{"Name": "private"}""", Alice)).Is(403);
+        (await SendAsync("GET /v1/health/service/private?index=1", user: Alice)).Is(403);
+        (await SendAsync("PUT /v1/agent/check/pass/service:private", user: Alice)).Is(404);
+        (await SendAsync("PUT /v1/agent/service/deregister/private", user: Alice)).Is(404);
+        (await SendAsync("PUT /v1/agent/service/maintenance/alices?enable=true", user: Alice)).Is(403);
+    }
+
+    [Fact]
+    public async Task The_health_indicator_of_Spring_needs_no_token()
+    {
+        (await SendAsync("GET /v1/status/leader", user: null)).Is(200, "127.0.0.1:");
+        Assert.Equal("{}", (await SendAsync("GET /v1/catalog/services", user: null)).Is(200).Text);
+        (await SendAsync("GET /v1/catalog/services?index=1", user: null)).Is(403);
+    }
+
+    [Theory]
+    [InlineData("{}", "name of a service is missing")]
+    [InlineData("""{"Name": "bad", "Port": "80"}""", "$.Port")]
+    [InlineData("""{"Name": "bad", "Check": {"Args": ["true"], "Interval": "1s"}}""", "HTTP, TCP, GRPC or TTL")]
+    [InlineData("""{"Name": "bad", "Check": {"TTL": "9s"}, "Checks": [{"TTL": "9s"}]}""", "one check")]
+    [InlineData("""{"Name": "bad", "Connect": {"SidecarService": {}}}""", "service mesh")]
+    public async Task A_registration_that_would_not_work_is_refused(string body, string text) =>
+        (await SendAsync(Register, body)).Is(400, text);
+
+    private async Task<string> NodesAsync(string query) =>
+        string.Join(
+            ' ',
+            (await SendAsync($"GET /v1/health/service/{query}"))
+                .Is(200)
+                .Json.EnumerateArray()
+                .Select(static one => one.GetProperty("Node").GetProperty("Address"))
+        );
+}
