@@ -24,6 +24,12 @@ public sealed class ConcordRegistrationOptions
     /// </summary>
     public string? Id { get; set; }
 
+    /// <summary>
+    /// The environment whose callers get this instance; "default" serves all. Default: the environment of
+    /// <c>builder.AddConcord()</c>, else the host's.
+    /// </summary>
+    public string? Environment { get; set; }
+
     public string? Zone { get; set; }
 
     public string? Region { get; set; }

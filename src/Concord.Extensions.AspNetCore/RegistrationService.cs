@@ -336,6 +336,7 @@ internal sealed class RegistrationService(
             Service = settings.Service,
             Id = settings.Id ?? $"{Environment.MachineName.ToLowerInvariant()}-{endpoints[0].Port}",
             Endpoints = endpoints,
+            Environment = settings.Environment ?? "",
             Zone = settings.Zone,
             Region = settings.Region,
             Version = settings.Version,

@@ -21,6 +21,9 @@ internal sealed record RegistrationSettings
     /// <summary>Null: the name of the machine and the first port are used.</summary>
     public required string? Id { get; init; }
 
+    /// <summary>Null until the host is built, if the options name none.</summary>
+    public required string? Environment { get; init; }
+
     public required string Zone { get; init; }
 
     public required string Region { get; init; }
@@ -77,6 +80,7 @@ internal sealed record RegistrationSettings
         {
             Service = options.Service ?? section["Service"] ?? NameOf(hostApplication),
             Id = options.Id ?? section["Id"],
+            Environment = options.Environment ?? section["Environment"],
             Zone = options.Zone ?? section["Zone"] ?? "",
             Region = options.Region ?? section["Region"] ?? "",
             Version = options.Version ?? section["Version"] ?? EntryVersion(),

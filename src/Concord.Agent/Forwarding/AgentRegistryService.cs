@@ -79,6 +79,9 @@ internal sealed class AgentRegistryService(
     public override Task<SetStateResponse> SetState(SetStateRequest request, ServerCallContext context) =>
         upstream.PassAsync(options => _servers.SetStateAsync(request, options), context);
 
+    public override Task<SetDrainResponse> SetDrain(SetDrainRequest request, ServerCallContext context) =>
+        upstream.PassAsync(options => _servers.SetDrainAsync(request, options), context);
+
     public override Task<DeregisterResponse> Deregister(DeregisterRequest request, ServerCallContext context) =>
         upstream.PassAsync(options => _servers.DeregisterAsync(request, options), context);
 

@@ -23,6 +23,11 @@ internal sealed class FilterOptions(bool severalServices = false)
         "Only instances that have this tag; may be given several times"
     );
     private readonly Option<InstanceState[]> _states = ServiceArguments.StatesOption();
+    private readonly Option<string?> _environment = new("--environment")
+    {
+        HelpName = "ENV",
+        Description = "Only what a caller in this environment gets",
+    };
     private readonly Option<string?> _zone = new("--zone")
     {
         HelpName = "ZONE",
@@ -57,6 +62,7 @@ internal sealed class FilterOptions(bool severalServices = false)
 
         command.Add(_tags);
         command.Add(_states);
+        command.Add(_environment);
         command.Add(_zone);
         command.Add(_version);
         command.Add(_healthy);
@@ -69,6 +75,7 @@ internal sealed class FilterOptions(bool severalServices = false)
             Prefix = severalServices ? call.Get(_prefix) ?? "" : "",
             Tags = call.Get(_tags) ?? [],
             States = call.Get(_states) ?? [],
+            Environment = call.Get(_environment) ?? "",
             Zone = call.Get(_zone) ?? "",
             Version = call.Get(_version) ?? "",
             Healthy = call.Get(_healthy),

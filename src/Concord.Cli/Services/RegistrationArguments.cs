@@ -24,6 +24,11 @@ internal sealed class RegistrationArguments
         CustomParser = ParseAddresses,
     };
 
+    private readonly Option<string?> _environment = new("--environment")
+    {
+        HelpName = "ENV",
+        Description = "The environment of the instance, such as prod. Default: it serves all environments",
+    };
     private readonly Option<string?> _zone = new("--zone")
     {
         HelpName = "ZONE",
@@ -59,6 +64,7 @@ internal sealed class RegistrationArguments
         command.Add(_service);
         command.Add(_id);
         command.Add(_addresses);
+        command.Add(_environment);
         command.Add(_zone);
         command.Add(_region);
         command.Add(_version);
@@ -73,6 +79,7 @@ internal sealed class RegistrationArguments
             Service = call.Get(_service),
             Id = call.Get(_id) ?? "",
             Endpoints = call.Get(_addresses) ?? [],
+            Environment = call.Get(_environment) ?? "",
             Zone = call.Get(_zone) ?? "",
             Region = call.Get(_region) ?? "",
             Version = call.Get(_version) ?? "",

@@ -31,6 +31,8 @@ internal sealed record ServiceInstanceJson
 
     public required IReadOnlyList<ServiceEndpointJson> Endpoints { get; init; }
 
+    public required string? Environment { get; init; }
+
     public required string? Zone { get; init; }
 
     public required string? Region { get; init; }
@@ -64,6 +66,7 @@ internal sealed record ServiceInstanceJson
             Reason = NullIfEmpty(one.Reason),
             StateSince = one.StateSince,
             Endpoints = [.. one.Endpoints.Select(endpoint => new ServiceEndpointJson(endpoint.Name, endpoint.Url))],
+            Environment = NullIfEmpty(one.Environment),
             Zone = NullIfEmpty(one.Zone),
             Region = NullIfEmpty(one.Region),
             Version = NullIfEmpty(one.Version),
@@ -87,7 +90,7 @@ internal sealed record ServiceSettingsJson(string Service, int PanicPercent);
 /// <summary>What a command about one instance or a zone did.</summary>
 internal sealed record ServiceChangedJson
 {
-    /// <summary>"registered", "deregistered", "draining", "maintenance on" or "maintenance off".</summary>
+    /// <summary>"registered", "deregistered", "draining", "drain off", "maintenance on" or "maintenance off".</summary>
     public required string Done { get; init; }
 
     public string? Service { get; init; }
@@ -97,6 +100,8 @@ internal sealed record ServiceChangedJson
     public string? Zone { get; init; }
 
     public long? Generation { get; init; }
+
+    public string? Warning { get; init; }
 
     /// <summary>False if the instance or zone was already in this state.</summary>
     public bool Changed { get; init; } = true;

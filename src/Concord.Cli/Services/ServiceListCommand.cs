@@ -47,16 +47,18 @@ internal sealed class ServiceListCommand : CliCommand
             return ExitCode.Ok;
         }
 
-        var table = new TableView(
+        var hasEnvironments = services.Any(static one => one.Environments.Count > 0);
+        var table = new TableView([
             new("SERVICE"),
             new("INSTANCES", Right: true),
             new("HEALTHY", Right: true),
             new("HELD", Right: true, Dispensable: true),
+            .. hasEnvironments ? (Column[])[new("ENVIRONMENTS")] : [],
             new("TAGS", Dispensable: true)
-        );
+        ]);
         foreach (var one in services)
         {
-            table.Row(
+            table.Row([
                 Ink.Strong(Visible.Of(one.Name)),
                 $"{one.Total}",
                 new Ink(
@@ -66,8 +68,9 @@ internal sealed class ServiceListCommand : CliCommand
                         : Palette.Added
                 ),
                 $"{one.Held}",
+                .. hasEnvironments ? (Ink[])[Visible.Of(string.Join(' ', one.Environments))] : [],
                 Visible.Of(string.Join(' ', one.Tags))
-            );
+            ]);
         }
 
         call.Screen.Table(table);

@@ -16,7 +16,7 @@ internal sealed class ServiceRouteCommand : CliCommand
     private readonly Option<string> _environment = new("--environment")
     {
         HelpName = "ENV",
-        Description = "The environment of the rules: routing/ENV. Default: prod",
+        Description = "The environment of the caller: its instances, and the rules routing/ENV. Default: prod",
         DefaultValueFactory = _ => "prod",
     };
     private readonly Option<string?> _zone = new("--zone")
@@ -63,7 +63,9 @@ internal sealed class ServiceRouteCommand : CliCommand
             );
         }
 
-        var instances = (await call.Client.Registry.ListInstancesAsync(InstanceFilter.Of(service), stop)).Instances;
+        var filter = new InstanceFilter { Service = service, Environment = call.Get(_environment)! };
+        var (instances, services, _) = await call.Client.Registry.ListInstancesAsync(filter, stop);
+        ServiceText.Warn(call, services is [var summary] ? summary.Warning : null);
         var callable = instances
             .Where(one =>
                 one.Weight > 0 && one.State is InstanceState.Passing or InstanceState.Warning or InstanceState.Critical

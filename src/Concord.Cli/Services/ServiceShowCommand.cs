@@ -15,7 +15,7 @@ internal sealed class ServiceShowCommand : CliCommand
     }
 
     public override IReadOnlyList<string> Examples { get; } =
-    ["concord service show orders", "concord service show orders --zone eu-1 --healthy -o json"];
+    ["concord service show orders", "concord service show orders --environment prod --healthy -o json"];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
@@ -30,7 +30,8 @@ internal sealed class ServiceShowCommand : CliCommand
             call.Screen.Line(
                 view.Services is [{ Total: > 0 } service]
                     ? $"None of the {service.Total} instances of {Visible.Of(service.Name)} matches."
-                    : $"{Visible.Of(filter.Service)} has no instances."
+                    : $"{Visible.Of(filter.Service)} has no instances"
+                        + (filter.Environment.Length > 0 ? $" in {Visible.Of(filter.Environment)}." : ".")
             );
         }
         else
@@ -44,8 +45,10 @@ internal sealed class ServiceShowCommand : CliCommand
 
     private static TableView TableOf(Invocation call, ServiceView view)
     {
-        var table = new TableView(
+        var hasEnvironments = view.Instances.Any(static one => one.Environment.Length > 0);
+        var table = new TableView([
             new("INSTANCE"),
+            .. hasEnvironments ? (Column[])[new("ENV")] : [],
             new("STATE"),
             new("SINCE", KeepWidth: true),
             new("ADDRESS"),
@@ -54,11 +57,12 @@ internal sealed class ServiceShowCommand : CliCommand
             new("WEIGHT", Right: true, Dispensable: true),
             new("TAGS", Dispensable: true),
             new("REASON", Dispensable: true)
-        );
+        ]);
         foreach (var one in view.Instances)
         {
-            table.Row(
+            table.Row([
                 Ink.Strong(Visible.Of(one.Id)),
+                .. hasEnvironments ? (Ink[])[one.Environment.Length > 0 ? Visible.Of(one.Environment) : "(all)"] : [],
                 ServiceText.State(one.State, one.Held),
                 Moment.Since(one.StateSince, call.Host.Time),
                 ServiceText.Endpoints(one),
@@ -67,7 +71,7 @@ internal sealed class ServiceShowCommand : CliCommand
                 $"{one.Weight}",
                 Visible.Of(string.Join(' ', one.Tags)),
                 Visible.Of(one.Reason)
-            );
+            ]);
         }
 
         return table;

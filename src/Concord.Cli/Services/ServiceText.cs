@@ -22,7 +22,7 @@ internal static class ServiceText
     public static string Endpoints(ServiceInstance one) =>
         Visible.Of(string.Join(' ', one.Endpoints.Select(endpoint => endpoint.ToString())));
 
-    /// <summary>Explains why a list contains critical or silent instances.</summary>
+    /// <summary>Explains why a list contains critical or silent instances, or other environments.</summary>
     public static void Warn(Invocation call, IEnumerable<ServiceSummary> services, bool askedHealthy)
     {
         if (call.WantsJson)
@@ -32,6 +32,7 @@ internal static class ServiceText
 
         foreach (var one in services)
         {
+            Warn(call, one.Warning);
             if (one.Panic && askedHealthy)
             {
                 call.ErrorScreen.Line(
@@ -49,6 +50,14 @@ internal static class ServiceText
                         + $"because too many stopped responding at once."
                 );
             }
+        }
+    }
+
+    public static void Warn(Invocation call, string? warning)
+    {
+        if (warning is not null)
+        {
+            call.ErrorScreen.Line(new Ink("warning: ", Palette.Warning), Visible.Of(warning));
         }
     }
 

@@ -31,7 +31,7 @@ public sealed class ConcordBalancingOptions
     public bool FollowRouting { get; set; } = true;
 
     /// <summary>
-    /// The environment of the routing rules. Default: the environment of <c>builder.AddConcord()</c>, else the setting
+    /// The environment of the instances and routing rules. Default: that of <c>builder.AddConcord()</c>, else
     /// Concord:Environment, else the host's in the same form.
     /// </summary>
     public string? Environment { get; set; }
@@ -69,6 +69,7 @@ public sealed class ConcordBalancingOptions
     internal ServiceDirectoryOptions ToDirectoryOptions(ConfiguredEnvironment place) =>
         new()
         {
+            Environment = ServerNames.OrNone(Environment ?? place.Environment),
             Routing = FollowRouting ? Rules(place) : null,
             CacheDirectory = CacheDirectory,
             FirstAnswer = FirstAnswer,

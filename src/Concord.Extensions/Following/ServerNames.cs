@@ -1,4 +1,5 @@
 using System.Text;
+using Concord.Client.Configs;
 
 namespace Concord.Extensions.Following;
 
@@ -16,6 +17,10 @@ internal static class ServerNames
             "PRODUCTION" => "prod",
             _ => Normalise(hostName),
         };
+
+    /// <summary>Empty for an invalid name. A service that reads no configuration needs no valid environment.</summary>
+    public static string OrNone(string name) =>
+        name.ToLowerInvariant() is var folded && ConfigurationView.IsName(folded) ? folded : "";
 
     private static string Normalise(string name)
     {

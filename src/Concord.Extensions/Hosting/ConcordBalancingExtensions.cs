@@ -111,6 +111,13 @@ public static class ConcordBalancingExtensions
         return services;
     }
 
+    /// <summary>
+    /// The environment of this process as the servers name it, such as "prod": that of <c>builder.AddConcord()</c>,
+    /// else the setting Concord:Environment, else the host's. Empty if that is not a valid name.
+    /// </summary>
+    public static string GetConcordEnvironment(this IServiceProvider provider) =>
+        ServerNames.OrNone(PlaceOf(provider).Environment);
+
     private static ConfiguredEnvironment PlaceOf(IServiceProvider provider)
     {
         if (provider.GetService<ConfiguredEnvironment>() is { } known)

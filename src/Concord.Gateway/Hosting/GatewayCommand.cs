@@ -78,7 +78,7 @@ internal static class GatewayCommand
             "The application that contains the routes",
             TrafficDocuments.GatewayApplication
         );
-        var environment = Name("--environment", "The environment of the routes and of the routing rules", "prod");
+        var environment = Name("--environment", "The environment of the routes, routing rules and instances", "prod");
         var zone = Text("--zone", "NAME", "The zone of this gateway, for 'own-zone' in routing rules");
         var region = Text("--region", "NAME", "The region of this gateway, for 'own-region' in routing rules");
         var labels = new Option<string[]>("--label")

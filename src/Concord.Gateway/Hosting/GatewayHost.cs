@@ -198,6 +198,7 @@ internal static class GatewayHost
                 provider.GetRequiredService<ConcordClient>(),
                 new()
                 {
+                    Environment = settings.Environment,
                     CacheDirectory = settings.ServicesDirectory,
                     InstanceBytesMax = settings.Capacity.InstanceBytes,
                 }

@@ -387,6 +387,14 @@ internal static class ServerFlags
                 FlagValue.Number(text, 1, 100, ref o, static (o, v) => o with { RegistryExpiryShare = (int)v })
         ),
         new(
+            "registry-strict-environments",
+            "",
+            "Never give a caller instances of other environments, even if the service is not known in its own",
+            o => o.RegistryStrictEnvironments ? "true" : "false",
+            static (ref o, text) =>
+                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) => o with { RegistryStrictEnvironments = v == "true" })
+        ),
+        new(
             "rebalance-rate",
             "N",
             "Streams a second that this member asks to reconnect if a member has returned and has fewer. 0: none",

@@ -31,6 +31,7 @@ public static class RegistrySlice
         )
         {
             SizeBytesMax = ResourceLimits.BeyondQuota(options.QuotaBackendBytes, ProcessLimits.MemoryBytes),
+            HasStrictEnvironments = options.RegistryStrictEnvironments,
         });
         services.AddSingleton(new ExpiryRules(options.RegistryExpiryShare));
         services.AddSingleton(static provider => new RegistryRoom(
@@ -88,7 +89,7 @@ public static class RegistrySlice
                         HandlesRevocation = true,
                         IsSubscription = true,
                     },
-                    "RegisterInstance" or "Renew" or "SetState" or "Deregister" => EndpointPolicy.User,
+                    "RegisterInstance" or "Renew" or "SetState" or "SetDrain" or "Deregister" => EndpointPolicy.User,
                     "SetMaintenance" or "ConfigureService" or "WatchChecks" or "ReportCheck" => EndpointPolicy.User,
                     _ => null,
                 },

@@ -62,6 +62,7 @@ internal static class RestDescription
         ["state"] =
             "Only instances in this state (starting, passing, warning, critical, draining, maintenance); "
             + "may be given several times.",
+        ["environment"] = "The environment of the caller, such as prod. Default: all environments.",
         ["zone"] = "The zone, such as eu-1.",
         ["version"] = "Only instances of this version.",
         ["healthy"] =

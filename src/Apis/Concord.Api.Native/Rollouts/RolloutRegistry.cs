@@ -3,6 +3,7 @@ using Concord.Configuration.Rollouts;
 using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Push;
+using Concord.Registry.Views;
 using Concord.Store;
 
 namespace Concord.Api.Native.Rollouts;
@@ -17,8 +18,8 @@ internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals si
 
     public bool HasInstances(string service) => registry.State().CountInstances(service) > 0;
 
-    public IEnumerable<RegisteredInstance> InstancesOf(string service, long sinceRevision, long sinceUnixMs) =>
-        from one in registry.State().Instances(service)
+    public IEnumerable<RegisteredInstance> InstancesOf(string service, string environment, long sinceRevision, long sinceUnixMs) =>
+        from one in Scoped(registry.State(), service, RegistryNames.Environment(environment, "environment"))
         let isNew = one.Revision > sinceRevision && one.Record.StateSinceUnixMs >= sinceUnixMs - ClockSkewMs
         select new RegisteredInstance(
             [.. HostsOf(one).Distinct()],
@@ -32,6 +33,9 @@ internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals si
 
     public bool MaySee(RequestContext? caller, string service) =>
         caller is null || registry.For(caller).State().Rights.MaySee(service);
+
+    private static RegistryInstance[] Scoped(RegistryState state, string service, string environment) =>
+        EnvironmentScope.Of(state, service, state.Instances(service).ToArray(), environment, isStrict: false).Instances.ToArray();
 
     /// <summary>The default id of a registration is HOST-PORT.</summary>
     private static IEnumerable<string> HostsOf(RegistryInstance one)

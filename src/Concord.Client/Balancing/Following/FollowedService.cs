@@ -20,6 +20,7 @@ internal sealed class FollowedService : IAsyncDisposable
 
     private readonly Lock _gate = new();
     private readonly string _service;
+    private readonly InstanceFilter _filter;
     private readonly Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> _watch;
     private readonly ConcordClientOptions _options;
     private readonly InstanceCacheFile? _cache;
@@ -42,11 +43,13 @@ internal sealed class FollowedService : IAsyncDisposable
     private ServiceView? _counted;
     private ServiceView? _unsaved;
     private RouteRulesFollower? _rules;
+    private string? _warning;
     private bool _isTooLarge;
     private bool _isDisposed;
 
     public FollowedService(
         string service,
+        string environment,
         Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> watch,
         ConcordClientOptions options,
         string? cacheDirectory,
@@ -55,6 +58,7 @@ internal sealed class FollowedService : IAsyncDisposable
     )
     {
         _service = service;
+        _filter = new() { Service = service, Environment = environment };
         _room = room;
         _follow = follow;
         _watch = watch;
@@ -70,7 +74,7 @@ internal sealed class FollowedService : IAsyncDisposable
         _free = options.TimeProvider.CreateTimer(_ => Free(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         if (cacheDirectory is not null)
         {
-            _cache = new InstanceCacheFile(cacheDirectory, service, _log);
+            _cache = new InstanceCacheFile(cacheDirectory, service, _log, environment);
             if (_cache.TryLoad(out var known) && room.TrySet(_service, InstanceRoom.BytesOf(known)))
             {
                 _view = _counted = known;
@@ -203,7 +207,7 @@ internal sealed class FollowedService : IAsyncDisposable
         {
             try
             {
-                await foreach (var news in _watch(InstanceFilter.Of(_service), _stop.Token).ConfigureAwait(false))
+                await foreach (var news in _watch(_filter, _stop.Token).ConfigureAwait(false))
                 {
                     if (news is ServiceWatchEvent.Interrupted interrupted)
                     {
@@ -216,6 +220,7 @@ internal sealed class FollowedService : IAsyncDisposable
                     }
                     else if (ViewOf(news) is { } view)
                     {
+                        LogWarning(view.Services is [var summary] ? summary.Warning : null);
                         if (!TryTake(view))
                         {
                             // The watch ends, because it keeps the view too.
@@ -253,6 +258,16 @@ internal sealed class FollowedService : IAsyncDisposable
 
     private static ServiceView? ViewOf(ServiceWatchEvent news) =>
         (news as ServiceWatchEvent.Full)?.View ?? (news as ServiceWatchEvent.Changed)?.View;
+
+    private void LogWarning(string? warning)
+    {
+        if (warning is not null && warning != _warning)
+        {
+            ClientLog.OtherEnvironments(_log, warning);
+        }
+
+        _warning = warning;
+    }
 
     /// <summary>Without a former view, the pools become empty. Otherwise this process would never be ready.</summary>
     private void KeepFormerView()

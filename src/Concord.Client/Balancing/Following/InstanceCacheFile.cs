@@ -18,14 +18,19 @@ internal sealed class InstanceCacheFile
     private readonly LastKnownGoodFile _file;
     private readonly string _service;
 
-    public InstanceCacheFile(string directory, string service, ILogger log)
+    /// <summary>The file from before the registry had environments, for an upgrade during an outage.</summary>
+    private readonly InstanceCacheFile? _former;
+
+    public InstanceCacheFile(string directory, string service, ILogger log, string environment = "")
     {
+        _former = environment.Length == 0 ? null : new(directory, service, log);
+        var key = environment.Length == 0 ? service : $"{service}/{environment}";
         _service = service;
         // A service name may contain characters that a file name may not. They are replaced, and the hash keeps apart
         // names that are equal after that.
-        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(service)))[..12];
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))[..12];
         var name = string.Concat(
-            service.Take(80).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.' ? c : '_')
+            key.Take(80).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.' ? c : '_')
         );
         _file = new(directory, $"{name}.{hash}.instances.lkg", log);
     }
@@ -37,7 +42,7 @@ internal sealed class InstanceCacheFile
         view = null;
         if (!_file.TryRead(out var content))
         {
-            return false;
+            return _former is not null && _former.TryLoad(out view) && view.Instances.All(static one => one.Environment.Length == 0);
         }
 
         try

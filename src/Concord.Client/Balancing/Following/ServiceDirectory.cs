@@ -169,7 +169,8 @@ public sealed class ServiceDirectory : IAsyncDisposable
             _rules is not null && ConfigurationView.IsName(service)
                 ? () => _rules(service)
                 : (Func<RouteRulesFollower>?)null;
-        followed = new FollowedService(service, _watch, _clientOptions, _options.CacheDirectory, _room, rules);
+        var environment = _options.Environment ?? _options.Routing?.Environment ?? "";
+        followed = new FollowedService(service, environment, _watch, _clientOptions, _options.CacheDirectory, _room, rules);
         _services.Add(service, followed);
         return followed;
     }

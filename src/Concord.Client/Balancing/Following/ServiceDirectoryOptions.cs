@@ -19,6 +19,12 @@ public sealed record ServiceDirectoryOptions
     public ServiceRoutingOptions? Routing { get; init; }
 
     /// <summary>
+    /// The environment of this process; see <see cref="Registry.InstanceFilter.Environment"/>. Null: that of
+    /// <see cref="Routing"/>, if there is one.
+    /// </summary>
+    public string? Environment { get; init; }
+
+    /// <summary>
     /// The directory for the last known instances and rules of each service. With these files, a process can start
     /// while no server is available. Null: they are not stored. Other users must not be able to write there, because
     /// these files decide where calls go.

@@ -44,7 +44,7 @@ internal sealed class RolloutObserver(
         var registered =
             _fleet is not null && versions.SequenceEqual(_versions)
                 ? _fleet.Registered
-                : [.. _services.SelectMany(service => registry.InstancesOf(service, started, rollout.StartedUnixMs))];
+                : [.. _services.SelectMany(service => registry.InstancesOf(service, EnvironmentOf(rollout), started, rollout.StartedUnixMs))];
         _versions = versions;
         var chosen = state.Canaries(rollout.Release);
         return
@@ -52,6 +52,10 @@ internal sealed class RolloutObserver(
             ? _fleet
             : new(rollout.Release, chosen, subscribers, registered);
     }
+
+    /// <summary>A failing instance in dev must not abort a rollout in prod. Empty for several environments.</summary>
+    private static string EnvironmentOf(Rollout rollout) =>
+        rollout.Paths.Select(static path => path.Split('/')[1]).Distinct().ToList() is [var only] ? only : "";
 
     /// <summary>It never waits for an answer, because a slow source must not delay an abort.</summary>
     private async Task PollGatesAsync(Rollout rollout, Fleet fleet, long nowMs, CancellationToken cancellation)

@@ -280,6 +280,7 @@ internal static class WaysInData
             Id = "a",
             State = V1.InstanceState.Warning,
         }),
+        ["concord.v1.Registry/SetDrain"] = ("e", static _ => new SetDrainRequest { Service = "shop", Id = "none" }),
         ["concord.v1.Registry/Deregister"] = ("e", static _ => new DeregisterRequest { Service = "shop", Id = "none" }),
         ["concord.v1.Registry/SetMaintenance"] = ("", static _ => new SetMaintenanceRequest { Zone = "z" }),
         ["concord.v1.Registry/ConfigureService"] = ("", static _ => new ConfigureServiceRequest { Service = "shop" }),

@@ -50,6 +50,11 @@ internal static class PrometheusDiscovery
             labels["__scheme__"] = one.Endpoint.Scheme;
         }
 
+        if (one.Environment.Length > 0)
+        {
+            labels[Prefix + "environment"] = one.Environment;
+        }
+
         foreach (var (key, value) in one.Metadata)
         {
             labels[
@@ -72,6 +77,8 @@ internal static class PrometheusDiscovery
         public InstanceEndpoint Endpoint { get; } =
             one.Record.Endpoints.FirstOrDefault(static endpoint => endpoint.Name == MetricsEndpoint)
             ?? one.Record.Endpoints[0];
+
+        public string Environment { get; } = one.Environment;
 
         public string Zone { get; } = one.Record.Zone;
 

@@ -69,6 +69,8 @@ internal sealed record CheckBody(
 [Description("What is registered under the service and id of the path.")]
 internal sealed record RegistrationBody(
     IReadOnlyList<EndpointBody>? Endpoints = null,
+    [property: Description("Such as prod. Without it, the instance serves the callers of all environments.")]
+        string? Environment = null,
     string? Zone = null,
     string? Region = null,
     string? Version = null,
@@ -99,6 +101,10 @@ internal sealed record RegisteredBody(
 internal sealed record RenewedBody(int TtlSeconds);
 
 internal sealed record StateBody(string State, string? Reason = null, long Generation = 0);
+
+internal sealed record DrainBody(string? Reason = null);
+
+internal sealed record DrainedBody(bool Changed, string State, string? Warning);
 
 internal sealed record MaintenanceBody(string? Reason = null, string? Author = null);
 
@@ -133,7 +139,8 @@ internal sealed record ServiceInstanceBody(
     DateTimeOffset Registered,
     DateTimeOffset StateSince,
     bool Held,
-    string? Node
+    string? Node,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Environment = null
 )
 {
     public static ServiceInstanceBody Of(RegistryInstance one) =>
@@ -163,7 +170,8 @@ internal sealed record ServiceInstanceBody(
             DateTimeOffset.FromUnixTimeMilliseconds(one.Record.RegisteredUnixMs),
             DateTimeOffset.FromUnixTimeMilliseconds(one.Record.StateSinceUnixMs),
             one.IsHeld,
-            one.Record.Node
+            one.Record.Node,
+            one.Record.Environment
         );
 
     private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
@@ -179,11 +187,14 @@ internal sealed record ServiceBody(
     )]
         bool Panic,
     int PanicPercent,
-    IReadOnlyList<string> Tags
+    IReadOnlyList<string> Tags,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Environments = null,
+    [property: Description("Present if the answer has instances of other environments than the caller's.")]
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Warning = null
 )
 {
     public static ServiceBody Of(ServiceView view) =>
-        new(view.Name, view.Total, view.Healthy, view.Held, view.IsPanic, view.PanicPercent, view.Tags);
+        new(view.Name, view.Total, view.Healthy, view.Held, view.IsPanic, view.PanicPercent, view.Tags, view.Environments.Count > 0 ? view.Environments : null, view.Warning.Length > 0 ? view.Warning : null);
 }
 
 internal sealed record ServiceList(
@@ -233,6 +244,8 @@ internal sealed record PrometheusTargets(IReadOnlyList<string> Targets, IReadOnl
 [JsonSerializable(typeof(RegisteredBody))]
 [JsonSerializable(typeof(RenewedBody))]
 [JsonSerializable(typeof(StateBody))]
+[JsonSerializable(typeof(DrainBody))]
+[JsonSerializable(typeof(DrainedBody))]
 [JsonSerializable(typeof(MaintenanceBody))]
 [JsonSerializable(typeof(ServiceSettingsBody))]
 [JsonSerializable(typeof(ChangedBody))]

@@ -57,6 +57,15 @@ internal static class RegistryRest
             .ProducesWriteProblems()
             .WithSummary("Reports the state of an instance: starting, passing, warning, critical or draining")
             .Accepts<StateBody>("application/json", RestDescription.AnyType);
+        v1.MapPut("/services/{service}/instances/{id}/drain", DrainAsync)
+            .WithName("BeginDrain")
+            .ProducesWriteProblems()
+            .WithSummary("Drains an instance. The answer has a warning if it was the last healthy one")
+            .Accepts<DrainBody>("application/json", RestDescription.AnyType);
+        v1.MapDelete("/services/{service}/instances/{id}/drain", DrainAsync)
+            .WithName("EndDrain")
+            .ProducesWriteProblems()
+            .WithSummary("Undoes a drain. The instance gets its last known state");
         v1.MapPut("/services/{service}/instances/{id}/maintenance", MaintainAsync)
             .WithName("BeginMaintenance")
             .ProducesWriteProblems()
@@ -93,6 +102,7 @@ internal static class RegistryRest
 
     private static async Task<Ok<ServiceList>> ListAsync(
         string? prefix,
+        string? environment,
         string? tag,
         int? limit,
         string? after,
@@ -101,9 +111,10 @@ internal static class RegistryRest
     )
     {
         var page = Page.From(limit ?? 0, after ?? "");
+        var query = InstanceQuery.OfServices(prefix ?? "", tag ?? "").In(environment ?? "", "environment");
         var (services, _, next, revision) = await access
             .Reader(http)
-            .ServicesAsync(prefix ?? "", tag ?? "", page, http.RequestAborted);
+            .ServicesAsync(query, page, http.RequestAborted);
         return TypedResults.Ok(
             new ServiceList([.. services.Select(ServiceBody.Of)], revision, next.Length == 0 ? null : next)
         );
@@ -113,6 +124,7 @@ internal static class RegistryRest
         string service,
         [FromQuery] string[]? tag,
         [FromQuery] string[]? state,
+        string? environment,
         string? zone,
         string? version,
         bool? healthy,
@@ -137,7 +149,7 @@ internal static class RegistryRest
                 .Select(static word => InstanceStates.Parse(word, "state")),
             healthy ?? false,
             ""
-        );
+        ).In(environment ?? "", "environment");
         var timeLimit = Wait(wait);
         if (since < 0)
         {
@@ -299,6 +311,28 @@ internal static class RegistryRest
         );
     }
 
+    private static async Task<Ok<DrainedBody>> DrainAsync(
+        string service,
+        string id,
+        RegistryAccess access,
+        HttpRequest request,
+        CancellationToken cancellation
+    )
+    {
+        var body = await RestRequests.JsonAsync(request, RegistryRestJson.Default.DrainBody, cancellation, new());
+        var (revision, state, warning) = await access
+            .Writer(request.HttpContext)
+            .SetDrainAsync(
+                RegistryNames.Service(service, "service"),
+                RegistryNames.Id(id, "id"),
+                enabled: HttpMethods.IsPut(request.Method),
+                body.Reason ?? "",
+                dryRun: false,
+                cancellation
+            );
+        return TypedResults.Ok(new DrainedBody(revision is not null, state.Word(), warning.Length > 0 ? warning : null));
+    }
+
     private static async Task<Ok<ChangedBody>> MaintainAsync(
         string service,
         string id,
@@ -410,12 +444,13 @@ internal static class RegistryRest
 
     private static async Task<Ok<IEnumerable<PrometheusTargets>>> PrometheusAsync(
         string? prefix,
+        string? environment,
         [FromQuery] string[]? tag,
         RegistryAccess access,
         HttpContext http
     )
     {
-        var query = InstanceQuery.From("", prefix ?? "", tag ?? [], "", "", [], healthy: false, "");
+        var query = InstanceQuery.From("", prefix ?? "", tag ?? [], "", "", [], healthy: false, "").In(environment ?? "", "environment");
         return TypedResults.Ok(
             PrometheusDiscovery.Of(await access.Reader(http).InstancesAsync(query, http.RequestAborted))
         );
@@ -452,6 +487,7 @@ internal static class RegistryRest
         return new(RegistryNames.Service(service, "service"), RegistryNames.Id(id, "id"))
         {
             Endpoints = endpoints,
+            Environment = RegistryNames.Environment(body.Environment ?? "", "environment"),
             Zone = RegistryNames.Word(body.Zone ?? "", "zone"),
             Region = RegistryNames.Word(body.Region ?? "", "region"),
             Version = RegistryNames.Word(body.Version ?? "", "version"),

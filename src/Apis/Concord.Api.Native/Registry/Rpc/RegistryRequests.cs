@@ -55,6 +55,7 @@ internal static class RegistryRequests
         )
         {
             Endpoints = endpoints,
+            Environment = RegistryNames.Environment(message.Environment, "instance.environment"),
             Zone = RegistryNames.Word(message.Zone, "instance.zone"),
             Region = RegistryNames.Word(message.Region, "instance.region"),
             Version = RegistryNames.Word(message.Version, "instance.version"),
@@ -87,7 +88,7 @@ internal static class RegistryRequests
                 filter.States.Select(static state => InstanceStates.From((int)state, "filter.states")),
                 filter.Healthy,
                 "filter"
-            );
+            ).In(filter.Environment, "filter.environment");
 
     public static Page Page(int limit, string after) =>
         limit >= 0

@@ -108,6 +108,14 @@ internal sealed class RegistryService(
                 ?? store.View().Revision,
         };
 
+    public override async Task<SetDrainResponse> SetDrain(SetDrainRequest request, ServerCallContext context)
+    {
+        var (service, id) = (Service(request.Service), Id(request.Id));
+        var (revision, state, warning) = await Writer(context)
+            .SetDrainAsync(service, id, request.Enabled, request.Reason, request.DryRun, context.CancellationToken);
+        return new() { Changed = revision is not null, State = (Protocol.V1.InstanceState)state, Warning = warning };
+    }
+
     public override async Task<DeregisterResponse> Deregister(DeregisterRequest request, ServerCallContext context)
     {
         var revision = await Writer(context)
@@ -168,8 +176,7 @@ internal sealed class RegistryService(
         var (services, zones, next, revision) = await access
             .Reader(context.GetHttpContext())
             .ServicesAsync(
-                request.Prefix,
-                request.Tag,
+                InstanceQuery.OfServices(request.Prefix, request.Tag).In(request.Environment, "environment"),
                 page,
                 context.CancellationToken,
                 withZones: request.After.Length == 0

@@ -11,6 +11,7 @@ namespace Concord.WebConsole.Pages.Access;
 internal static class Right
 {
     private const string Instances = "/concord/registry/instances/";
+    private const string InEnvironment = "/concord/registry/environments/";
     private const string Maintenance = "/concord/registry/maintenance/";
 
     public static string Words(Permission permission)
@@ -28,6 +29,9 @@ internal static class Right
             : Below(begin, Instances) is { } service
                 ? $"{(mayWrite ? "register" : "see")} instances of "
                     + $"{(service.Length > 0 ? service.Split('/')[0] : "all services")}"
+            : Below(begin, InEnvironment)?.Split('/') is [var environment, var named]
+                ? $"{(mayWrite ? "register" : "see")} instances of "
+                    + $"{(named.Length > 0 ? named : "all services")} in {environment}"
             : Below(begin, Maintenance) is { } kept
                 ? $"{(mayWrite ? "take out of service" : "see what is out of service")}: "
                     + $"{(kept.Length > 0 ? kept.TrimEnd('/') : "everything")}"

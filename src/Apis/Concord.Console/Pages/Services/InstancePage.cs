@@ -11,7 +11,8 @@ public sealed record InstanceModel(
     ServiceInstance Instance,
     bool ZoneIsOut,
     string Reason = "",
-    PageProblem? Problem = null
+    PageProblem? Problem = null,
+    string DrainWarning = ""
 );
 
 /// <summary>One instance: its state, the reason for it, and how to take it out of service.</summary>
@@ -66,7 +67,7 @@ internal static class InstancePage
             // A person who puts an instance back or replaces the reason must have seen why it is out of service now.
             var present = await ReadAsync(visit, id);
             if (
-                (visit.Form("do") == "back" || present.Instance.State == InstanceState.Maintenance)
+                (visit.Form("do") is "back" or "undrain" || present.Instance.State == InstanceState.Maintenance)
                 && visit.Form("seen") != Mark(present.Instance)
             )
             {
@@ -94,17 +95,11 @@ internal static class InstancePage
                         cancellationToken: visit.Aborted
                     );
                     break;
-                case "drain":
-                    await client.SetStateAsync(
-                        new()
-                        {
-                            Service = service,
-                            Id = id,
-                            State = InstanceState.Draining,
-                            Reason = reason,
-                        },
-                        cancellationToken: visit.Aborted
-                    );
+                case "drain" when await DrainAsync(dryRun: true) is { Warning: { Length: > 0 } warning }:
+                    await visit.ShowAsync<Instance>(present with { Reason = reason, DrainWarning = warning });
+                    return;
+                case "drain" or "drain-anyway" or "undrain":
+                    await DrainAsync(dryRun: false);
                     break;
                 case "remove" when visit.Form("confirm").Trim() != id:
                     var unsure = new PageProblem(
@@ -137,6 +132,12 @@ internal static class InstancePage
                 problem.Status
             );
         }
+
+        AsyncUnaryCall<SetDrainResponse> DrainAsync(bool dryRun) =>
+            client.SetDrainAsync(
+                new() { Service = service, Id = id, Enabled = visit.Form("do") != "undrain", Reason = reason, DryRun = dryRun },
+                cancellationToken: visit.Aborted
+            );
     }
 
     private static Registry.RegistryClient Client(Visit visit) => new(visit.Api);

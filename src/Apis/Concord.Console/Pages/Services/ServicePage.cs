@@ -41,7 +41,7 @@ internal static class ServicePage
         var name = visit.Route("service");
         var words = visit.FilterWords();
         var (service, rows) = (new ServiceSummary { Name = name }, new List<ServiceInstance>());
-        await foreach (var part in InstanceParts.ReadAsync(visit, name))
+        await foreach (var part in InstanceParts.ReadAsync(visit, name, visit.Query("env")))
         {
             service = part.Services.FirstOrDefault() ?? service;
             var added = part.Instances.Where(one => Matches(one, words)).Select(Row).ToList();
@@ -76,6 +76,7 @@ internal static class ServicePage
             State = one.State,
             Reason = one.Reason,
             StateSinceUnixMs = one.StateSinceUnixMs,
+            Environment = one.Environment,
             Zone = one.Zone,
             Version = one.Version,
             Endpoints = { one.Endpoints },
@@ -85,7 +86,7 @@ internal static class ServicePage
         RowBytes + (EndpointBytes * row.Endpoints.Count) + (sizeof(char) * row.CalculateSize());
 
     private static IEnumerable<string> Texts(ServiceInstance one) =>
-        [one.Id, one.Zone, one.Version, one.State.ToString(), one.Node, .. one.Tags, .. one.Endpoints.Select(Address)];
+        [one.Id, one.Environment, one.Zone, one.Version, one.State.ToString(), one.Node, .. one.Tags, .. one.Endpoints.Select(Address)];
 
     public static string Address(ServiceEndpoint one) =>
         $"{one.Scheme}://{(one.Host.Contains(':', StringComparison.Ordinal) ? $"[{one.Host}]" : one.Host)}"
