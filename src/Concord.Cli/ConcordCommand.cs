@@ -8,6 +8,7 @@ using Concord.Cli.Completion;
 using Concord.Cli.Config;
 using Concord.Cli.Coordination;
 using Concord.Cli.Engines;
+using Concord.Cli.FeatureFlags;
 using Concord.Cli.Files;
 using Concord.Cli.Kv;
 using Concord.Cli.Members;
@@ -49,6 +50,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(PolicyCommands.Create());
         Add(ReviewCommands.Create());
         Add(WebhookCommands.Create());
+        Add(FlagCommands.Create());
         Add(ServiceCommands.Create());
         Add(MirrorCommands.Create());
         Add(KvCommands.Create());

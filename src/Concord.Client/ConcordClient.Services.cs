@@ -3,6 +3,7 @@ using Concord.Client.Cluster;
 using Concord.Client.Configs;
 using Concord.Client.Connection;
 using Concord.Client.Coordination;
+using Concord.Client.FeatureFlags;
 using Concord.Client.Kv;
 using Concord.Client.Leases;
 using Concord.Client.Registry;
@@ -56,6 +57,9 @@ public sealed partial class ConcordClient
 
     /// <summary>The schemas that releases are checked against.</summary>
     public SchemasClient Schemas => field ??= new SchemasClient(Invoker);
+
+    /// <summary>Lists, changes and explains feature flags.</summary>
+    public FlagsClient Flags => field ??= new FlagsClient(Invoker);
 
     /// <summary>Services and their instances: register, find and follow them.</summary>
     public RegistryClient Registry => field ??= new RegistryClient((FailoverInvoker)Invoker, Options);

@@ -23,6 +23,8 @@ internal static class Company
         "releases/1/rollback",
         "releases/1/rollback?app=orders&env=prod",
         "apps/orders/prod",
+        "apps/orders/prod/flags",
+        "apps/orders/prod/flag",
         "apps/orders/prod?q=nothing-has-this",
         "apps/orders/prod?label=zone=eu-1",
         "apps/orders/prod/documents",

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Concord.Api.Native.Approvals;
 using Concord.Api.Native.Audit;
 using Concord.Api.Native.Configs.Rest;
+using Concord.Api.Native.FeatureFlags;
 using Concord.Api.Native.Registry.Rest;
 using Concord.Api.Native.Rest;
 using Concord.Api.Native.Rollouts;
@@ -58,6 +59,7 @@ public static class NativeApi
         AuditRest.Map(v1);
         RegistryRest.Map(v1);
         ConfigsRest.Map(v1);
+        OfrepRest.Map(v1);
         SecretsRest.Map(v1);
         ApprovalsRest.Map(v1);
         WebhooksRest.Map(v1);

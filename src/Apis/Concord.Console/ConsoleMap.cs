@@ -5,6 +5,7 @@ using Concord.WebConsole.Pages.Applications;
 using Concord.WebConsole.Pages.Auditing;
 using Concord.WebConsole.Pages.Configurations;
 using Concord.WebConsole.Pages.Documents;
+using Concord.WebConsole.Pages.FeatureFlags;
 using Concord.WebConsole.Pages.Home;
 using Concord.WebConsole.Pages.Keys;
 using Concord.WebConsole.Pages.Members;
@@ -57,6 +58,7 @@ public static class ConsoleMap
         ReleasePage.Map(pages);
         RollbackPage.Map(pages);
         RolloutsPage.Map(pages);
+        FlagsPage.Map(pages);
         ServicesPage.Map(pages);
         ServicePage.Map(pages);
         InstancePage.Map(pages);

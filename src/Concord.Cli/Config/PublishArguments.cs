@@ -4,12 +4,12 @@ using Concord.Client.Configs;
 namespace Concord.Cli.Config;
 
 /// <summary>What publish and rollback have in common.</summary>
-internal sealed class PublishArguments
+internal sealed class PublishArguments(bool needsMessage = true)
 {
     private readonly Option<string?> _message = new("--message", "-m")
     {
         HelpName = "TEXT",
-        Description = "The reason, shown in the history. Required unless --dry-run",
+        Description = "The reason, shown in the history" + (needsMessage ? ". Required unless --dry-run" : ""),
     };
 
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show what would change, write nothing" };
@@ -27,7 +27,7 @@ internal sealed class PublishArguments
         command.Validators.Add(result =>
         {
             var hasMessage = result.GetResult(_message)?.Tokens is [var text] && !string.IsNullOrWhiteSpace(text.Value);
-            if (result.GetResult(_dryRun) is null && !hasMessage)
+            if (needsMessage && result.GetResult(_dryRun) is null && !hasMessage)
             {
                 result.AddError("give a reason with --message (-m), or preview the changes with --dry-run");
             }

@@ -8,6 +8,7 @@ using Concord.Cli.Cluster;
 using Concord.Cli.Config;
 using Concord.Cli.Engines;
 using Concord.Cli.Errors;
+using Concord.Cli.FeatureFlags;
 using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
@@ -20,6 +21,7 @@ using Concord.Cli.Status;
 using Concord.Cli.Webhooks;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;
+using Concord.Client.FeatureFlags;
 using Concord.Client.Schemas;
 using Concord.Client.Secrets;
 
@@ -65,6 +67,9 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(Explanation))]
 [JsonSerializable(typeof(ConfigEvent))]
+[JsonSerializable(typeof(FlagList))]
+[JsonSerializable(typeof(FlagChangedJson))]
+[JsonSerializable(typeof(FlagResultsJson))]
 [JsonSerializable(typeof(ServiceListJson))]
 [JsonSerializable(typeof(ServiceInstancesJson))]
 [JsonSerializable(typeof(ServiceChangedJson))]

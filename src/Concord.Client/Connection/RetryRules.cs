@@ -66,6 +66,8 @@ internal static class RetryRules
         "/concord.v1.Rollouts/GetRollout",
         "/concord.v1.Rollouts/ListRollouts",
         "/concord.v1.Rollouts/GetOutcome",
+        "/concord.v1.Flags/ListFlags",
+        "/concord.v1.Flags/EvaluateFlags",
         "/concord.v1.Registry/ListServices",
         "/concord.v1.Registry/ListServiceInstances",
         "/concord.v1.Cluster/ListMembers",

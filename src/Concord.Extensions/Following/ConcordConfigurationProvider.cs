@@ -52,8 +52,9 @@ internal sealed class ConcordConfigurationProvider(
                 throw;
             }
 
-            follower.Reloading += OnReload;
+            follower.Reloading += Reload;
             Volatile.Write(ref _follower, follower);
+            ExposeFlags();
         }
     }
 
@@ -71,6 +72,21 @@ internal sealed class ConcordConfigurationProvider(
         // source. If no earlier source has the key, it must not be found: otherwise the binder would overwrite the
         // default of a property.
         return data.Values.TryGetValue(key, out value) || (data.Lists.Replaces(key) && IsInEarlierSource(key));
+    }
+
+    private void Reload()
+    {
+        ExposeFlags();
+        OnReload();
+    }
+
+    /// <summary>With CustomConfigurationMergingEnabled, Microsoft's library reads the base class's data.</summary>
+    private void ExposeFlags()
+    {
+        if (Follower is { Settings.Mapping.IsForFlags: true } follower)
+        {
+            Data = follower.Data.Values.ToDictionary(StringComparer.OrdinalIgnoreCase);
+        }
     }
 
     private bool IsInEarlierSource(string key)
@@ -146,7 +162,7 @@ internal sealed class ConcordConfigurationProvider(
                 return;
             }
 
-            _follower.Reloading -= OnReload;
+            _follower.Reloading -= Reload;
             FollowerPool.Release(_follower);
             // The settings can still be read: some programs read a configuration after it was disposed.
         }

@@ -5,6 +5,8 @@ namespace Concord.Extensions.Following;
 
 internal sealed class ConcordConfigurationSource(FollowerSettings settings) : IConfigurationSource
 {
+    public FollowerSettings Settings => settings;
+
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
         if (settings.Enabled && !SettingsResolver.IsDisabled())

@@ -113,6 +113,10 @@ internal sealed class ConfigFollower : IAsyncDisposable
     /// </summary>
     public bool ServerHasAnswered => _subscription.WaitForServerAsync(CancellationToken.None).IsCompletedSuccessfully;
 
+    /// <summary>The server says that no feature flags are published. Code often ships before its first flag.</summary>
+    public bool AwaitsFirstFlag =>
+        Settings.Mapping.IsForFlags && State.Refusal?.Code is "unknown_application" or "unknown_environment" or "unknown_configuration";
+
     /// <summary>Raised when values change, inside a <see cref="Reload"/>.</summary>
     public event Action Reloading
     {
@@ -167,7 +171,9 @@ internal sealed class ConfigFollower : IAsyncDisposable
             return;
         }
 
-        var canStart = settings.Optional || _data.Snapshot is not null;
+        // Without published flags there is no file, and that must not keep a service from starting during an outage.
+        var isOptional = settings.Optional || (Settings.Mapping.IsForFlags && State.Refusal is null);
+        var canStart = isOptional || _data.Snapshot is not null;
         var rest = settings.StartupBudget - Stopwatch.GetElapsedTime(started);
         if (
             !canStart
@@ -178,6 +184,11 @@ internal sealed class ConfigFollower : IAsyncDisposable
         )
         {
             RequireAccepted(settings);
+            return;
+        }
+
+        if (AwaitsFirstFlag)
+        {
             return;
         }
 

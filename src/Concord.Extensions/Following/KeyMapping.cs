@@ -1,4 +1,5 @@
 using Concord.Client.Subscriptions;
+using Concord.Routing;
 
 namespace Concord.Extensions.Following;
 
@@ -7,6 +8,12 @@ internal sealed record KeyMapping(string? TrimKeyPrefix, string? KeyPrefix)
 {
     /// <summary>One section per line. Empty for all. It is one text, so that equal mappings compare as equal.</summary>
     public string Sections { get; init; } = "";
+
+    /// <summary>Takes only feature flags, and gives each the id by which Microsoft's library finds it.</summary>
+    public bool IsForFlags { get; private init; }
+
+    /// <summary>The library takes the children of this section, whether they have numbers or names.</summary>
+    public static KeyMapping Flags { get; } = new(null, "feature_management:feature_flags") { IsForFlags = true };
 
     public Func<string, string?, string?>? MapValue { get; init; }
 
@@ -18,14 +25,20 @@ internal sealed record KeyMapping(string? TrimKeyPrefix, string? KeyPrefix)
     public Dictionary<string, string?> Map(SettingsSnapshot snapshot)
     {
         var mapped = new Dictionary<string, string?>(snapshot.Settings.Count, StringComparer.OrdinalIgnoreCase);
+        var flags = IsForFlags ? FlagDocuments.NamesIn(snapshot.Settings) : null;
         foreach (var (key, value) in snapshot.Settings.OrderBy(setting => setting.Key, StringComparer.Ordinal))
         {
             // A key that consists only of the trimmed prefix is left out. A key without a name stays, as in .NET's own
             // providers.
-            if (IsTaken(key) && Map(key) is var name && (name.Length > 0 || key.Length == 0))
+            if ((flags?.Contains(FlagDocuments.EntryOf(key)) ?? IsTaken(key)) && Map(key) is var name && (name.Length > 0 || key.Length == 0))
             {
                 mapped[name] = ValueOf(key, snapshot.Nulls.Contains(key) ? null : value);
             }
+        }
+
+        foreach (var flag in flags ?? [])
+        {
+            mapped[Map($"{flag}:id")] = flag;
         }
 
         return mapped;

@@ -1,5 +1,6 @@
 using Concord.Extensions;
 using Concord.Extensions.Following;
+using Concord.Routing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -25,22 +26,45 @@ public static class ConcordHostingExtensions
         where TBuilder : IHostApplicationBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var options = new ConcordConfigurationOptions();
-        configure?.Invoke(options);
-        var settings = SettingsResolver.Resolve(
-            options,
-            builder.Configuration,
-            builder.Environment.ApplicationName,
-            builder.Environment.EnvironmentName
-        );
+        var settings = Resolve(builder, configure);
         // Parts that are added later read this setting.
         if (!settings.Enabled && SettingsResolver.IsEnabled(builder.Configuration))
         {
             builder.Configuration.AddInMemoryCollection([
-                new($"{SettingsResolver.Section}:{nameof(options.Enabled)}", "false"),
+                new($"{SettingsResolver.Section}:{nameof(settings.Enabled)}", "false"),
             ]);
         }
 
+        AddSource(builder, settings);
+        return builder;
+    }
+
+    /// <summary>
+    /// Adds the feature flags of this service where Microsoft.FeatureManagement finds them. They follow releases, and
+    /// the service starts without them if none are published yet.
+    /// </summary>
+    /// <param name="configure">Default: the options of an earlier <see cref="AddConcord"/>.</param>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    public static TBuilder AddConcordFlags<TBuilder>(this TBuilder builder, Action<ConcordConfigurationOptions>? configure = null)
+        where TBuilder : IHostApplicationBuilder
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var earlier = builder.Configuration.Sources.OfType<ConcordConfigurationSource>().FirstOrDefault();
+        var settings = configure is null && earlier is not null ? earlier.Settings : Resolve(builder, configure);
+        var view = settings.View with { Names = [FlagDocuments.Name] };
+        AddSource(builder, settings with { View = view, Mapping = KeyMapping.Flags });
+        return builder;
+    }
+
+    private static FollowerSettings Resolve(IHostApplicationBuilder builder, Action<ConcordConfigurationOptions>? configure)
+    {
+        var (options, host) = (new ConcordConfigurationOptions(), builder.Environment);
+        configure?.Invoke(options);
+        return SettingsResolver.Resolve(options, builder.Configuration, host.ApplicationName, host.EnvironmentName);
+    }
+
+    private static void AddSource(IHostApplicationBuilder builder, FollowerSettings settings)
+    {
         var source = new ConcordConfigurationSource(settings with { ConfirmedByHost = true });
         if (settings.Precedence == ConcordPrecedence.OverFiles)
         {
@@ -53,7 +77,6 @@ public static class ConcordHostingExtensions
 
         builder.Services.AddConcord();
         AddClient(builder.Services, settings);
-        return builder;
     }
 
     private static void AddClient(IServiceCollection services, FollowerSettings settings)
@@ -104,14 +127,7 @@ public static class ConcordHostingExtensions
         where TBuilder : IHostApplicationBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var options = new ConcordConfigurationOptions();
-        configure?.Invoke(options);
-        var settings = SettingsResolver.Resolve(
-            options,
-            builder.Configuration,
-            builder.Environment.ApplicationName,
-            builder.Environment.EnvironmentName
-        );
+        var settings = Resolve(builder, configure);
         AddClient(builder.Services, settings);
         return builder;
     }

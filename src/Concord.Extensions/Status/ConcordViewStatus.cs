@@ -62,7 +62,7 @@ public sealed record ConcordViewStatus
                 current is not null
                 || state.Refusal?.Code is "release_pruned"
                 || state.Refusal?.Code.StartsWith("unknown_", StringComparison.Ordinal) is true,
-            Connected = state.Connected,
+            Connected = state.Connected || follower.AwaitsFirstFlag,
             Since = state.Since,
             FromFile = current is not null && !follower.ServerHasAnswered,
             Endpoint = state.Endpoint?.GetLeftPart(UriPartial.Authority),

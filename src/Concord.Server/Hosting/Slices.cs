@@ -8,6 +8,7 @@ using Concord.Api.Native;
 using Concord.Api.Native.Approvals;
 using Concord.Api.Native.Audit;
 using Concord.Api.Native.Configs;
+using Concord.Api.Native.FeatureFlags;
 using Concord.Api.Native.Identity;
 using Concord.Api.Native.Regions;
 using Concord.Api.Native.Registry;
@@ -70,6 +71,7 @@ internal static class Slices
         services.AddNativeApi();
         services.AddConfigs();
         services.AddSecrets();
+        services.AddFlags();
         services.AddRedis(options);
         services.AddIdentities();
         services.AddHostedService<MirrorKeeper>();
@@ -115,6 +117,7 @@ internal static class Slices
         routes.MapAdministration();
         routes.MapRegions();
         routes.MapSecrets();
+        routes.MapFlags();
         routes.MapEtcdApi();
         routes.MapGateway();
         routes.MapAudit();

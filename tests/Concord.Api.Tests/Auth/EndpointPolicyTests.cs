@@ -69,6 +69,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         "concord.v1.Schemas",
         "concord.v1.Rollouts",
         "concord.v1.Registry",
+        "concord.v1.Flags",
         "v3electionpb.Election",
         "v3lockpb.Lock",
     ];

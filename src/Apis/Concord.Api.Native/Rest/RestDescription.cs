@@ -48,6 +48,7 @@ internal static class RestDescription
         ["untilTime"] = "Only before this time.",
         ["afterEntry"] = "Only entries with a higher sequence number.",
         ["beforeEntry"] = "Only entries with a lower sequence number.",
+        ["flag"] = "The feature flag, such as new-checkout.",
         ["review"] = "The number of the review.",
         ["step"] = "comment, approve, reject, withdraw, publish, schedule or unschedule.",
         ["closed"] = "Also list closed reviews.",

@@ -33,6 +33,7 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
                 new ViewValidator(),
                 new HiddenReferenceValidator(),
                 new SchemaValidator(),
+                new FlagValidator(),
             ],
             Policies:
             [

@@ -1,3 +1,4 @@
+using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -43,7 +44,9 @@ internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> ma
         var secrets = ViewSecrets.Of(view);
         var opened = secrets?.Only(mayOpen).Open(state);
         RestrictedViews += secrets?.Sources.All(mayOpen) == false ? 1 : 0;
-        foreach (var (key, stored, raw) in view.Settings)
+
+        // Feature flags have a schema of their own.
+        foreach (var (key, stored, raw) in FlagSet.OtherSettings(view))
         {
             var value = opened is null
                 ? stored

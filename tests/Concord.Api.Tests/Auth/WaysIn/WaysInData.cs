@@ -257,6 +257,10 @@ internal static class WaysInData
         ["concord.v1.Schemas/PutSchema"] = ("", static _ => new PutSchemaRequest { Application = "shop" }),
         ["concord.v1.Schemas/DeleteSchema"] = ("", static _ => new DeleteSchemaRequest { Application = "shop" }),
 
+        ["concord.v1.Flags/ListFlags"] = ("rep", static _ => new ListFlagsRequest { Id = Shop }),
+        ["concord.v1.Flags/EvaluateFlags"] = ("rep", static _ => new EvaluateFlagsRequest { Id = Shop }),
+        ["concord.v1.Flags/ChangeFlag"] = ("", static _ => new ChangeFlagRequest { Id = Shop, Flag = new() { Name = "f" } }),
+
         ["concord.v1.Registry/Register"] = ("e", static caller => new RegisterRequest
         {
             Put = new()
@@ -365,6 +369,10 @@ internal static class WaysInData
         ["RegisterServiceInstance"] = ("e", "", """{"persistent":true}"""),
         ["DeregisterServiceInstance"] = ("e", "", null),
         ["RenewServiceInstance"] = ("e", "?generation=1", null),
+        ["BeginDrain"] = ("e", "", "{}"),
+        ["EndDrain"] = ("e", "", null),
+        ["EvaluateFlags"] = ("rep", "", "{}"),
+        ["EvaluateFlag"] = ("rep", "", "{}"),
         ["SetServiceInstanceState"] = ("e", "", """{"state":"warning"}"""),
         ["ConfigureService"] = ("", "", """{"panicPercent":50}"""),
         ["PrometheusTargets"] = ("grep", "", null),
@@ -383,6 +391,7 @@ internal static class WaysInData
         ["service"] = "shop",
         ["id"] = "b",
         ["zone"] = "z",
+        ["flag"] = "f",
         ["number"] = "1",
     };
 

@@ -99,6 +99,7 @@ public sealed class ServiceDirectoryTests
         var (time, room) = (new FakeTimeProvider(), new InstanceRoom(1 << 20));
         await using var followed = new FollowedService(
             Fleet.Service,
+            "",
             _registry.WatchAsync,
             new() { TimeProvider = time },
             null,
@@ -126,6 +127,7 @@ public sealed class ServiceDirectoryTests
         Assert.True(room.TrySet(Fleet.Service, 1 << 18));
         await using var followed = new FollowedService(
             Fleet.Service,
+            "",
             _registry.WatchAsync,
             new() { TimeProvider = time },
             null,

@@ -1,0 +1,62 @@
+using Concord.Api.Native.Configs;
+using Concord.Api.Native.Configs.Rpc;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.FeatureFlags;
+using Concord.Configuration.Releases;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+using Grpc.Core;
+
+namespace Concord.Api.Native.FeatureFlags;
+
+/// <summary>Flags for people, who see masks instead of secrets.</summary>
+internal sealed class FlagsService(ConfigAccess access) : Flags.FlagsBase
+{
+    public override async Task<ListFlagsResponse> ListFlags(ListFlagsRequest request, ServerCallContext context)
+    {
+        var flags = await ReadAsync(request.Id, context);
+        return new() { Flags = { flags.All.Select(Info) }, Ignored = { flags.Ignored }, Release = flags.Release };
+    }
+
+    public override async Task<EvaluateFlagsResponse> EvaluateFlags(EvaluateFlagsRequest request, ServerCallContext context)
+    {
+        var (flags, response) = (await ReadAsync(request.Id, context), new EvaluateFlagsResponse());
+        foreach (var flag in request.Flag.Length == 0 ? flags.All : [flags.Require(request.Flag)])
+        {
+            var result = await flag.EvaluateAsync(request.User, request.Groups, context.CancellationToken);
+            response.Results.Add(
+                new EvaluateFlagsResponse.Types.Result
+                {
+                    Name = flag.Name,
+                    Enabled = result.Enabled,
+                    Variant = result.Variant ?? "",
+                    Value = result.Value ?? "",
+                    Explanation = result.Explanation + (flag.HasSecrets ? " Its secrets were not read." : ""),
+                }
+            );
+        }
+
+        return response;
+    }
+
+    public override async Task<ChangeFlagResponse> ChangeFlag(ChangeFlagRequest request, ServerCallContext context)
+    {
+        var http = context.GetHttpContext();
+        var changes = new FlagChanges(access.Store(http), access.Drafts(http), access.Releases(http));
+        var (flag, isCreated, release, draft) = await changes.ApplyAsync(Path(request.Id), request, context.CancellationToken);
+        return new()
+        {
+            Flag = flag is null ? null : Info(flag),
+            Created = isCreated,
+            Release = release is null ? null : Messages.Outcome(release),
+            Draft = draft is null ? null : Messages.Draft(draft),
+        };
+    }
+
+    private static ConfigPath Path(ConfigurationId id) => FlagSet.PathOf(Requests.Path(id));
+
+    private static FlagInfo Info(Flag flag) => new(FlagSummary.Of(flag)) { Source = Messages.Id(flag.Source) };
+
+    private Task<FlagSet> ReadAsync(ConfigurationId id, ServerCallContext context) =>
+        access.Reader(context.GetHttpContext()).GetFlagsAsync(FlagSet.KeyOf(Path(id)), forService: false, context.CancellationToken);
+}

@@ -1,0 +1,55 @@
+using System.Globalization;
+using Concord.Protocol.V1;
+using Concord.WebConsole.Hosting;
+
+namespace Concord.WebConsole.Pages.FeatureFlags;
+
+/// <summary>Reads the form of a flag. The server checks the values.</summary>
+internal static class FlagForm
+{
+    public static FlagInfo Read(Visit visit)
+    {
+        var groups = Column("group").Zip(Column("group-percent"));
+        var variants = Column("variant").Zip(Column("variant-percent"), Column("variant-value"));
+        return new()
+        {
+            Name = visit.Form("name").Trim(),
+            Version = visit.Form("version"),
+            Enabled = visit.Form("enabled") == "on",
+            Description = visit.Form("description"),
+            Percent = Number(visit.Form("percent"), 100),
+            Users = { Split(visit.Form("users"), '\n') },
+            ExcludedUsers = { Split(visit.Form("excluded"), '\n') },
+            Groups = { from one in groups where one.First.Trim().Length > 0 select new FlagInfo.Types.Group { Name = one.First.Trim(), Percent = Number(one.Second, 100) } },
+            Variants = { from one in variants where one.First.Trim().Length > 0 select new FlagInfo.Types.Variant { Name = one.First.Trim(), Percent = Number(one.Second, 0), Value = one.Third } },
+            DefaultVariant = visit.Form("default").Trim(),
+        };
+
+        IEnumerable<string> Column(string name) => visit.Http.Request.Form[name].OfType<string>();
+    }
+
+    /// <summary>Only changed fields are written, so the others keep their text and what they inherit.</summary>
+    public static IEnumerable<string> ChangedFields(FlagInfo before, FlagInfo after)
+    {
+        var (users, groups) = (!before.Users.Equals(after.Users), !before.Groups.Equals(after.Groups));
+        (string Name, bool IsChanged)[] fields =
+        [
+            ("enabled", before.Enabled != after.Enabled),
+            ("description", before.Description != after.Description),
+            ("percent", before.Percent != after.Percent || users || groups),
+            ("users", users),
+            ("groups", groups),
+            ("excluded_users", !before.ExcludedUsers.Equals(after.ExcludedUsers)),
+            ("variants", !before.Variants.Equals(after.Variants)),
+            ("default_variant", before.DefaultVariant != after.DefaultVariant),
+        ];
+        return fields.Where(static one => one.IsChanged).Select(static one => one.Name);
+    }
+
+    public static string[] Split(string text, char separator) => text.Split(separator, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static double Number(string text, double whenEmpty) =>
+        text.Length == 0 ? whenEmpty
+        : double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number
+        : double.NaN;
+}

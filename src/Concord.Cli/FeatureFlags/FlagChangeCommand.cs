@@ -1,0 +1,94 @@
+using System.CommandLine;
+using Concord.Cli.Config;
+using Concord.Cli.Output;
+using Concord.Client.Configs;
+using Concord.Client.FeatureFlags;
+
+namespace Concord.Cli.FeatureFlags;
+
+/// <param name="Release">Null for a draft, and if nothing had to change.</param>
+internal sealed record FlagChangedJson(FlagDetails? Flag, bool Created, long? Release, bool Drafted, bool DryRun);
+
+/// <summary><c>flag on</c>, <c>off</c>, <c>set</c> and <c>delete</c>.</summary>
+internal sealed class FlagChangeCommand : CliCommand
+{
+    private readonly Argument<ConfigurationPath> _path = FlagCommands.Path();
+    private readonly Argument<string> _flag = new("FLAG") { Description = "The flag, such as new-checkout" };
+    private readonly FlagOptions? _definition;
+    private readonly PublishArguments _publish = new(needsMessage: false);
+    private readonly Option<bool> _draft = new("--draft") { Description = "Only save a draft, for a review or a rollout" };
+
+    public FlagChangeCommand(string verb, string description, string exampleOptions)
+        : base(verb, description)
+    {
+        Examples = [$"concord flag {verb} orders/prod new-checkout{exampleOptions}"];
+        _definition = verb is "on" or "set" ? new() : null;
+        Add(_path);
+        Add(_flag);
+        _definition?.AddTo(this);
+        _publish.AddTo(this);
+        Add(_draft);
+        Add(OutputOption.TableOrJson());
+        Validators.Add(static result =>
+        {
+            // The global --user signs in. Taken for --users, it would turn the flag on for everybody.
+            if (result.Command.Name is "on" or "set" && result.GetResult("--user")?.Tokens is [var user] && !user.Value.Contains(':', StringComparison.Ordinal))
+            {
+                result.AddError("--user signs you in; the audience is --users. To sign in here, set CONCORD_USER");
+            }
+        });
+    }
+
+    public override IReadOnlyList<string> Examples { get; }
+
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var (path, options) = (call.Get(_path), _publish.Options(call));
+        var change = new FlagChange(call.Get(_flag))
+        {
+            Author = options.Author,
+            Message = options.Message,
+            DryRun = options.DryRun,
+            Emergency = options.Emergency,
+            Enabled = Name is "on" or "off" ? Name == "on" : null,
+            Remove = Name == "delete",
+            AsDraft = call.Get(_draft) && !options.DryRun,
+        };
+        var (flag, created, release, draft) = await call.Client.Flags.ChangeAsync(path, _definition?.ApplyTo(change, call) ?? change, stop);
+        if (draft is not null)
+        {
+            DraftReport.Warn(call, draft);
+        }
+
+        PublishReport.Warn(call, release?.Warnings ?? []);
+        if (call.WantsJson)
+        {
+            call.WriteJson(new(flag, created, release?.Release, draft is not null, options.DryRun), OutputJson.Pretty.FlagChangedJson);
+            return ExitCode.Ok;
+        }
+
+        var outcome = draft is not null ? "Draft saved"
+            : release is null ? "Nothing to change"
+            : release.DryRun ? "Dry run"
+            : $"Release {release.Release} is published";
+        var state = flag is null ? "deleted"
+            : flag.Enabled ? $"on for {flag.Audience}"
+            : $"off (audience: {flag.Audience})";
+        call.Screen.Line(
+            $"{outcome}: {(created ? "the new flag " : "")}",
+            Ink.Strong(Visible.Of(flag?.Name ?? change.Name)),
+            $" {(draft is not null || release is { DryRun: true } ? "would be" : "is")} {Visible.Of(state)}",
+            change.Remove && flag is not null ? $", as inherited from {flag.Source}." : "."
+        );
+        if (release is { DryRun: true })
+        {
+            ChangeList.Write(call.Screen, release.Diff);
+        }
+        else if (draft is not null)
+        {
+            call.Screen.Hint($"Publish it, or ask for a review:  concord review request {draft.Path} -m 'why'");
+        }
+
+        return ExitCode.Ok;
+    }
+}

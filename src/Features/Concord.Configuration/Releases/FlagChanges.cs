@@ -1,0 +1,142 @@
+using Concord.Configuration.Drafts;
+using Concord.Configuration.FeatureFlags;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>The result of a change. It has neither a release nor a draft if nothing had to change.</summary>
+/// <param name="Flag">Null if the flag no longer exists.</param>
+public sealed record FlagOutcome(Flag? Flag, bool IsCreated, ReleaseOutcome? Release = null, StoredDraft? Draft = null);
+
+/// <summary>
+/// Changes one flag. Its release starts from the published document, so switching a flag off neither publishes the
+/// drafts of others nor waits for them.
+/// </summary>
+public sealed class FlagChanges(ConfigStore store, ConfigDrafts drafts, ConfigReleases releases)
+{
+    private const int NameCharacters = 128;
+
+    public Task<FlagOutcome> ApplyAsync(ConfigPath path, ChangeFlagRequest request, CancellationToken cancellation) =>
+        request.Flag is not { Name.Length: > 0 and <= NameCharacters }
+            ? throw Refusal.Invalid("The flag has no usable name.", "flag.name", $"Use 1 to {NameCharacters} characters.")
+        : request.Draft ? DraftAsync(path, request, cancellation)
+        : PublishAsync(path, request, cancellation);
+
+    private async Task<FlagOutcome> PublishAsync(ConfigPath path, ChangeFlagRequest request, CancellationToken cancellation)
+    {
+        FlagOutcome? outcome = null;
+        var message = string.IsNullOrWhiteSpace(request.Message) ? Describe(request) : request.Message;
+        try
+        {
+            var release = await releases.ReleaseAsync(
+                (state, _, actor) => Plan(state, state.Spelled(path), actor),
+                [new(path.Application, path.Environment, path.Name, path.Selector, null)],
+                new(request.Author, message, request.DryRun) { Emergency = request.Emergency, WithPreview = request.DryRun },
+                cancellation
+            );
+            return outcome! with { Release = release };
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.NothingToPublish)
+        {
+            return outcome!;
+        }
+        catch (ConfigException e) when (e.Error.Code is ConfigErrorCode.ReviewRequired or ConfigErrorCode.RolloutRequired)
+        {
+            throw new ConfigException(e.Error with { Remedy = $"Save the change as a draft (--draft). {e.Error.Remedy}" }, e);
+        }
+
+        ChangeSet Plan(ConfigState state, ConfigPath spelled, Actor actor)
+        {
+            var before = Published(state, spelled);
+            drafts.CheckEnvironmentLimit(state, spelled);
+            (var after, outcome) = Edit(state, spelled, before, request);
+            return after == before
+                ? throw NothingToPublish.Error("The flag is unchanged.", "")
+                : new(actor, ChangeKind.Publish, [new(spelled, state.Head(spelled)?.Release ?? 0, before, after)]);
+        }
+    }
+
+    private async Task<FlagOutcome> DraftAsync(ConfigPath path, ChangeFlagRequest request, CancellationToken cancellation)
+    {
+        var (document, outcome, read) = await store.ReadAsync(state => Plan(state, state.Spelled(path)), cancellation);
+        return document is null
+            ? outcome
+            : outcome with { Draft = await drafts.PutAsync(path, document, request.Author, cancellation, $"{read}", isTried: request.DryRun) };
+
+        (ConfigDocument?, FlagOutcome, ConfigETag) Plan(ConfigState state, ConfigPath spelled)
+        {
+            var published = Published(state, spelled);
+            state.Rights.RequireReadDraft(spelled);
+            var draft = state.Draft(spelled);
+            var rebased = draft is null ? null : DraftRebase.Of(state, draft) is { Collisions.Count: 0, Document: { } renewed } ? renewed
+                : throw Refusal.Of(
+                    ConfigErrorCode.Conflict,
+                    $"The draft of {spelled} deletes it, or collides with a newer release.",
+                    $"Resolve that first, or start again after 'concord config discard {spelled}'."
+                );
+            var (after, edited) = Edit(state, spelled, rebased ?? published, request);
+            return (draft is null && after == published ? null : after, edited, ConfigETag.Of(state.Head(spelled), draft));
+        }
+    }
+
+    private static ConfigDocument? Published(ConfigState state, ConfigPath path)
+    {
+        state.Rights.RequireEdit(path);
+        state.Rights.RequireRead(path);
+        return state.Head(path) is { } head ? state.Document(head) : null;
+    }
+
+    private static (ConfigDocument? Document, FlagOutcome Outcome) Edit(ConfigState state, ConfigPath path, ConfigDocument? document, ChangeFlagRequest request)
+    {
+        var name = request.Flag.Name;
+        var published = ResolvedView.Of(state, FlagSet.KeyOf(path));
+        published.Access.Require(state.Rights);
+        if (request.IfVersion.Length > 0 && request.IfVersion != FlagSummary.Of(FlagSet.Of(published).Require(name)).Version)
+        {
+            throw Refusal.Of(ConfigErrorCode.Conflict, $"Somebody has changed the flag '{name}' since you read it.", "Read it again, and repeat your change.");
+        }
+
+        var view = request.Draft ? ViewOf(document) : published;
+        var before = request is { Create: true, Remove: false } ? FlagSet.Of(view).Find(name) : FlagSet.Of(view).Require(name);
+        name = before?.Name ?? NewName(name, FlagSet.Of(view));
+        if (request.Remove)
+        {
+            var own = document?.Parse(path.Name).At(name)
+                ?? throw Refusal.Invalid($"'{name}' is inherited from {before!.Source}.", "flag", "Delete it there, or turn it off here.");
+            document = FlagWriter.Remove(document!, own, state.Checkpoint);
+        }
+        else
+        {
+            var present = before is null ? null : view.Tree.At(name)!.Copy(name, static (_, value) => value);
+            foreach (var part in new FlagEdit(present, request.Flag, request.Fields).Writes())
+            {
+                document = FlagWriter.Put(document ?? new(ConfigFormat.Json, ""), name, part, state.Checkpoint);
+            }
+        }
+
+        // An invalid flag can always be switched off.
+        var after = FlagSet.Of(ViewOf(document)).Find(name);
+        return after is { Problem: { } problem, HasSecrets: false } && (after.IsEnabled || before?.Problem is null)
+            ? throw Refusal.Invalid($"The flag '{name}' would be invalid: {problem}", "flag", "Correct the change, or the document.")
+            : (document, new(after, IsCreated: before is null));
+
+        ResolvedView ViewOf(ConfigDocument? planned) => ResolvedView.Of(state.With([new(path, planned)]), FlagSet.KeyOf(path));
+    }
+
+    /// <summary>OFREP's clients put the name into a path, some of them without escaping it.</summary>
+    private static string NewName(string name, FlagSet flags) =>
+        flags.Ignored.Contains(name, KeyText.Identity)
+            ? throw Refusal.Invalid($"'{name}' is an ordinary setting, not a flag.", "flag.name", "Choose another name, or change it with 'concord config put'.")
+        : char.IsLetter(name[0]) && name.All(static c => char.IsLetterOrDigit(c) || c is '.' or '_' or '-') ? name
+        : throw Refusal.Invalid($"'{ConfigNames.Shorten(name)}' cannot name a flag.", "flag.name", "Use letters, digits, '.', '_' and '-', beginning with a letter.");
+
+    private static string Describe(ChangeFlagRequest request) =>
+        request.Remove ? $"Delete the flag {request.Flag.Name}"
+        : request.Fields.Contains("enabled") ? $"Turn the flag {request.Flag.Name} {(request.Flag.Enabled ? "on" : "off")}"
+        : $"Set the flag {request.Flag.Name}";
+}

@@ -1,0 +1,59 @@
+using Concord.Configuration.FeatureFlags;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Concord.Routing;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>
+/// A release must not break a flag, because Microsoft's library would throw in every request that asks for it. An entry
+/// without its id may be an ordinary setting that only looks like a flag, so it gets a warning.
+/// </summary>
+public sealed class FlagValidator : IChangeValidator
+{
+    public void Validate(ChangeContext context)
+    {
+        if (context.Change.Paths.All(static path => path.Name != FlagDocuments.Name))
+        {
+            return;
+        }
+
+        var keys =
+            from scope in ReachedViews.ScopesOf(context)
+            let plain = new ViewKey(scope.Application, scope.Environment, [FlagDocuments.Name], Labels.Empty)
+            from labels in ViewLayers.Of(context.After, plain).Selectors.Distinct().Prepend(Labels.Empty)
+            select plain.With(labels);
+        foreach (var key in keys.Where(key => ReachedViews.IsReached(context, key)))
+        {
+            context.Before.Checkpoint();
+            Check(context, context.ViewAfter(key));
+        }
+    }
+
+    private static void Check(ChangeContext context, ResolvedView view)
+    {
+        FlagSet? before = null;
+        foreach (var flag in FlagSet.Of(view).All.Where(static one => one is { Problem: not null, HasSecrets: false }))
+        {
+            before ??= FlagSet.Of(ResolvedView.Of(context.Baseline, view.Key));
+            if (before.Find(flag.Name)?.Problem is not null)
+            {
+                continue;
+            }
+
+            var message = context.Visibility.MaySeeAll(view)
+                ? $"'{flag.Name}' in {flag.Source} is not a valid feature flag: {flag.Problem}"
+                : "A feature flag becomes invalid in a view that you may not read.";
+            if (flag.IsDeclared && context.Change.Kind == ChangeKind.Publish)
+            {
+                throw Refusal.Invalid(message, "targets", "Correct it. Flags follow Microsoft's schema 2.0.");
+            }
+
+            if (context.Warnings.Count < ConfigLimits.ProblemsListed && !context.Warnings.Contains(message))
+            {
+                context.Warn(message);
+            }
+        }
+    }
+}
