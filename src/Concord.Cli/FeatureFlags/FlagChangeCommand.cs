@@ -29,14 +29,6 @@ internal sealed class FlagChangeCommand : CliCommand
         _publish.AddTo(this);
         Add(_draft);
         Add(OutputOption.TableOrJson());
-        Validators.Add(static result =>
-        {
-            // The global --user signs in. Taken for --users, it would turn the flag on for everybody.
-            if (result.Command.Name is "on" or "set" && result.GetResult("--user")?.Tokens is [var user] && !user.Value.Contains(':', StringComparison.Ordinal))
-            {
-                result.AddError("--user signs you in; the audience is --users. To sign in here, set CONCORD_USER");
-            }
-        });
     }
 
     public override IReadOnlyList<string> Examples { get; }

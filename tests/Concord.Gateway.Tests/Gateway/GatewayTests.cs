@@ -57,6 +57,25 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
+    public async Task Requests_stay_in_the_environment_of_the_gateway()
+    {
+        await using var own = await TestBackend.StartAsync("own");
+        await using var other = await TestBackend.StartAsync("other");
+        await using var gateway = await TestGateway.StartAsync(server, "scoped");
+        foreach (var (name, url) in new[] { (gateway.Environment, own.Url), ("dev", other.Url) })
+        {
+            await gateway.Client.Registry.RegisterPersistentAsync(new() { Service = "scoped", Id = name, Environment = name, Endpoints = [new("http", url.Host, url.Port)] }, null, Patience);
+        }
+
+        await gateway.RouteAsync("routes: { all: { service: scoped, match: { path: /x } } }");
+
+        for (var i = 0; i < 20; i++)
+        {
+            Assert.Matches("^own ", await gateway.Http.GetStringAsync("/x", Patience));
+        }
+    }
+
+    [Fact]
     public async Task A_request_in_flight_keeps_its_route_when_the_routes_change()
     {
         var release = new TaskCompletionSource();

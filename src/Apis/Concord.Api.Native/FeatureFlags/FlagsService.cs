@@ -42,7 +42,7 @@ internal sealed class FlagsService(ConfigAccess access) : Flags.FlagsBase
     public override async Task<ChangeFlagResponse> ChangeFlag(ChangeFlagRequest request, ServerCallContext context)
     {
         var http = context.GetHttpContext();
-        var changes = new FlagChanges(access.Store(http), access.Drafts(http), access.Releases(http));
+        var changes = new FlagChanges(access.Drafts(http), access.Releases(http));
         var (flag, isCreated, release, draft) = await changes.ApplyAsync(Path(request.Id), request, context.CancellationToken);
         return new()
         {

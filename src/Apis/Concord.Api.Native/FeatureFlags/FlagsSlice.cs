@@ -19,5 +19,5 @@ public static class FlagsSlice
                 "ListFlags" or "EvaluateFlags" => EndpointPolicy.User with { Work = WorkClass.ConfigRead, IsReadOnly = true },
                 "ChangeFlag" => EndpointPolicy.User with { Work = WorkClass.ConfigEdit },
                 _ => null,
-            });
+            }, unknown: EndpointPolicy.User);
 }

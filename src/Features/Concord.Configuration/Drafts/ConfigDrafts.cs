@@ -155,6 +155,23 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         return wasDrafted;
     }
 
+    /// <summary>Replaces the draft by what a function makes of it. That must not touch secrets.</summary>
+    internal Task<StoredDraft> RewriteAsync(ConfigPath path, Func<ConfigState, ConfigDocument?, ConfigDocument> rewrite, string author, bool isTried, CancellationToken cancellation) =>
+        WriteAsync(
+            path,
+            author,
+            wasAsked: true,
+            marks: null,
+            (state, writer, _) =>
+            {
+                state.Rights.RequireReadDraft(writer.Path);
+                return writer.Edit(start => rewrite(state, start), [], match: null);
+            },
+            cancellation,
+            isTried,
+            keys: []
+        );
+
     private static Update<bool> Discard(ConfigState state, ConfigPath path, string? match)
     {
         state.Rights.RequireEdit(path);

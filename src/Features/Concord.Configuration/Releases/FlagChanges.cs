@@ -17,7 +17,7 @@ public sealed record FlagOutcome(Flag? Flag, bool IsCreated, ReleaseOutcome? Rel
 /// Changes one flag. Its release starts from the published document, so switching a flag off neither publishes the
 /// drafts of others nor waits for them.
 /// </summary>
-public sealed class FlagChanges(ConfigStore store, ConfigDrafts drafts, ConfigReleases releases)
+public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
 {
     private const int NameCharacters = 128;
 
@@ -52,43 +52,28 @@ public sealed class FlagChanges(ConfigStore store, ConfigDrafts drafts, ConfigRe
 
         ChangeSet Plan(ConfigState state, ConfigPath spelled, Actor actor)
         {
-            var before = Published(state, spelled);
-            drafts.CheckEnvironmentLimit(state, spelled);
+            state.Rights.RequireEdit(spelled);
+            ConfigDrafts.CheckEnvironmentLimit(state, spelled, drafts.EnvironmentsMax);
+            var head = state.Head(spelled);
+            var before = head is null ? null : state.Document(head);
             (var after, outcome) = Edit(state, spelled, before, request);
             return after == before
                 ? throw NothingToPublish.Error("The flag is unchanged.", "")
-                : new(actor, ChangeKind.Publish, [new(spelled, state.Head(spelled)?.Release ?? 0, before, after)]);
+                : new(actor, ChangeKind.Publish, [new(spelled, head?.Release ?? 0, before, after)]);
         }
     }
 
     private async Task<FlagOutcome> DraftAsync(ConfigPath path, ChangeFlagRequest request, CancellationToken cancellation)
     {
-        var (document, outcome, read) = await store.ReadAsync(state => Plan(state, state.Spelled(path)), cancellation);
-        return document is null
-            ? outcome
-            : outcome with { Draft = await drafts.PutAsync(path, document, request.Author, cancellation, $"{read}", isTried: request.DryRun) };
+        FlagOutcome? outcome = null;
+        var draft = await drafts.RewriteAsync(path, Rewrite, request.Author, request.DryRun, cancellation);
+        return outcome! with { Draft = draft };
 
-        (ConfigDocument?, FlagOutcome, ConfigETag) Plan(ConfigState state, ConfigPath spelled)
+        ConfigDocument Rewrite(ConfigState state, ConfigDocument? start)
         {
-            var published = Published(state, spelled);
-            state.Rights.RequireReadDraft(spelled);
-            var draft = state.Draft(spelled);
-            var rebased = draft is null ? null : DraftRebase.Of(state, draft) is { Collisions.Count: 0, Document: { } renewed } ? renewed
-                : throw Refusal.Of(
-                    ConfigErrorCode.Conflict,
-                    $"The draft of {spelled} deletes it, or collides with a newer release.",
-                    $"Resolve that first, or start again after 'concord config discard {spelled}'."
-                );
-            var (after, edited) = Edit(state, spelled, rebased ?? published, request);
-            return (draft is null && after == published ? null : after, edited, ConfigETag.Of(state.Head(spelled), draft));
+            (var document, outcome) = Edit(state, state.Spelled(path), start, request);
+            return document ?? throw NothingToPublish.Error("The change sets nothing.", "Name a field to set.");
         }
-    }
-
-    private static ConfigDocument? Published(ConfigState state, ConfigPath path)
-    {
-        state.Rights.RequireEdit(path);
-        state.Rights.RequireRead(path);
-        return state.Head(path) is { } head ? state.Document(head) : null;
     }
 
     private static (ConfigDocument? Document, FlagOutcome Outcome) Edit(ConfigState state, ConfigPath path, ConfigDocument? document, ChangeFlagRequest request)

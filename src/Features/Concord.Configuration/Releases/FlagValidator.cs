@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
@@ -14,11 +15,15 @@ public sealed class FlagValidator : IChangeValidator
 {
     public void Validate(ChangeContext context)
     {
-        if (context.Change.Paths.All(static path => path.Name != FlagDocuments.Name))
+        // The library needs reflection, which the native command line lacks for its check without a server.
+        if (RuntimeFeature.IsDynamicCodeSupported && context.Change.Paths.Any(static path => path.Name == FlagDocuments.Name))
         {
-            return;
+            CheckViews(context);
         }
+    }
 
+    private static void CheckViews(ChangeContext context)
+    {
         var keys =
             from scope in ReachedViews.ScopesOf(context)
             let plain = new ViewKey(scope.Application, scope.Environment, [FlagDocuments.Name], Labels.Empty)
