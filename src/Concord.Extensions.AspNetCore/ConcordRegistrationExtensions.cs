@@ -48,7 +48,10 @@ public static class ConcordRegistrationExtensions
         builder.Services.AddHealthChecks();
         builder.Services.AddHostedService(provider => new RegistrationService(
             provider.GetRequiredService<ConcordClient>(),
-            settings with { Environment = settings.Environment ?? provider.GetConcordEnvironment() },
+            settings with
+            {
+                Environment = settings.Environment ?? provider.GetConcordEnvironment(),
+            },
             provider.GetService<IServer>(),
             provider.GetService<IOptions<KestrelServerOptions>>()?.Value,
             provider.GetRequiredService<HealthCheckService>(),

@@ -52,7 +52,13 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
         await AccessibilityTests.CheckAsync(page, "flags");
 
         // Where a policy applies, the switch leads to a draft.
-        await new Tests.Cli.CliStart { Endpoint = console.Address }.RunAsync("policy", "set", "orders/prod", "--strategy", "quick");
+        await new Tests.Cli.CliStart { Endpoint = console.Address }.RunAsync(
+            "policy",
+            "set",
+            "orders/prod",
+            "--strategy",
+            "quick"
+        );
         await toggle.ClickAsync();
         await PressAsync(page, "Save as draft");
         await Expect(page.Locator("main")).ToContainTextAsync("new-checkout:enabled");
@@ -65,7 +71,16 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
         await using var client = new ConcordClient(console.Address);
         foreach (var name in (string[])["dev", "prod"])
         {
-            await client.Registry.RegisterPersistentAsync(new() { Service = "shop", Id = $"{name}-1", Environment = name }, null, Stop);
+            await client.Registry.RegisterPersistentAsync(
+                new()
+                {
+                    Service = "shop",
+                    Id = $"{name}-1",
+                    Environment = name,
+                },
+                null,
+                Stop
+            );
         }
 
         var page = await console.Chromium.OpenAsync(console.Address);
@@ -84,5 +99,6 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
         await Expect(page.Locator("#state")).ToContainTextAsync("passing");
     }
 
-    private static Task PressAsync(IPage page, string name) => page.GetByRole(AriaRole.Button, new() { Name = name }).ClickAsync();
+    private static Task PressAsync(IPage page, string name) =>
+        page.GetByRole(AriaRole.Button, new() { Name = name }).ClickAsync();
 }

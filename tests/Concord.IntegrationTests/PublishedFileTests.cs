@@ -113,7 +113,18 @@ public sealed partial class PublishedFileTests
         Assert.Contains("url must have the format uri", output, StringComparison.Ordinal);
 
         // Microsoft's library binds the audience of a flag by reflection.
-        await nobody.Flags.ChangeAsync(new("typed", "prod"), new("f") { Author = "ann", Create = true, Enabled = true, Groups = [new("beta", 100)], Variants = [new("a", 100, "7")] }, stop);
+        await nobody.Flags.ChangeAsync(
+            new("typed", "prod"),
+            new("f")
+            {
+                Author = "ann",
+                Create = true,
+                Enabled = true,
+                Groups = [new("beta", 100)],
+                Variants = [new("a", 100, "7")],
+            },
+            stop
+        );
         using var context = new StringContent("""{"context": {"targetingKey": "ann", "groups": ["beta"]}}""");
         using var flags = await http.PostAsync("/v1/apps/typed/prod/ofrep/v1/evaluate/flags", context, stop);
         Assert.Matches("\"value\":7,.*\"enabled\":true", await flags.Content.ReadAsStringAsync(stop));

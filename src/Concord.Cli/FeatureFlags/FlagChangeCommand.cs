@@ -16,7 +16,10 @@ internal sealed class FlagChangeCommand : CliCommand
     private readonly Argument<string> _flag = new("FLAG") { Description = "The flag, such as new-checkout" };
     private readonly FlagOptions? _definition;
     private readonly PublishArguments _publish = new(needsMessage: false);
-    private readonly Option<bool> _draft = new("--draft") { Description = "Only save a draft, for a review or a rollout" };
+    private readonly Option<bool> _draft = new("--draft")
+    {
+        Description = "Only save a draft, for a review or a rollout",
+    };
 
     public FlagChangeCommand(string verb, string description, string exampleOptions)
         : base(verb, description)
@@ -46,7 +49,11 @@ internal sealed class FlagChangeCommand : CliCommand
             Remove = Name == "delete",
             AsDraft = call.Get(_draft) && !options.DryRun,
         };
-        var (flag, created, release, draft) = await call.Client.Flags.ChangeAsync(path, _definition?.ApplyTo(change, call) ?? change, stop);
+        var (flag, created, release, draft) = await call.Client.Flags.ChangeAsync(
+            path,
+            _definition?.ApplyTo(change, call) ?? change,
+            stop
+        );
         if (draft is not null)
         {
             DraftReport.Warn(call, draft);
@@ -55,15 +62,20 @@ internal sealed class FlagChangeCommand : CliCommand
         PublishReport.Warn(call, release?.Warnings ?? []);
         if (call.WantsJson)
         {
-            call.WriteJson(new(flag, created, release?.Release, draft is not null, options.DryRun), OutputJson.Pretty.FlagChangedJson);
+            call.WriteJson(
+                new(flag, created, release?.Release, draft is not null, options.DryRun),
+                OutputJson.Pretty.FlagChangedJson
+            );
             return ExitCode.Ok;
         }
 
-        var outcome = draft is not null ? "Draft saved"
+        var outcome =
+            draft is not null ? "Draft saved"
             : release is null ? "Nothing to change"
             : release.DryRun ? "Dry run"
             : $"Release {release.Release} is published";
-        var state = flag is null ? "deleted"
+        var state =
+            flag is null ? "deleted"
             : flag.Enabled ? $"on for {flag.Audience}"
             : $"off (audience: {flag.Audience})";
         call.Screen.Line(

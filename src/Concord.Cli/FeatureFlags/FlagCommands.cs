@@ -13,9 +13,21 @@ internal static class FlagCommands
             "flag",
             "Feature flags: turn them on for everybody, for a percentage, or for some users.",
             new FlagListCommand(),
-            new FlagChangeCommand("on", "Turn a flag on for its audience, and publish that. Creates a new flag.", " --percent 10"),
-            new FlagChangeCommand("off", "Turn a flag off for everybody, and publish that. It keeps its audience.", " -m 'Errors at payment'"),
-            new FlagChangeCommand("set", "Publish a flag's audience or variants. A new flag is off.", " --users ann,bob --groups staff,beta=50"),
+            new FlagChangeCommand(
+                "on",
+                "Turn a flag on for its audience, and publish that. Creates a new flag.",
+                " --percent 10"
+            ),
+            new FlagChangeCommand(
+                "off",
+                "Turn a flag off for everybody, and publish that. It keeps its audience.",
+                " -m 'Errors at payment'"
+            ),
+            new FlagChangeCommand(
+                "set",
+                "Publish a flag's audience or variants. A new flag is off.",
+                " --users ann,bob --groups staff,beta=50"
+            ),
             new FlagEvalCommand(),
             new FlagChangeCommand("delete", "Delete a flag, and publish that.", "")
         );
@@ -27,7 +39,10 @@ internal static class FlagCommands
             CustomParser = result =>
             {
                 var text = result.Tokens.Single().Value;
-                if (ConfigurationPath.TryParse(text, out var path, out var problem) && path.Name is ConfigurationPath.DefaultName or FlagDocuments.Name)
+                if (
+                    ConfigurationPath.TryParse(text, out var path, out var problem)
+                    && path.Name is ConfigurationPath.DefaultName or FlagDocuments.Name
+                )
                 {
                     return new(path.Application, path.Environment, FlagDocuments.Name, path.Labels);
                 }
@@ -39,7 +54,11 @@ internal static class FlagCommands
 
     /// <summary>The items of an option that takes commas and may be repeated.</summary>
     public static string[] Items(ArgumentResult result) =>
-        [.. result.Tokens.SelectMany(static token => token.Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))];
+        [
+            .. result.Tokens.SelectMany(static token =>
+                token.Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            ),
+        ];
 
     public static Ink State(bool isOn) => isOn ? new("on", Palette.Added) : Ink.Dim("off");
 }

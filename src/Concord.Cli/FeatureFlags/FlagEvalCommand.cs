@@ -12,9 +12,23 @@ internal sealed record FlagResultsJson(IReadOnlyList<FlagResultJson> Flags);
 internal sealed class FlagEvalCommand : CliCommand
 {
     private readonly Argument<ConfigurationPath> _path = FlagCommands.Path();
-    private readonly Argument<string?> _flag = new("FLAG") { Description = "Default: all flags", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Option<string> _user = new("--for") { HelpName = "USER", Description = "The user of your application", Required = true };
-    private readonly Option<string[]> _groups = new("--groups") { HelpName = "GROUP,…", Description = "The groups of that user", CustomParser = FlagCommands.Items };
+    private readonly Argument<string?> _flag = new("FLAG")
+    {
+        Description = "Default: all flags",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+    private readonly Option<string> _user = new("--for")
+    {
+        HelpName = "USER",
+        Description = "The user of your application",
+        Required = true,
+    };
+    private readonly Option<string[]> _groups = new("--groups")
+    {
+        HelpName = "GROUP,…",
+        Description = "The groups of that user",
+        CustomParser = FlagCommands.Items,
+    };
 
     public FlagEvalCommand()
         : base("eval", "Show what a user gets, and why. The exit code is 1 if a flag cannot be evaluated.")
@@ -26,14 +40,27 @@ internal sealed class FlagEvalCommand : CliCommand
         Add(OutputOption.TableOrJson());
     }
 
-    public override IReadOnlyList<string> Examples { get; } = ["concord flag eval orders/prod new-checkout --for ann --groups beta"];
+    public override IReadOnlyList<string> Examples { get; } =
+    ["concord flag eval orders/prod new-checkout --for ann --groups beta"];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var results = await call.Client.Flags.EvaluateAsync(call.Get(_path), call.GetOptional(_flag) ?? "", call.Get(_user)!, call.Get(_groups) ?? [], stop);
+        var results = await call.Client.Flags.EvaluateAsync(
+            call.Get(_path),
+            call.GetOptional(_flag) ?? "",
+            call.Get(_user)!,
+            call.Get(_groups) ?? [],
+            stop
+        );
         if (call.WantsJson)
         {
-            var flags = results.Select(static one => new FlagResultJson(one.Name, one.Enabled, one.Variant, JsonNode.Parse(one.Value ?? "null"), one.Explanation));
+            var flags = results.Select(static one => new FlagResultJson(
+                one.Name,
+                one.Enabled,
+                one.Variant,
+                JsonNode.Parse(one.Value ?? "null"),
+                one.Explanation
+            ));
             call.WriteJson(new([.. flags]), OutputJson.Pretty.FlagResultsJson);
         }
         else if (results.Count == 0)
@@ -46,7 +73,12 @@ internal sealed class FlagEvalCommand : CliCommand
             foreach (var one in results)
             {
                 var state = one.Value is null ? new("error", Palette.Problem) : FlagCommands.State(one.Enabled);
-                table.Row(Ink.Strong(Visible.Of(one.Name)), state, Visible.Of(one.Value ?? ""), Visible.Of(one.Explanation));
+                table.Row(
+                    Ink.Strong(Visible.Of(one.Name)),
+                    state,
+                    Visible.Of(one.Value ?? ""),
+                    Visible.Of(one.Explanation)
+                );
             }
 
             call.Screen.Table(table);

@@ -30,11 +30,23 @@ internal sealed class FlagListCommand : CliCommand
             return ExitCode.Ok;
         }
 
-        var table = new TableView(new("FLAG"), new("STATE"), new("AUDIENCE"), new("VARIANTS"), new("DESCRIPTION", Dispensable: true));
+        var table = new TableView(
+            new("FLAG"),
+            new("STATE"),
+            new("AUDIENCE"),
+            new("VARIANTS"),
+            new("DESCRIPTION", Dispensable: true)
+        );
         foreach (var flag in list.Flags)
         {
             var variants = string.Join(", ", flag.Variants.Select(static one => $"{one.Name} {one.Percent} %"));
-            table.Row(Ink.Strong(Visible.Of(flag.Name)), FlagCommands.State(flag.Enabled), Visible.Of(flag.Audience), Visible.Of(variants), Visible.Of(flag.Description));
+            table.Row(
+                Ink.Strong(Visible.Of(flag.Name)),
+                FlagCommands.State(flag.Enabled),
+                Visible.Of(flag.Audience),
+                Visible.Of(variants),
+                Visible.Of(flag.Description)
+            );
         }
 
         if (table.Count > 0)
@@ -47,7 +59,12 @@ internal sealed class FlagListCommand : CliCommand
             call.Screen.Hint($"Create one: concord flag on {path.Application}/{path.Environment} NAME --percent 10");
         }
 
-        PublishReport.Warn(call, from one in list.Flags where one.Problem is not null select $"{one.Name}: {one.Problem}");
+        PublishReport.Warn(
+            call,
+            from one in list.Flags
+            where one.Problem is not null
+            select $"{one.Name}: {one.Problem}"
+        );
         if (list.Ignored.Count > 0)
         {
             call.ErrorScreen.Line(

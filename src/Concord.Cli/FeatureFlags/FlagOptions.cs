@@ -26,15 +26,29 @@ internal sealed class FlagOptions
         Description = "Groups that get it, wholly or in part",
         CustomParser = static result => [.. FlagCommands.Items(result).Select(item => Group(result, item))],
     };
-    private readonly Option<string[]> _excluded = new("--exclude") { HelpName = "USER,…", Description = "Users who never get it", CustomParser = FlagCommands.Items };
+    private readonly Option<string[]> _excluded = new("--exclude")
+    {
+        HelpName = "USER,…",
+        Description = "Users who never get it",
+        CustomParser = FlagCommands.Items,
+    };
     private readonly Option<FlagVariant[]> _variants = new("--variant")
     {
         HelpName = "NAME=PERCENT[:VALUE]",
         Description = "A variant with its share and its value in JSON or as text; give all of them, or ''",
-        CustomParser = static result => [.. result.Tokens.Where(static one => one.Value.Length > 0).Select(one => Variant(result, one.Value))],
+        CustomParser = static result =>
+            [.. result.Tokens.Where(static one => one.Value.Length > 0).Select(one => Variant(result, one.Value))],
     };
-    private readonly Option<string?> _default = new("--default-variant") { HelpName = "NAME", Description = "The variant of everybody else. Default: the first" };
-    private readonly Option<string?> _description = new("--description") { HelpName = "TEXT", Description = "What the flag is for" };
+    private readonly Option<string?> _default = new("--default-variant")
+    {
+        HelpName = "NAME",
+        Description = "The variant of everybody else. Default: the first",
+    };
+    private readonly Option<string?> _description = new("--description")
+    {
+        HelpName = "TEXT",
+        Description = "What the flag is for",
+    };
 
     public void AddTo(Command command) =>
         Array.ForEach<Option>([_percent, _users, _groups, _excluded, _variants, _default, _description], command.Add);
@@ -72,7 +86,14 @@ internal sealed class FlagOptions
 
     private static double Percent(ArgumentResult result, string text)
     {
-        if (!double.TryParse(text.TrimEnd('%'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent) || percent is not (>= 0 and <= 100))
+        if (
+            !double.TryParse(
+                text.TrimEnd('%'),
+                NumberStyles.AllowDecimalPoint,
+                CultureInfo.InvariantCulture,
+                out var percent
+            ) || percent is not (>= 0 and <= 100)
+        )
         {
             result.AddError($"'{text}' is not a percentage: write 0 to 100, such as 10 or 0.5%");
         }

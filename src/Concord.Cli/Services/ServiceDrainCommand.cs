@@ -20,7 +20,8 @@ internal sealed class ServiceDrainCommand : CliCommand
         Add(OutputOption.TableOrJson());
     }
 
-    public override IReadOnlyList<string> Examples { get; } = ["concord service drain printer p1 --reason 'new drum'", "concord service drain printer p1 --off"];
+    public override IReadOnlyList<string> Examples { get; } =
+    ["concord service drain printer p1 --reason 'new drum'", "concord service drain printer p1 --off"];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {

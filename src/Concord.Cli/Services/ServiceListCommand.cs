@@ -54,7 +54,7 @@ internal sealed class ServiceListCommand : CliCommand
             new("HEALTHY", Right: true),
             new("HELD", Right: true, Dispensable: true),
             .. hasEnvironments ? (Column[])[new("ENVIRONMENTS")] : [],
-            new("TAGS", Dispensable: true)
+            new("TAGS", Dispensable: true),
         ]);
         foreach (var one in services)
         {
@@ -69,7 +69,7 @@ internal sealed class ServiceListCommand : CliCommand
                 ),
                 $"{one.Held}",
                 .. hasEnvironments ? (Ink[])[Visible.Of(string.Join(' ', one.Environments))] : [],
-                Visible.Of(string.Join(' ', one.Tags))
+                Visible.Of(string.Join(' ', one.Tags)),
             ]);
         }
 

@@ -56,7 +56,7 @@ internal sealed class ServiceShowCommand : CliCommand
             new("VERSION", Dispensable: true),
             new("WEIGHT", Right: true, Dispensable: true),
             new("TAGS", Dispensable: true),
-            new("REASON", Dispensable: true)
+            new("REASON", Dispensable: true),
         ]);
         foreach (var one in view.Instances)
         {
@@ -70,7 +70,7 @@ internal sealed class ServiceShowCommand : CliCommand
                 Visible.Of(one.Version),
                 $"{one.Weight}",
                 Visible.Of(string.Join(' ', one.Tags)),
-                Visible.Of(one.Reason)
+                Visible.Of(one.Reason),
             ]);
         }
 

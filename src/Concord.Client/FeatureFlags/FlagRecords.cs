@@ -90,4 +90,9 @@ public sealed record FlagChange(string Name)
 
 /// <summary>It has neither a release nor a draft if nothing had to change.</summary>
 /// <param name="Flag">Null if the flag no longer exists.</param>
-public sealed record FlagChangeResult(FlagDetails? Flag, bool Created, PublishResult? Release, ConfigurationDraft? Draft);
+public sealed record FlagChangeResult(
+    FlagDetails? Flag,
+    bool Created,
+    PublishResult? Release,
+    ConfigurationDraft? Draft
+);

@@ -17,21 +17,50 @@ public sealed class FlagsClient
     public async Task<FlagList> ListAsync(ConfigurationPath path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(path);
-        var answer = await _flags.ListFlagsAsync(new() { Id = path.ToMessage() }, cancellationToken: cancellationToken).ResponseAsync.ConfigureAwait(false);
+        var answer = await _flags
+            .ListFlagsAsync(new() { Id = path.ToMessage() }, cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
         return new([.. answer.Flags.Select(ToRecord)], [.. answer.Ignored], answer.Release);
     }
 
     /// <param name="flag">Empty evaluates all flags.</param>
-    public async Task<IReadOnlyList<FlagEvaluation>> EvaluateAsync(ConfigurationPath path, string flag, string user, IEnumerable<string> groups, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<FlagEvaluation>> EvaluateAsync(
+        ConfigurationPath path,
+        string flag,
+        string user,
+        IEnumerable<string> groups,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(path);
-        var request = new V1.EvaluateFlagsRequest { Id = path.ToMessage(), Flag = flag, User = user, Groups = { groups } };
-        var answer = await _flags.EvaluateFlagsAsync(request, cancellationToken: cancellationToken).ResponseAsync.ConfigureAwait(false);
-        return [.. answer.Results.Select(static one => new FlagEvaluation(one.Name, one.Enabled, OrNull(one.Variant), OrNull(one.Value), one.Explanation))];
+        var request = new V1.EvaluateFlagsRequest
+        {
+            Id = path.ToMessage(),
+            Flag = flag,
+            User = user,
+            Groups = { groups },
+        };
+        var answer = await _flags
+            .EvaluateFlagsAsync(request, cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
+        return
+        [
+            .. answer.Results.Select(static one => new FlagEvaluation(
+                one.Name,
+                one.Enabled,
+                OrNull(one.Variant),
+                OrNull(one.Value),
+                one.Explanation
+            )),
+        ];
     }
 
     /// <summary>Publishes this change alone. Drafts stay as they are.</summary>
-    public async Task<FlagChangeResult> ChangeAsync(ConfigurationPath path, FlagChange change, CancellationToken cancellationToken = default)
+    public async Task<FlagChangeResult> ChangeAsync(
+        ConfigurationPath path,
+        FlagChange change,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(path);
         ArgumentNullException.ThrowIfNull(change);
@@ -59,8 +88,15 @@ public sealed class FlagsClient
             DryRun = change.DryRun,
             Emergency = change.Emergency,
         };
-        var answer = await _flags.ChangeFlagAsync(request, cancellationToken: cancellationToken).ResponseAsync.ConfigureAwait(false);
-        return new(answer.Flag is null ? null : ToRecord(answer.Flag), answer.Created, answer.Release?.ToRecord(), answer.Draft?.ToRecord());
+        var answer = await _flags
+            .ChangeFlagAsync(request, cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
+        return new(
+            answer.Flag is null ? null : ToRecord(answer.Flag),
+            answer.Created,
+            answer.Release?.ToRecord(),
+            answer.Draft?.ToRecord()
+        );
     }
 
     private static V1.FlagInfo ToMessage(FlagChange change) =>
@@ -71,9 +107,24 @@ public sealed class FlagsClient
             Description = change.Description ?? "",
             Percent = change.Percent ?? 0,
             Users = { change.Users ?? [] },
-            Groups = { (change.Groups ?? []).Select(static one => new V1.FlagInfo.Types.Group { Name = one.Name, Percent = one.Percent }) },
+            Groups =
+            {
+                (change.Groups ?? []).Select(static one => new V1.FlagInfo.Types.Group
+                {
+                    Name = one.Name,
+                    Percent = one.Percent,
+                }),
+            },
             ExcludedUsers = { change.ExcludedUsers ?? [] },
-            Variants = { (change.Variants ?? []).Select(static one => new V1.FlagInfo.Types.Variant { Name = one.Name, Percent = one.Percent, Value = one.Value }) },
+            Variants =
+            {
+                (change.Variants ?? []).Select(static one => new V1.FlagInfo.Types.Variant
+                {
+                    Name = one.Name,
+                    Percent = one.Percent,
+                    Value = one.Value,
+                }),
+            },
             DefaultVariant = change.DefaultVariant ?? "",
         };
 

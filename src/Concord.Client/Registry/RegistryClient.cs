@@ -144,7 +144,13 @@ public sealed class RegistryClient
         CancellationToken cancellationToken = default
     )
     {
-        var request = new V1.SetDrainRequest { Service = service, Id = id, Enabled = enabled, Reason = reason };
+        var request = new V1.SetDrainRequest
+        {
+            Service = service,
+            Id = id,
+            Enabled = enabled,
+            Reason = reason,
+        };
         try
         {
             var answer = await _registry
@@ -154,7 +160,8 @@ public sealed class RegistryClient
         }
         catch (ConcordServerException older) when (enabled && older.Status == StatusCode.Unimplemented)
         {
-            await SetStateAsync(service, id, InstanceState.Draining, reason, 0, cancellationToken).ConfigureAwait(false);
+            await SetStateAsync(service, id, InstanceState.Draining, reason, 0, cancellationToken)
+                .ConfigureAwait(false);
             return new(Changed: true, InstanceState.Draining, Warning: null);
         }
     }

@@ -115,7 +115,8 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
     /// <summary>The server says that no feature flags are published. Code often ships before its first flag.</summary>
     public bool AwaitsFirstFlag =>
-        Settings.Mapping.IsForFlags && State.Refusal?.Code is "unknown_application" or "unknown_environment" or "unknown_configuration";
+        Settings.Mapping.IsForFlags
+        && State.Refusal?.Code is "unknown_application" or "unknown_environment" or "unknown_configuration";
 
     /// <summary>Raised when values change, inside a <see cref="Reload"/>.</summary>
     public event Action Reloading

@@ -30,7 +30,11 @@ internal sealed record KeyMapping(string? TrimKeyPrefix, string? KeyPrefix)
         {
             // A key that consists only of the trimmed prefix is left out. A key without a name stays, as in .NET's own
             // providers.
-            if ((flags?.Contains(FlagDocuments.EntryOf(key)) ?? IsTaken(key)) && Map(key) is var name && (name.Length > 0 || key.Length == 0))
+            if (
+                (flags?.Contains(FlagDocuments.EntryOf(key)) ?? IsTaken(key))
+                && Map(key) is var name
+                && (name.Length > 0 || key.Length == 0)
+            )
             {
                 mapped[name] = ValueOf(key, snapshot.Nulls.Contains(key) ? null : value);
             }

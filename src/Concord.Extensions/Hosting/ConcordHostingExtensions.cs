@@ -45,7 +45,10 @@ public static class ConcordHostingExtensions
     /// </summary>
     /// <param name="configure">Default: the options of an earlier <see cref="AddConcord"/>.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
-    public static TBuilder AddConcordFlags<TBuilder>(this TBuilder builder, Action<ConcordConfigurationOptions>? configure = null)
+    public static TBuilder AddConcordFlags<TBuilder>(
+        this TBuilder builder,
+        Action<ConcordConfigurationOptions>? configure = null
+    )
         where TBuilder : IHostApplicationBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -56,7 +59,10 @@ public static class ConcordHostingExtensions
         return builder;
     }
 
-    private static FollowerSettings Resolve(IHostApplicationBuilder builder, Action<ConcordConfigurationOptions>? configure)
+    private static FollowerSettings Resolve(
+        IHostApplicationBuilder builder,
+        Action<ConcordConfigurationOptions>? configure
+    )
     {
         var (options, host) = (new ConcordConfigurationOptions(), builder.Environment);
         configure?.Invoke(options);

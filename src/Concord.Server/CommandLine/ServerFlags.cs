@@ -392,7 +392,12 @@ internal static class ServerFlags
             "Never give a caller instances of other environments, even if the service is not known in its own",
             o => o.RegistryStrictEnvironments ? "true" : "false",
             static (ref o, text) =>
-                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) => o with { RegistryStrictEnvironments = v == "true" })
+                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
+                    o with
+                    {
+                        RegistryStrictEnvironments = v == "true",
+                    }
+                )
         ),
         new(
             "rebalance-rate",

@@ -137,7 +137,10 @@ public sealed class RegistryReader(RegistryStore store)
         query = Confine(query, state);
 
         // Without an environment, the list has those environments that the caller may see.
-        if (query.Service.Length > 0 && (query.Environment.Length > 0 || !state.InstancesFor(query).Any(state.Rights.MaySee)))
+        if (
+            query.Service.Length > 0
+            && (query.Environment.Length > 0 || !state.InstancesFor(query).Any(state.Rights.MaySee))
+        )
         {
             state.Rights.RequireSee(query);
         }

@@ -28,7 +28,11 @@ public sealed class ServiceEnvironmentTests
     {
         await using var team = new Team(await AuthServer.EnabledAsync());
         await using var alice = team.Server.Client("alice", "alice");
-        await team.OkAsync("root", $"{Register} live --environment prod", "role grant r readwrite /concord/registry/environments/dev/ --prefix");
+        await team.OkAsync(
+            "root",
+            $"{Register} live --environment prod",
+            "role grant r readwrite /concord/registry/environments/dev/ --prefix"
+        );
 
         // The service is unknown in dev, so a caller with all permissions would get the instance of prod.
         await team.ShowsAsync("root", "service show shop --environment dev", "live");
@@ -37,7 +41,16 @@ public sealed class ServiceEnvironmentTests
         var watch = alice.Registry.WatchAsync(new() { Environment = "dev" }, Stop);
         Assert.Empty(Assert.IsType<ServiceWatchEvent.Full>(await watch.FirstAsync(Stop)).View.Instances);
 
-        await using var own = await alice.Registry.RegisterAsync(new() { Service = "shop", Id = "own", Environment = "dev" }, null, Stop);
+        await using var own = await alice.Registry.RegisterAsync(
+            new()
+            {
+                Service = "shop",
+                Id = "own",
+                Environment = "dev",
+            },
+            null,
+            Stop
+        );
         await team.ShowsAsync("alice", "service drain shop own -o json", "last healthy instance of shop in dev");
         await team.ShowsAsync("alice", "service drain shop own --off", "Its state is passing");
         Assert.DoesNotMatch("live", await team.OkAsync("alice", "service show shop"));
@@ -58,14 +71,25 @@ public sealed class ServiceEnvironmentTests
         }
 
         Assert.Equal(HttpStatusCode.Forbidden, (await team.RestAsync("alice", "GET", $"{Instances}/live")).Status);
-        Assert.Equal(HttpStatusCode.NotFound, (await team.RestAsync("alice", "POST", $"{Instances}/gone/renew?generation=1")).Status);
+        Assert.Equal(
+            HttpStatusCode.NotFound,
+            (await team.RestAsync("alice", "POST", $"{Instances}/gone/renew?generation=1")).Status
+        );
     }
 
     [Fact]
     public async Task Many_first_instances_register_at_once_over_REST()
     {
-        await using var team = new Team(await AuthServer.EnabledAsync(static o => o with { RegistryStrictEnvironments = true }));
-        var answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(n => team.RestAsync("root", "PUT", $"{Instances}/i{n}", """{"environment":"dev","persistent":true}""")));
+        await using var team = new Team(
+            await AuthServer.EnabledAsync(static o => o with { RegistryStrictEnvironments = true })
+        );
+        var answers = await Task.WhenAll(
+            Enumerable
+                .Range(0, 20)
+                .Select(n =>
+                    team.RestAsync("root", "PUT", $"{Instances}/i{n}", """{"environment":"dev","persistent":true}""")
+                )
+        );
 
         Assert.All(answers, static one => Assert.Equal(HttpStatusCode.OK, one.Status));
         Assert.Matches("\"total\":20", (await team.RestAsync("root", "GET", $"{Instances}?environment=dev")).Body);
@@ -80,7 +104,14 @@ public sealed class ServiceEnvironmentTests
         using var folder = new TemporaryDirectory();
         await using var server = await AuthServer.StartAsync();
         var any = new IPEndPoint(IPAddress.Loopback, 0);
-        var options = new AgentOptions { Name = "a", Endpoints = [new(server.Url)], Listen = any, GossipListen = any, DataDir = folder.Path };
+        var options = new AgentOptions
+        {
+            Name = "a",
+            Endpoints = [new(server.Url)],
+            Listen = any,
+            GossipListen = any,
+            DataDir = folder.Path,
+        };
         await using var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, Stop);
         await using var dev = Host("Development");
         await using var prod = Host("Production");
@@ -105,7 +136,10 @@ public sealed class ServiceEnvironmentTests
         static Task CallsAsync(WebApplication caller, string environment)
         {
             var pool = caller.Services.GetRequiredService<ServiceDirectory>().Get(new("shop"));
-            return Wait.UntilAsync(() => pool.Endpoints is [var only] && only.Instance.Environment == environment, environment);
+            return Wait.UntilAsync(
+                () => pool.Endpoints is [var only] && only.Instance.Environment == environment,
+                environment
+            );
         }
     }
 }

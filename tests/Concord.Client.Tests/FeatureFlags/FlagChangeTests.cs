@@ -28,7 +28,11 @@ public sealed class FlagChangeTests : IAsyncDisposable
     [InlineData(ConfigFormat.Properties, "# kept\nother=1\n", "a.b")]
     [InlineData(ConfigFormat.Ini, "; kept\nother=1\n", "f")]
     [InlineData(ConfigFormat.Env, "# kept\nother=1\n", "f")]
-    public async Task Any_series_of_changes_is_read_back_and_keeps_the_rest(ConfigFormat format, string text, string name)
+    public async Task Any_series_of_changes_is_read_back_and_keeps_the_rest(
+        ConfigFormat format,
+        string text,
+        string name
+    )
     {
         await ReleaseAsync(Prod, text, format);
         var random = new Random(7);
@@ -43,17 +47,43 @@ public sealed class FlagChangeTests : IAsyncDisposable
                 Users = { Some() },
                 ExcludedUsers = { Some() },
                 Groups = { Some().Select(static one => new FlagInfo.Types.Group { Name = one, Percent = 50 }) },
-                Variants = { Some().Select(static one => new FlagInfo.Types.Variant { Name = one, Percent = 33.3, Value = $"v {one}" }) },
+                Variants =
+                {
+                    Some()
+                        .Select(static one => new FlagInfo.Types.Variant
+                        {
+                            Name = one,
+                            Percent = 33.3,
+                            Value = $"v {one}",
+                        }),
+                },
             };
             await ChangeAsync(wanted, "enabled percent users excluded_users groups variants");
 
-            Assert.Equal(wanted, new(FlagSummary.Of(Published.Require(name))) { Audience = "", Version = "", DefaultVariant = "" });
+            Assert.Equal(
+                wanted,
+                new(FlagSummary.Of(Published.Require(name)))
+                {
+                    Audience = "",
+                    Version = "",
+                    DefaultVariant = "",
+                }
+            );
         }
 
-        await ApplyAsync(new() { Flag = new() { Name = name }, Remove = true });
+        await ApplyAsync(
+            new()
+            {
+                Flag = new() { Name = name },
+                Remove = true,
+            }
+        );
         Assert.Empty(Published.All);
         Assert.Equal(["other"], Published.Ignored);
-        Assert.Matches("kept", (await _centre.Reader.GetDocumentAsync(ConfigCentre.Path(Prod), 0, Stop)).Document!.Content);
+        Assert.Matches(
+            "kept",
+            (await _centre.Reader.GetDocumentAsync(ConfigCentre.Path(Prod), 0, Stop)).Document!.Content
+        );
 
         IEnumerable<string> Some() => random.GetItems(words, random.Next(3)).Distinct();
     }
@@ -71,7 +101,10 @@ public sealed class FlagChangeTests : IAsyncDisposable
         await ChangeAsync(new() { Name = "sale", Users = { "ann" } }, "users");
 
         var flag = Published.Require("SALE");
-        Assert.Equal(("Sale", "user ann; limited by filter Microsoft.TimeWindow"), (flag.Name, FlagSummary.Of(flag).Audience));
+        Assert.Equal(
+            ("Sale", "user ann; limited by filter Microsoft.TimeWindow"),
+            (flag.Name, FlagSummary.Of(flag).Audience)
+        );
         Assert.False((await flag.EvaluateAsync("ann", [], Stop)).Enabled);
     }
 
@@ -97,13 +130,17 @@ public sealed class FlagChangeTests : IAsyncDisposable
     [Theory]
     [InlineData("enabled: maybe")]
     [InlineData("enabled: false, conditions: {client_filters: [{name: Targeting}]}")]
-    [InlineData("conditions: {client_filters: [{name: Targeting, parameters: {Audience: {DefaultRolloutPercentage: 101}}}]}")]
+    [InlineData(
+        "conditions: {client_filters: [{name: Targeting, parameters: {Audience: {DefaultRolloutPercentage: 101}}}]}"
+    )]
     [InlineData("conditions: {client_filters: [{name: TimeWindow, parameters: {Start: soon}}]}")]
     [InlineData("variants: [{name: a}], allocation: {default_when_enabled: b}")]
     [InlineData("variants: [{name: a}], allocation: {percentile: [{variant: a, from: 9, to: 1}]}")]
     public async Task A_release_cannot_break_a_flag(string fields)
     {
-        var refusal = await Assert.ThrowsAsync<ConfigException>(() => ReleaseAsync(Prod, $"f: {{id: f, {fields}}}", ConfigFormat.Yaml));
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() =>
+            ReleaseAsync(Prod, $"f: {{id: f, {fields}}}", ConfigFormat.Yaml)
+        );
         Assert.Matches("not a valid feature flag", refusal.Message);
     }
 
@@ -112,7 +149,10 @@ public sealed class FlagChangeTests : IAsyncDisposable
     {
         var release = await _centre.ReleaseAsync(Prod, "beta=yes\ncache.enabled=on\ncache.size=3\ngcc=-O2");
         Assert.Empty(release.Warnings);
-        Assert.Equal(["yes", "on", "3", "-O2"], _centre.View("orders", "prod", "", "flags").Settings.Select(static one => one.Value));
+        Assert.Equal(
+            ["yes", "on", "3", "-O2"],
+            _centre.View("orders", "prod", "", "flags").Settings.Select(static one => one.Value)
+        );
         Assert.Empty(Published.All);
         await Assert.ThrowsAsync<ConfigException>(() => ChangeAsync(new() { Name = "cache" }, "enabled"));
 
@@ -127,7 +167,16 @@ public sealed class FlagChangeTests : IAsyncDisposable
         await _centre.PublishAsync(Prod);
 
         var secret = await Assert.ThrowsAsync<ConfigException>(() => ChangeAsync(new() { Name = "f" }, "description"));
-        var stale = await Assert.ThrowsAsync<ConfigException>(() => ApplyAsync(new() { Flag = new() { Name = "f" }, Remove = true, IfVersion = seen }));
+        var stale = await Assert.ThrowsAsync<ConfigException>(() =>
+            ApplyAsync(
+                new()
+                {
+                    Flag = new() { Name = "f" },
+                    Remove = true,
+                    IfVersion = seen,
+                }
+            )
+        );
         Assert.Equal((ConfigErrorCode.CannotEdit, ConfigErrorCode.Conflict), (secret.Error.Code, stale.Error.Code));
         Assert.NotNull((await ChangeAsync(new() { Name = "f", Enabled = true }, "enabled")).Release);
     }
@@ -141,7 +190,18 @@ public sealed class FlagChangeTests : IAsyncDisposable
     public async Task A_result_names_its_rule(string user, string group, bool isOn, string why)
     {
         var staff = new FlagInfo.Types.Group { Name = "staff", Percent = 100 };
-        await ChangeAsync(new() { Name = "f", Enabled = true, Percent = 0.001, Users = { "ann" }, ExcludedUsers = { "eve" }, Groups = { staff } }, "enabled percent users excluded_users groups");
+        await ChangeAsync(
+            new()
+            {
+                Name = "f",
+                Enabled = true,
+                Percent = 0.001,
+                Users = { "ann" },
+                ExcludedUsers = { "eve" },
+                Groups = { staff },
+            },
+            "enabled percent users excluded_users groups"
+        );
 
         var result = await Published.Require("f").EvaluateAsync(user, [group], Stop);
         Assert.Equal(isOn, result.Enabled);
@@ -149,7 +209,15 @@ public sealed class FlagChangeTests : IAsyncDisposable
     }
 
     private Task<FlagOutcome> ChangeAsync(FlagInfo flag, string fields, bool draft = false) =>
-        ApplyAsync(new() { Flag = flag, Fields = { fields.Split(' ') }, Create = true, Draft = draft });
+        ApplyAsync(
+            new()
+            {
+                Flag = flag,
+                Fields = { fields.Split(' ') },
+                Create = true,
+                Draft = draft,
+            }
+        );
 
     private Task<FlagOutcome> ApplyAsync(ChangeFlagRequest request) =>
         new FlagChanges(_centre.Drafts, _centre.Releases).ApplyAsync(ConfigCentre.Path(Prod), request, Stop);

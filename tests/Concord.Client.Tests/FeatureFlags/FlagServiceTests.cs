@@ -38,7 +38,10 @@ public sealed class FlagServiceTests : IAsyncLifetime
     public async Task Dotnet_the_OFREP_provider_and_Microsofts_JavaScript_library_choose_the_same_users()
     {
         var modules = Repository.PathOf("artifacts/clients/node_modules");
-        Assert.SkipUnless(Programs.Has("node") && Directory.Exists($"{modules}/@openfeature"), "OpenFeature not found: .ci/run installs it");
+        Assert.SkipUnless(
+            Programs.Has("node") && Directory.Exists($"{modules}/@openfeature"),
+            "OpenFeature not found: .ci/run installs it"
+        );
         await _team.OkAsync(
             "pat",
             "flag on orders/dev NewCheckout --percent 10 --users Zoë-1 --groups beta=50 --exclude Zoë-0",
@@ -46,7 +49,10 @@ public sealed class FlagServiceTests : IAsyncLifetime
         );
         using var host = await StartAsync();
         var features = host.Services.GetRequiredService<IVariantFeatureManager>();
-        var users = Enumerable.Range(0, 300).Select(static n => new TargetingContext { UserId = $"Zoë-{n}", Groups = n % 5 == 0 ? ["beta"] : [] }).ToList();
+        var users = Enumerable
+            .Range(0, 300)
+            .Select(static n => new TargetingContext { UserId = $"Zoë-{n}", Groups = n % 5 == 0 ? ["beta"] : [] })
+            .ToList();
         var dotnet = new List<string>();
         foreach (var user in users)
         {
@@ -55,9 +61,22 @@ public sealed class FlagServiceTests : IAsyncLifetime
             dotnet.Add($"{(isOn ? "true" : "false")} {variant.Configuration.Value}");
         }
 
-        string[] arguments = [Repository.PathOf("tests/Concord.Client.Tests/FeatureFlags/evaluate.js"), $"{_team.Server.Url}/v1/apps/orders/dev", JsonSerializer.Serialize(users)];
-        using var node = Process.Start(new ProcessStartInfo("node", arguments) { RedirectStandardOutput = true, Environment = { ["NODE_PATH"] = modules } })!;
-        var others = JsonSerializer.Deserialize<Dictionary<string, List<string>>>(await node.StandardOutput.ReadToEndAsync(Stop))!;
+        string[] arguments =
+        [
+            Repository.PathOf("tests/Concord.Client.Tests/FeatureFlags/evaluate.js"),
+            $"{_team.Server.Url}/v1/apps/orders/dev",
+            JsonSerializer.Serialize(users),
+        ];
+        using var node = Process.Start(
+            new ProcessStartInfo("node", arguments)
+            {
+                RedirectStandardOutput = true,
+                Environment = { ["NODE_PATH"] = modules },
+            }
+        )!;
+        var others = JsonSerializer.Deserialize<Dictionary<string, List<string>>>(
+            await node.StandardOutput.ReadToEndAsync(Stop)
+        )!;
 
         Assert.Equal(4, dotnet.Distinct().Count());
         Assert.Equal(dotnet, others["ofrep"]);
@@ -74,7 +93,11 @@ public sealed class FlagServiceTests : IAsyncLifetime
         Assert.False(await features.IsEnabledAsync("beta"));
         Assert.All(host.Services.GetRequiredService<ConcordStatus>().Views, static view => Assert.True(view.IsHealthy));
 
-        await _team.OkAsync("pat", "config put orders/dev/flags beta:enabled=true plain:id=x", "config publish orders/dev -m m");
+        await _team.OkAsync(
+            "pat",
+            "config put orders/dev/flags beta:enabled=true plain:id=x",
+            "config publish orders/dev -m m"
+        );
         await Wait.UntilAsync(() => features.IsEnabledAsync("beta"), "it is on");
         Assert.Equal(["beta"], await features.GetFeatureNamesAsync().ToListAsync(Stop));
         await _team.OkAsync("pat", "flag set orders/dev beta --percent 10");
@@ -87,7 +110,12 @@ public sealed class FlagServiceTests : IAsyncLifetime
     public async Task Rights_and_approvals_apply_but_not_the_schema_of_the_settings()
     {
         await using var root = _team.Server.Client("root", "root");
-        await root.Schemas.PutAsync("orders", """{"properties": {"limit": {}}, "additionalProperties": false}""", "root", Stop);
+        await root.Schemas.PutAsync(
+            "orders",
+            """{"properties": {"limit": {}}, "additionalProperties": false}""",
+            "root",
+            Stop
+        );
         await _team.OkAsync("root", "role grant-config r publish orders");
         await _team.RefusedAsync("alice", "flag on orders/dev f", "Permission denied");
         await _team.RefusedAsync("eve", "flag on orders/dev f", "Permission denied");
@@ -138,7 +166,10 @@ public sealed class FlagServiceTests : IAsyncLifetime
         http.DefaultRequestHeaders.IfNoneMatch.Add((await PostAsync(Ann)).Headers.ETag!);
 
         Assert.Equal(HttpStatusCode.NotModified, (await PostAsync(Ann)).StatusCode);
-        Assert.Equal(HttpStatusCode.OK, (await PostAsync("""{"context": {"targetingKey": "ann", "groups": ["beta"]}}""")).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await PostAsync("""{"context": {"targetingKey": "ann", "groups": ["beta"]}}""")).StatusCode
+        );
 
         Task<HttpResponseMessage> PostAsync(string body) => http.PostAsync(Ofrep, new StringContent(body), Stop);
     }
@@ -161,14 +192,18 @@ public sealed class FlagServiceTests : IAsyncLifetime
 
     private async Task<IHost> StartAsync(bool mergesSources = false)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "orders", EnvironmentName = "Development" });
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new() { ApplicationName = "orders", EnvironmentName = "Development" }
+        );
         builder.AddConcord(options =>
         {
             options.Endpoints.Add(_team.Server.Url);
             (options.Credentials, options.Cache.Enabled) = (new ConcordCredentials("eve", "eve"), false);
         });
         builder.AddConcordFlags();
-        builder.Services.Configure<ConfigurationFeatureDefinitionProviderOptions>(options => options.CustomConfigurationMergingEnabled = mergesSources);
+        builder.Services.Configure<ConfigurationFeatureDefinitionProviderOptions>(options =>
+            options.CustomConfigurationMergingEnabled = mergesSources
+        );
         builder.Services.AddFeatureManagement();
         var host = builder.Build();
         await host.StartAsync(Stop);

@@ -64,7 +64,17 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
         await using var gateway = await TestGateway.StartAsync(server, "scoped");
         foreach (var (name, url) in new[] { (gateway.Environment, own.Url), ("dev", other.Url) })
         {
-            await gateway.Client.Registry.RegisterPersistentAsync(new() { Service = "scoped", Id = name, Environment = name, Endpoints = [new("http", url.Host, url.Port)] }, null, Patience);
+            await gateway.Client.Registry.RegisterPersistentAsync(
+                new()
+                {
+                    Service = "scoped",
+                    Id = name,
+                    Environment = name,
+                    Endpoints = [new("http", url.Host, url.Port)],
+                },
+                null,
+                Patience
+            );
         }
 
         await gateway.RouteAsync("routes: { all: { service: scoped, match: { path: /x } } }");

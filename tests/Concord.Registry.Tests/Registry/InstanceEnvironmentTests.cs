@@ -25,7 +25,11 @@ public sealed class InstanceEnvironmentTests : IAsyncDisposable
     [InlineData("", "any d p", false)]
     [InlineData("default", "any d p", false)]
     [InlineData("staging", "any d p", true)]
-    public async Task A_caller_gets_its_environment_once_the_service_is_known_there(string caller, string ids, bool warns)
+    public async Task A_caller_gets_its_environment_once_the_service_is_known_there(
+        string caller,
+        string ids,
+        bool warns
+    )
     {
         await AddAsync("p:prod", "d:dev", "any:");
 
@@ -69,7 +73,8 @@ public sealed class InstanceEnvironmentTests : IAsyncDisposable
         );
         Assert.Equal(2, (await next).Delta.Set.Count);
 
-        async Task<WatchServicesResponse> NextAsync() => WatchServicesResponse.Parser.ParseFrom((await following.NextAsync()).Span[5..]);
+        async Task<WatchServicesResponse> NextAsync() =>
+            WatchServicesResponse.Parser.ParseFrom((await following.NextAsync()).Span[5..]);
     }
 
     [Fact]
@@ -80,7 +85,9 @@ public sealed class InstanceEnvironmentTests : IAsyncDisposable
 
         await AddAsync("p:prod");
         await _centre.Writer.RegisterAsync(persistent, 0, 0, Stop);
-        await Assert.ThrowsAsync<StoreException>(() => _centre.Writer.RegisterAsync(persistent with { Environment = "dev" }, 0, 0, Stop));
+        await Assert.ThrowsAsync<StoreException>(() =>
+            _centre.Writer.RegisterAsync(persistent with { Environment = "dev" }, 0, 0, Stop)
+        );
         Assert.Equal("db p", _centre.Ids(From("prod")));
     }
 
@@ -103,7 +110,11 @@ public sealed class InstanceEnvironmentTests : IAsyncDisposable
     [InlineData(InstanceState.Passing, null, InstanceState.Passing)]
     [InlineData(InstanceState.Critical, null, InstanceState.Critical)]
     [InlineData(InstanceState.Passing, InstanceState.Critical, InstanceState.Critical)]
-    public async Task The_end_of_a_drain_restores_the_last_known_state(InstanceState before, InstanceState? meanwhile, InstanceState after)
+    public async Task The_end_of_a_drain_restores_the_last_known_state(
+        InstanceState before,
+        InstanceState? meanwhile,
+        InstanceState after
+    )
     {
         await AddAsync("a:prod");
         await _centre.Writer.SetStateAsync("shop", "a", 0, before, "", Stop);
@@ -130,16 +141,26 @@ public sealed class InstanceEnvironmentTests : IAsyncDisposable
         await Assert.ThrowsAsync<RegistryException>(() => DrainAsync(false));
     }
 
-    private static InstanceQuery From(string environment) => RegistryCentre.Query("shop", healthy: true).In(environment, "");
+    private static InstanceQuery From(string environment) =>
+        RegistryCentre.Query("shop", healthy: true).In(environment, "");
 
-    private Task<DrainResult> DrainAsync(bool enabled, bool dryRun = false) => _centre.Writer.SetDrainAsync("shop", "a", enabled, "", dryRun, Stop);
+    private Task<DrainResult> DrainAsync(bool enabled, bool dryRun = false) =>
+        _centre.Writer.SetDrainAsync("shop", "a", enabled, "", dryRun, Stop);
 
     /// <param name="instances">Each as ID:ENV.</param>
     private async Task AddAsync(params string[] instances)
     {
         foreach (var parts in instances.Select(static one => one.Split(':')))
         {
-            await _centre.Writer.RegisterAsync(RegistryCentre.Instance("shop", parts[0]) with { Environment = parts[1] }, 0, 10, Stop);
+            await _centre.Writer.RegisterAsync(
+                RegistryCentre.Instance("shop", parts[0]) with
+                {
+                    Environment = parts[1],
+                },
+                0,
+                10,
+                Stop
+            );
         }
     }
 }

@@ -15,10 +15,18 @@ internal sealed class FlagsService(ConfigAccess access) : Flags.FlagsBase
     public override async Task<ListFlagsResponse> ListFlags(ListFlagsRequest request, ServerCallContext context)
     {
         var flags = await ReadAsync(request.Id, context);
-        return new() { Flags = { flags.All.Select(Info) }, Ignored = { flags.Ignored }, Release = flags.Release };
+        return new()
+        {
+            Flags = { flags.All.Select(Info) },
+            Ignored = { flags.Ignored },
+            Release = flags.Release,
+        };
     }
 
-    public override async Task<EvaluateFlagsResponse> EvaluateFlags(EvaluateFlagsRequest request, ServerCallContext context)
+    public override async Task<EvaluateFlagsResponse> EvaluateFlags(
+        EvaluateFlagsRequest request,
+        ServerCallContext context
+    )
     {
         var (flags, response) = (await ReadAsync(request.Id, context), new EvaluateFlagsResponse());
         foreach (var flag in request.Flag.Length == 0 ? flags.All : [flags.Require(request.Flag)])
@@ -43,7 +51,11 @@ internal sealed class FlagsService(ConfigAccess access) : Flags.FlagsBase
     {
         var http = context.GetHttpContext();
         var changes = new FlagChanges(access.Drafts(http), access.Releases(http));
-        var (flag, isCreated, release, draft) = await changes.ApplyAsync(Path(request.Id), request, context.CancellationToken);
+        var (flag, isCreated, release, draft) = await changes.ApplyAsync(
+            Path(request.Id),
+            request,
+            context.CancellationToken
+        );
         return new()
         {
             Flag = flag is null ? null : Info(flag),
@@ -58,5 +70,7 @@ internal sealed class FlagsService(ConfigAccess access) : Flags.FlagsBase
     private static FlagInfo Info(Flag flag) => new(FlagSummary.Of(flag)) { Source = Messages.Id(flag.Source) };
 
     private Task<FlagSet> ReadAsync(ConfigurationId id, ServerCallContext context) =>
-        access.Reader(context.GetHttpContext()).GetFlagsAsync(FlagSet.KeyOf(Path(id)), forService: false, context.CancellationToken);
+        access
+            .Reader(context.GetHttpContext())
+            .GetFlagsAsync(FlagSet.KeyOf(Path(id)), forService: false, context.CancellationToken);
 }

@@ -10,14 +10,25 @@ public static class FlagsSlice
     {
         services.AddSingleton<FlagsService>();
         services.AddGrpc().AddServiceOptions<FlagsService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
-        return services.ConfigureHttpJsonOptions(static json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, OfrepJson.Default));
+        return services.ConfigureHttpJsonOptions(static json =>
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, OfrepJson.Default)
+        );
     }
 
     public static void MapFlags(this LazyRoutes routes) =>
-        routes.AddGrpc<FlagsService>("concord.v1.Flags", static method => method switch
-            {
-                "ListFlags" or "EvaluateFlags" => EndpointPolicy.User with { Work = WorkClass.ConfigRead, IsReadOnly = true },
-                "ChangeFlag" => EndpointPolicy.User with { Work = WorkClass.ConfigEdit },
-                _ => null,
-            }, unknown: EndpointPolicy.User);
+        routes.AddGrpc<FlagsService>(
+            "concord.v1.Flags",
+            static method =>
+                method switch
+                {
+                    "ListFlags" or "EvaluateFlags" => EndpointPolicy.User with
+                    {
+                        Work = WorkClass.ConfigRead,
+                        IsReadOnly = true,
+                    },
+                    "ChangeFlag" => EndpointPolicy.User with { Work = WorkClass.ConfigEdit },
+                    _ => null,
+                },
+            unknown: EndpointPolicy.User
+        );
 }

@@ -32,19 +32,28 @@ internal static class OfrepRest
     public static void Map(RouteGroupBuilder api)
     {
         var ofrep = api.MapGroup("/apps/{app}/{env}/ofrep/v1/evaluate").WithTags("Feature flags").WithMetadata(Policy);
-        ofrep.MapPost("/flags", AllAsync)
+        ofrep
+            .MapPost("/flags", AllAsync)
             .WithName("EvaluateFlags")
             .WithSummary("All flags for one user (OFREP). With If-None-Match, an unchanged answer is 304")
             .Accepts<OfrepRequest>(Json, RestDescription.AnyType)
             .Produces<OfrepResults>();
-        ofrep.MapPost("/flags/{flag}", OneAsync)
+        ofrep
+            .MapPost("/flags/{flag}", OneAsync)
             .WithName("EvaluateFlag")
             .WithSummary("One flag for one user (OFREP)")
             .Accepts<OfrepRequest>(Json, RestDescription.AnyType)
             .Produces<OfrepResult>();
     }
 
-    private static async Task<IResult> OneAsync(string app, string env, string flag, [FromQuery] string[]? label, ConfigAccess access, HttpContext http)
+    private static async Task<IResult> OneAsync(
+        string app,
+        string env,
+        string flag,
+        [FromQuery] string[]? label,
+        ConfigAccess access,
+        HttpContext http
+    )
     {
         var (flags, user, groups) = await ReadAsync(app, env, label, access, http);
         var result = OfrepResult.Of(flag, await flags.Require(flag).EvaluateAsync(user, groups, http.RequestAborted));
@@ -52,7 +61,13 @@ internal static class OfrepRest
         return Answer(http, JsonSerializer.SerializeToUtf8Bytes(result, OfrepJson.Default.OfrepResult), status);
     }
 
-    private static async Task<IResult> AllAsync(string app, string env, [FromQuery] string[]? label, ConfigAccess access, HttpContext http)
+    private static async Task<IResult> AllAsync(
+        string app,
+        string env,
+        [FromQuery] string[]? label,
+        ConfigAccess access,
+        HttpContext http
+    )
     {
         var (flags, user, groups) = await ReadAsync(app, env, label, access, http);
         var results = new List<OfrepResult>(flags.All.Count);
@@ -71,10 +86,21 @@ internal static class OfrepRest
             : Answer(http, body, StatusCodes.Status200OK);
     }
 
-    private static async Task<(FlagSet Flags, string User, IReadOnlyList<string> Groups)> ReadAsync(string app, string env, string[]? labels, ConfigAccess access, HttpContext http)
+    private static async Task<(FlagSet Flags, string User, IReadOnlyList<string> Groups)> ReadAsync(
+        string app,
+        string env,
+        string[]? labels,
+        ConfigAccess access,
+        HttpContext http
+    )
     {
         var view = ConfigRequests.View(app, env, null, labels, null);
-        var body = await RestRequests.JsonAsync(http.Request, OfrepJson.Default.OfrepRequest, http.RequestAborted, new());
+        var body = await RestRequests.JsonAsync(
+            http.Request,
+            OfrepJson.Default.OfrepRequest,
+            http.RequestAborted,
+            new()
+        );
         var key = FlagSet.KeyOf(new(view.Application, view.Environment, "", view.Labels));
         var flags = await access.Reader(http).GetFlagsAsync(key, forService: true, http.RequestAborted);
         return (flags, body.Context?.TargetingKey ?? "", [.. JsonBody.NotNull(body.Context?.Groups, "context.groups")]);
@@ -100,8 +126,14 @@ internal static class OfrepRest
                 http.Response.Headers.RetryAfter = "1";
             }
 
-            var error = new OfrepResult(http.GetRouteValue("flag") as string, ErrorCode: code, ErrorDetails: $"{failure.Message} {failure.Remedy}");
-            return TypedResults.Json(error, OfrepJson.Default.OfrepResult, statusCode: ErrorStatus.Of(failure.Kind).Http).ExecuteAsync(http);
+            var error = new OfrepResult(
+                http.GetRouteValue("flag") as string,
+                ErrorCode: code,
+                ErrorDetails: $"{failure.Message} {failure.Remedy}"
+            );
+            return TypedResults
+                .Json(error, OfrepJson.Default.OfrepResult, statusCode: ErrorStatus.Of(failure.Kind).Http)
+                .ExecuteAsync(http);
         }
     }
 }

@@ -18,7 +18,12 @@ internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals si
 
     public bool HasInstances(string service) => registry.State().CountInstances(service) > 0;
 
-    public IEnumerable<RegisteredInstance> InstancesOf(string service, string environment, long sinceRevision, long sinceUnixMs) =>
+    public IEnumerable<RegisteredInstance> InstancesOf(
+        string service,
+        string environment,
+        long sinceRevision,
+        long sinceUnixMs
+    ) =>
         from one in Scoped(registry.State(), service, RegistryNames.Environment(environment, "environment"))
         let isNew = one.Revision > sinceRevision && one.Record.StateSinceUnixMs >= sinceUnixMs - ClockSkewMs
         select new RegisteredInstance(
@@ -35,7 +40,9 @@ internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals si
         caller is null || registry.For(caller).State().Rights.MaySee(service);
 
     private static RegistryInstance[] Scoped(RegistryState state, string service, string environment) =>
-        EnvironmentScope.Of(state, service, state.Instances(service).ToArray(), environment, isStrict: false).Instances.ToArray();
+        EnvironmentScope
+            .Of(state, service, state.Instances(service).ToArray(), environment, isStrict: false)
+            .Instances.ToArray();
 
     /// <summary>The default id of a registration is HOST-PORT.</summary>
     private static IEnumerable<string> HostsOf(RegistryInstance one)

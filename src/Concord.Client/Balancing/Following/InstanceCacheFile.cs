@@ -29,9 +29,7 @@ internal sealed class InstanceCacheFile
         // A service name may contain characters that a file name may not. They are replaced, and the hash keeps apart
         // names that are equal after that.
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))[..12];
-        var name = string.Concat(
-            key.Take(80).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.' ? c : '_')
-        );
+        var name = string.Concat(key.Take(80).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.' ? c : '_'));
         _file = new(directory, $"{name}.{hash}.instances.lkg", log);
     }
 
@@ -42,7 +40,9 @@ internal sealed class InstanceCacheFile
         view = null;
         if (!_file.TryRead(out var content))
         {
-            return _former is not null && _former.TryLoad(out view) && view.Instances.All(static one => one.Environment.Length == 0);
+            return _former is not null
+                && _former.TryLoad(out view)
+                && view.Instances.All(static one => one.Environment.Length == 0);
         }
 
         try

@@ -9,7 +9,12 @@ public static class FlagReads
 {
     /// <summary>The published flags. An environment that has none gives an empty set.</summary>
     /// <param name="forService">Secrets in flags are delivered. Other secrets of the view need no right.</param>
-    public static async Task<FlagSet> GetFlagsAsync(this ConfigReader reader, ViewKey key, bool forService, CancellationToken cancellation)
+    public static async Task<FlagSet> GetFlagsAsync(
+        this ConfigReader reader,
+        ViewKey key,
+        bool forService,
+        CancellationToken cancellation
+    )
     {
         try
         {

@@ -156,7 +156,13 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     }
 
     /// <summary>Replaces the draft by what a function makes of it. That must not touch secrets.</summary>
-    internal Task<StoredDraft> RewriteAsync(ConfigPath path, Func<ConfigState, ConfigDocument?, ConfigDocument> rewrite, string author, bool isTried, CancellationToken cancellation) =>
+    internal Task<StoredDraft> RewriteAsync(
+        ConfigPath path,
+        Func<ConfigState, ConfigDocument?, ConfigDocument> rewrite,
+        string author,
+        bool isTried,
+        CancellationToken cancellation
+    ) =>
         WriteAsync(
             path,
             author,

@@ -23,7 +23,13 @@ public enum FlagReason
 
 /// <summary>What one user gets.</summary>
 /// <param name="Value">JSON. Null if the flag could not be evaluated.</param>
-public sealed record FlagResult(FlagReason Reason, string Explanation, bool Enabled = false, string? Variant = null, string? Value = null);
+public sealed record FlagResult(
+    FlagReason Reason,
+    string Explanation,
+    bool Enabled = false,
+    string? Variant = null,
+    string? Value = null
+);
 
 /// <summary>One flag. Microsoft's library parses and evaluates it, exactly as in a .NET service.</summary>
 public sealed class Flag
@@ -31,7 +37,10 @@ public sealed class Flag
     private static readonly ContextualTargetingFilter Targeting = new();
     private static readonly TimeWindowFilter TimeWindow = new();
     private static readonly PercentageFilter Percentage = new();
-    private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Readable = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     private readonly FeatureManager _manager;
     private readonly Dictionary<string, string?> _values = [];
@@ -86,18 +95,29 @@ public sealed class Flag
     /// <summary>That of the first targeting filter.</summary>
     internal Audience? Audience { get; }
 
-    internal Allocation Allocation { get; } = new() { User = [], Group = [], Percentile = [] };
+    internal Allocation Allocation { get; } =
+        new()
+        {
+            User = [],
+            Group = [],
+            Percentile = [],
+        };
 
     /// <summary>The JSON of each variant that has a value.</summary>
     internal IReadOnlyDictionary<string, string?> Values => _values;
 
-    public async ValueTask<FlagResult> EvaluateAsync(string user, IReadOnlyList<string> groups, CancellationToken cancellation)
+    public async ValueTask<FlagResult> EvaluateAsync(
+        string user,
+        IReadOnlyList<string> groups,
+        CancellationToken cancellation
+    )
     {
         try
         {
             var context = new TargetingContext { UserId = user, Groups = groups };
             var isOn = await _manager.IsEnabledAsync(Name, context, cancellation);
-            var variant = _values.Count == 0 ? null : (await _manager.GetVariantAsync(Name, context, cancellation))?.Name;
+            var variant =
+                _values.Count == 0 ? null : (await _manager.GetVariantAsync(Name, context, cancellation))?.Name;
             var (reason, explanation) = FlagExplanation.Of(this, context, isOn, variant);
             var value = variant is null ? null : _values[variant];
 
@@ -119,7 +139,14 @@ public sealed class Flag
     /// <summary>Asks the library whether an audience of this flag would include the user.</summary>
     internal bool Includes(Audience audience, TargetingContext user) =>
         Targeting
-            .EvaluateAsync(new() { FeatureName = Name, Settings = new TargetingFilterSettings { Audience = audience } }, user)
+            .EvaluateAsync(
+                new()
+                {
+                    FeatureName = Name,
+                    Settings = new TargetingFilterSettings { Audience = audience },
+                },
+                user
+            )
             .GetAwaiter()
             .GetResult();
 
@@ -134,7 +161,8 @@ public sealed class Flag
             return audience;
         }
 
-        IFilterParametersBinder? binder = filter.IsFilter("Microsoft.TimeWindow") ? TimeWindow
+        IFilterParametersBinder? binder =
+            filter.IsFilter("Microsoft.TimeWindow") ? TimeWindow
             : filter.IsFilter("Microsoft.Percentage") ? Percentage
             : null;
         binder?.BindParameters(parameters);
@@ -155,7 +183,10 @@ public sealed class Flag
             .. allocation.Group.Select(static one => one.Variant),
             .. allocation.Percentile.Select(static one => one.Variant),
         ];
-        if (_values.Count > 0 && Array.Find(named, one => one is { Length: > 0 } && !_values.ContainsKey(one)) is { } unknown)
+        if (
+            _values.Count > 0
+            && Array.Find(named, one => one is { Length: > 0 } && !_values.ContainsKey(one)) is { } unknown
+        )
         {
             throw new InvalidOperationException($"The allocation names the unknown variant '{unknown}'.");
         }

@@ -12,14 +12,25 @@ namespace Concord.Configuration.FeatureFlags;
 internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<string> fields)
 {
     private static readonly string[] AudienceFields = ["percent", "users", "groups", "excluded_users"];
-    private static readonly string[] AllFields = ["enabled", "description", "variants", "default_variant", .. AudienceFields];
+    private static readonly string[] AllFields =
+    [
+        "enabled",
+        "description",
+        "variants",
+        "default_variant",
+        .. AudienceFields,
+    ];
 
     /// <summary>The name of each node is its key within the flag.</summary>
     public IEnumerable<ConfigNode> Writes()
     {
         if (fields.Except(AllFields).FirstOrDefault() is { } unknown)
         {
-            throw Refusal.Invalid($"A flag has no field '{ConfigNames.Shorten(unknown)}'.", "fields", $"Use {string.Join(", ", AllFields)}.");
+            throw Refusal.Invalid(
+                $"A flag has no field '{ConfigNames.Shorten(unknown)}'.",
+                "fields",
+                $"Use {string.Join(", ", AllFields)}."
+            );
         }
 
         return
@@ -40,7 +51,11 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
 
         if (present is null || fields.Contains("enabled"))
         {
-            yield return Scalar("enabled", wanted.Enabled && fields.Contains("enabled") ? "true" : "false", ScalarKind.Boolean);
+            yield return Scalar(
+                "enabled",
+                wanted.Enabled && fields.Contains("enabled") ? "true" : "false",
+                ScalarKind.Boolean
+            );
         }
 
         if (fields.Contains("description"))
@@ -60,7 +75,11 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
             {
                 yield return filters.Count == 1
                     ? Text("conditions:requirement_type", "All")
-                    : throw Refusal.Invalid("Each of several filters turns this flag on, so an audience cannot limit it.", "flag", "Edit its conditions in the document.");
+                    : throw Refusal.Invalid(
+                        "Each of several filters turns this flag on, so an audience cannot limit it.",
+                        "flag",
+                        "Edit its conditions in the document."
+                    );
             }
 
             filters.Add(targeting = Group("", Text("name", Targeting)));
@@ -69,7 +88,8 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
         targeting.Replace(Group("parameters", audience));
 
         // A targeting filter fails without a user, even at 100 %. Background work has none.
-        var isForAll = filters.Count == 1 && audience.Children.Count == 1 && audience.Has("DefaultRolloutPercentage", "100");
+        var isForAll =
+            filters.Count == 1 && audience.Children.Count == 1 && audience.Has("DefaultRolloutPercentage", "100");
         yield return List(Filters, isForAll ? [] : filters);
     }
 
@@ -84,25 +104,47 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
         if (fields.Contains("groups"))
         {
             RequireNames([.. wanted.Groups.Select(static one => one.Name)], "flag.groups");
-            audience.Replace(List("Groups", wanted.Groups.Select(static one => Group("", Text("Name", one.Name), Number("RolloutPercentage", Percent(one.Percent, "flag.groups"))))));
+            audience.Replace(
+                List(
+                    "Groups",
+                    wanted.Groups.Select(static one =>
+                        Group(
+                            "",
+                            Text("Name", one.Name),
+                            Number("RolloutPercentage", Percent(one.Percent, "flag.groups"))
+                        )
+                    )
+                )
+            );
         }
 
         // The first users or groups limit a flag to them.
         if (fields.Contains("percent") || before is null)
         {
             var implied = audience.Children.Any(HasContent) ? 0 : 100;
-            audience.Replace(Number("DefaultRolloutPercentage", fields.Contains("percent") ? Percent(wanted.Percent, "flag.percent") : implied));
+            audience.Replace(
+                Number(
+                    "DefaultRolloutPercentage",
+                    fields.Contains("percent") ? Percent(wanted.Percent, "flag.percent") : implied
+                )
+            );
         }
 
         if (fields.Contains("excluded_users"))
         {
-            audience.Replace(Group("Exclusion", [.. before.At("Exclusion")?.Children ?? [], Users(wanted.ExcludedUsers)]));
+            audience.Replace(
+                Group("Exclusion", [.. before.At("Exclusion")?.Children ?? [], Users(wanted.ExcludedUsers)])
+            );
         }
 
         // The library refuses an audience without any member.
-        return Group("Audience", audience.Children.Where(HasContent).DefaultIfEmpty(Number("DefaultRolloutPercentage", 0)));
+        return Group(
+            "Audience",
+            audience.Children.Where(HasContent).DefaultIfEmpty(Number("DefaultRolloutPercentage", 0))
+        );
 
-        static ConfigNode Users(IEnumerable<string> names) => List("Users", names.Distinct().Select(static name => Text("", name)));
+        static ConfigNode Users(IEnumerable<string> names) =>
+            List("Users", names.Distinct().Select(static name => Text("", name)));
 
         static bool HasContent(ConfigNode node) => node.Value is { Text.Length: > 0 } || node.Children.Any(HasContent);
     }
@@ -114,7 +156,8 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
         var (variants, ranges, end) = (new List<ConfigNode>(), new List<ConfigNode>(), 0m);
         foreach (var one in wanted.Variants)
         {
-            var variant = before.Find(old => old.TextAt("name") == one.Name) ?? Group("", Text("name", one.Name), Value(one.Name));
+            var variant = before.Find(old => old.TextAt("name") == one.Name)
+                ?? Group("", Text("name", one.Name), Value(one.Name));
             if (one.Value.Length > 0)
             {
                 variant.Replace(Value(one.Value));
@@ -129,7 +172,11 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
 
         return end <= 100
             ? [List("variants", variants), List("allocation:percentile", ranges)]
-            : throw Refusal.Invalid($"The shares of the variants add up to {FlagSummary.Percent((double)end)}.", "flag.variants", "Give them at most 100 % together.");
+            : throw Refusal.Invalid(
+                $"The shares of the variants add up to {FlagSummary.Percent((double)end)}.",
+                "flag.variants",
+                "Give them at most 100 % together."
+            );
     }
 
     /// <summary>Every user gets some variant, so that the value of a flag always has the same type.</summary>
@@ -147,7 +194,12 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
 
     private static ConfigNode Value(string text) =>
         IsJson(text)
-            ? new ConfigDocument(ConfigFormat.Json, $$"""{"configuration_value": {{text}} }""") { KeepsReferences = true }.Parse("value").Children.Single()
+            ? new ConfigDocument(ConfigFormat.Json, $$"""{"configuration_value": {{text}} }""")
+            {
+                KeepsReferences = true,
+            }
+                .Parse("value")
+                .Children.Single()
             : Text("configuration_value", text);
 
     private static decimal Percent(double percent, string field) =>

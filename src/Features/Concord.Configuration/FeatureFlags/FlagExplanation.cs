@@ -22,9 +22,13 @@ internal static class FlagExplanation
             return (reason, text);
         }
 
-        var (chosenBy, how) = flag.IsEnabled && (isOn || overrides) ? OfAllocation(flag, user, variant) : (null, "is the default");
+        var (chosenBy, how) =
+            flag.IsEnabled && (isOn || overrides) ? OfAllocation(flag, user, variant) : (null, "is the default");
         var effect = overrides && flag.IsEnabled ? $", and turns the flag {(isOn ? "on" : "off")}" : "";
-        return (reason == FlagReason.Split ? reason : chosenBy ?? reason, $"{text} The variant {variant} {how}{effect}.".TrimStart());
+        return (
+            reason == FlagReason.Split ? reason : chosenBy ?? reason,
+            $"{text} The variant {variant} {how}{effect}.".TrimStart()
+        );
     }
 
     private static (FlagReason, string) OfConditions(Flag flag, TargetingContext user)
@@ -36,7 +40,9 @@ internal static class FlagExplanation
 
         if (flag.Audience is not { } audience)
         {
-            return flag.Filters.Count == 0 ? (FlagReason.Static, "The flag is on for everybody.") : (FlagReason.TargetingMatch, "");
+            return flag.Filters.Count == 0
+                ? (FlagReason.Static, "The flag is on for everybody.")
+                : (FlagReason.TargetingMatch, "");
         }
 
         if (!flag.Includes(new() { Exclusion = audience.Exclusion, DefaultRolloutPercentage = 100 }, user))
@@ -61,10 +67,15 @@ internal static class FlagExplanation
         string[] others = percent > 0 ? [$"{FlagSummary.Percent(percent)} of all users"] : [];
         return percent >= 100 ? (FlagReason.Static, "The flag is on for 100 % of users.")
             : flag.Includes(audience, user) ? (FlagReason.Split, $"The user is within the {others[0]}.")
-            : groups.Count + others.Length == 0 ? (FlagReason.Static, "Neither the user nor a group of theirs is listed.")
-            : (FlagReason.Split, $"The user is outside the {string.Join(" and the ", groups.Select(Share).Concat(others))}.");
+            : groups.Count + others.Length == 0
+                ? (FlagReason.Static, "Neither the user nor a group of theirs is listed.")
+            : (
+                FlagReason.Split,
+                $"The user is outside the {string.Join(" and the ", groups.Select(Share).Concat(others))}."
+            );
 
-        static string Share(GroupRollout one) => $"{FlagSummary.Percent(one.RolloutPercentage)} of the group {one.Name}";
+        static string Share(GroupRollout one) =>
+            $"{FlagSummary.Percent(one.RolloutPercentage)} of the group {one.Name}";
     }
 
     private static (FlagReason?, string) OfAllocation(Flag flag, TargetingContext user, string variant) =>

@@ -12,11 +12,13 @@ internal static class FlagNodes
     public const string Targeting = "Microsoft.Targeting";
 
     public static ConfigNode? At(this ConfigNode? node, string key) =>
-        key.Split(KeyText.Separator).Aggregate(node, static (at, name) => at is not null && at.TryGet(name, out var child) ? child : null);
+        key.Split(KeyText.Separator)
+            .Aggregate(node, static (at, name) => at is not null && at.TryGet(name, out var child) ? child : null);
 
     public static string TextAt(this ConfigNode? node, string key) => node.At(key)?.Value?.Text ?? "";
 
-    public static bool Has(this ConfigNode? node, string key, string word) => KeyText.Identity.Equals(node.TextAt(key), word);
+    public static bool Has(this ConfigNode? node, string key, string word) =>
+        KeyText.Identity.Equals(node.TextAt(key), word);
 
     public static List<ConfigNode> Elements(this ConfigNode? list) =>
         [.. (list?.Children ?? []).OrderBy(static one => one.Name, KeyText.PlaceOrder)];
@@ -60,12 +62,14 @@ internal static class FlagNodes
     }
 
     /// <summary>What people type is literal, so it never becomes a reference.</summary>
-    public static ConfigNode Text(string name, string text) => Scalar(name, ReferenceText.Escape(text), ScalarKind.Text);
+    public static ConfigNode Text(string name, string text) =>
+        Scalar(name, ReferenceText.Escape(text), ScalarKind.Text);
 
     public static ConfigNode Number(string name, decimal number) =>
         Scalar(name, number.ToString("0.######", CultureInfo.InvariantCulture), ScalarKind.Number);
 
-    public static ConfigNode Scalar(string name, string text, ScalarKind kind) => new(name) { Value = new ConfigValue(text, kind, 0, 0) };
+    public static ConfigNode Scalar(string name, string text, ScalarKind kind) =>
+        new(name) { Value = new ConfigValue(text, kind, 0, 0) };
 
     public static ConfigNode Group(string name, params IEnumerable<ConfigNode> children)
     {

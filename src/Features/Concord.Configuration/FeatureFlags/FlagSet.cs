@@ -38,7 +38,11 @@ public sealed class FlagSet
 
         HasSecrets = All.Any(static flag => flag.HasSecrets);
 
-        ConfigValue Resolved(string key, ConfigValue raw) => raw with { Text = view.Settings.Find(key)?.Value ?? raw.Text };
+        ConfigValue Resolved(string key, ConfigValue raw) =>
+            raw with
+            {
+                Text = view.Settings.Find(key)?.Value ?? raw.Text,
+            };
     }
 
     public static FlagSet Empty { get; } = new();
@@ -56,10 +60,12 @@ public sealed class FlagSet
 
     public static FlagSet Of(ResolvedView view) => Parsed.GetValue(view, static one => new(one));
 
-    public static ConfigPath PathOf(ConfigPath any) => new(any.Application, any.Environment, FlagDocuments.Name, any.Selector);
+    public static ConfigPath PathOf(ConfigPath any) =>
+        new(any.Application, any.Environment, FlagDocuments.Name, any.Selector);
 
     /// <summary>The view of a reader whose labels are the selector of the path.</summary>
-    public static ViewKey KeyOf(ConfigPath path) => new(path.Application, path.Environment, [FlagDocuments.Name], path.Selector);
+    public static ViewKey KeyOf(ConfigPath path) =>
+        new(path.Application, path.Environment, [FlagDocuments.Name], path.Selector);
 
     public Flag? Find(string name) => _flags.GetValueOrDefault(name);
 

@@ -21,7 +21,14 @@ public static class FlagSummary
             Percent = flag.Audience?.DefaultRolloutPercentage ?? 100,
             Users = { flag.Audience?.Users?.OfType<string>() ?? [] },
             ExcludedUsers = { flag.Audience?.Exclusion?.Users?.OfType<string>() ?? [] },
-            Groups = { (flag.Audience?.Groups ?? []).Select(static one => new FlagInfo.Types.Group { Name = one.Name ?? "", Percent = one.RolloutPercentage }) },
+            Groups =
+            {
+                (flag.Audience?.Groups ?? []).Select(static one => new FlagInfo.Types.Group
+                {
+                    Name = one.Name ?? "",
+                    Percent = one.RolloutPercentage,
+                }),
+            },
             Variants = { flag.Values.Select(one => Variant(flag, one.Key, one.Value ?? "")) },
             DefaultVariant = flag.Allocation.DefaultWhenDisabled ?? "",
             Problem = flag.Problem ?? "",
@@ -31,23 +38,40 @@ public static class FlagSummary
         return info;
     }
 
-    internal static string Percent(double percent) => string.Create(CultureInfo.InvariantCulture, $"{percent:0.######} %");
+    internal static string Percent(double percent) =>
+        string.Create(CultureInfo.InvariantCulture, $"{percent:0.######} %");
 
     /// <summary>A string loses its quotes, unless it would then be read as other JSON.</summary>
     private static FlagInfo.Types.Variant Variant(Flag flag, string name, string json) =>
         new()
         {
             Name = name,
-            Value = json.StartsWith('"') && (string?)JsonNode.Parse(json) is { Length: > 0 } text && !text.Any(char.IsControl) && !FlagNodes.IsJson(text) ? text : json,
-            Percent = Math.Round(flag.Allocation.Percentile.Where(one => one.Variant == name).Sum(static one => one.To - one.From), 6),
+            Value =
+                json.StartsWith('"')
+                && (string?)JsonNode.Parse(json) is { Length: > 0 } text
+                && !text.Any(char.IsControl)
+                && !FlagNodes.IsJson(text)
+                    ? text
+                    : json,
+            Percent = Math.Round(
+                flag.Allocation.Percentile.Where(one => one.Variant == name).Sum(static one => one.To - one.From),
+                6
+            ),
         };
 
     private static string Audience(Flag flag, FlagInfo info)
     {
-        var groups = info.Groups.Select(static one => one.Percent < 100 ? $"{one.Name} ({Percent(one.Percent)})" : one.Name);
-        var included = info.Percent >= 100
-            ? "everybody"
-            : Join(info.Percent > 0 ? $"{Percent(info.Percent)} of users" : "", Some("user", info.Users), Some("group", [.. groups]));
+        var groups = info.Groups.Select(static one =>
+            one.Percent < 100 ? $"{one.Name} ({Percent(one.Percent)})" : one.Name
+        );
+        var included =
+            info.Percent >= 100
+                ? "everybody"
+                : Join(
+                    info.Percent > 0 ? $"{Percent(info.Percent)} of users" : "",
+                    Some("user", info.Users),
+                    Some("group", [.. groups])
+                );
         var targeting = flag.Filters.Find(static one => one.IsFilter(FlagNodes.Targeting));
         var others = flag.Filters.Where(one => one != targeting).Select(static one => one.TextAt("name"));
         var restricts = targeting is null || flag.Node.Has("conditions:requirement_type", "All");

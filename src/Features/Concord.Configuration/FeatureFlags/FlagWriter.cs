@@ -23,14 +23,22 @@ internal static class FlagWriter
         var (before, after) = (Leaves(key, present), Leaves(key, part));
         if (before.Values.Concat(after.Values).Any(static value => SecretMask.IsIn(value.Text)))
         {
-            throw Refusal.Of(ConfigErrorCode.CannotEdit, $"'{key}' holds a secret.", "Edit the document instead.", "flag");
+            throw Refusal.Of(
+                ConfigErrorCode.CannotEdit,
+                $"'{key}' holds a secret.",
+                "Edit the document instead.",
+                "flag"
+            );
         }
 
         var isTyped = document.Format is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Toml;
         var hasSameShape =
             before.Count == after.Count
             && after.All(one => before.TryGetValue(one.Key, out var old) && (!isTyped || old.Kind == one.Value.Kind));
-        if (hasSameShape && after.Where(one => before[one.Key].Text != one.Value.Text).ToList() is { Count: <= LeavesMax } changed)
+        if (
+            hasSameShape
+            && after.Where(one => before[one.Key].Text != one.Value.Text).ToList() is { Count: <= LeavesMax } changed
+        )
         {
             return changed.Count == 0 ? document : Set(changed);
         }
@@ -43,9 +51,16 @@ internal static class FlagWriter
         return isTyped ? ListCopy.Into(document, Name, key, part, checkpoint) : Set(after);
 
         ConfigDocument Set(IEnumerable<KeyValuePair<string, ConfigValue>> leaves) =>
-            DocumentEditor.Edit(document, Name, [.. leaves.Select(one => KeyValuePair.Create(one.Key, Written(one.Value)))], [], checkpoint);
+            DocumentEditor.Edit(
+                document,
+                Name,
+                [.. leaves.Select(one => KeyValuePair.Create(one.Key, Written(one.Value)))],
+                [],
+                checkpoint
+            );
 
-        string Written(ConfigValue value) => document.KeepsReferences is true ? ReferenceText.Unescape(value.Text) : value.Text;
+        string Written(ConfigValue value) =>
+            document.KeepsReferences is true ? ReferenceText.Unescape(value.Text) : value.Text;
     }
 
     /// <summary>Field by field, because the editor would take a dot in a key of one part for a separator.</summary>
@@ -54,12 +69,16 @@ internal static class FlagWriter
             document,
             Name,
             [],
-            flag.Name.Contains('.', StringComparison.Ordinal) ? [.. flag.Children.Select(child => KeyText.Join(flag.Name, child.Name))] : [flag.Name],
+            flag.Name.Contains('.', StringComparison.Ordinal)
+                ? [.. flag.Children.Select(child => KeyText.Join(flag.Name, child.Name))]
+                : [flag.Name],
             checkpoint
         );
 
     private static Dictionary<string, ConfigValue> Leaves(string key, ConfigNode? node) =>
         node is null
             ? []
-            : FlatSettings.Of(FlagNodes.Group("", node)).ToDictionary(one => key + one.Key[node.Name.Length..], static one => one.Value, KeyText.Identity);
+            : FlatSettings
+                .Of(FlagNodes.Group("", node))
+                .ToDictionary(one => key + one.Key[node.Name.Length..], static one => one.Value, KeyText.Identity);
 }

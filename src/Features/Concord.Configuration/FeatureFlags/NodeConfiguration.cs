@@ -8,7 +8,8 @@ namespace Concord.Configuration.FeatureFlags;
 /// </summary>
 internal sealed class NodeConfiguration(ConfigNode root) : ConfigurationProvider
 {
-    public static IConfiguration Of(ConfigNode? root) => new ConfigurationRoot([new NodeConfiguration(root ?? new(""))]);
+    public static IConfiguration Of(ConfigNode? root) =>
+        new ConfigurationRoot([new NodeConfiguration(root ?? new(""))]);
 
     public override bool TryGet(string key, out string? value)
     {

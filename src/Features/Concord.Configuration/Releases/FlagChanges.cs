@@ -23,11 +23,19 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
 
     public Task<FlagOutcome> ApplyAsync(ConfigPath path, ChangeFlagRequest request, CancellationToken cancellation) =>
         request.Flag is not { Name.Length: > 0 and <= NameCharacters }
-            ? throw Refusal.Invalid("The flag has no usable name.", "flag.name", $"Use 1 to {NameCharacters} characters.")
+            ? throw Refusal.Invalid(
+                "The flag has no usable name.",
+                "flag.name",
+                $"Use 1 to {NameCharacters} characters."
+            )
         : request.Draft ? DraftAsync(path, request, cancellation)
         : PublishAsync(path, request, cancellation);
 
-    private async Task<FlagOutcome> PublishAsync(ConfigPath path, ChangeFlagRequest request, CancellationToken cancellation)
+    private async Task<FlagOutcome> PublishAsync(
+        ConfigPath path,
+        ChangeFlagRequest request,
+        CancellationToken cancellation
+    )
     {
         FlagOutcome? outcome = null;
         var message = string.IsNullOrWhiteSpace(request.Message) ? Describe(request) : request.Message;
@@ -36,7 +44,11 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
             var release = await releases.ReleaseAsync(
                 (state, _, actor) => Plan(state, state.Spelled(path), actor),
                 [new(path.Application, path.Environment, path.Name, path.Selector, null)],
-                new(request.Author, message, request.DryRun) { Emergency = request.Emergency, WithPreview = request.DryRun },
+                new(request.Author, message, request.DryRun)
+                {
+                    Emergency = request.Emergency,
+                    WithPreview = request.DryRun,
+                },
                 cancellation
             );
             return outcome! with { Release = release };
@@ -45,9 +57,16 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         {
             return outcome!;
         }
-        catch (ConfigException e) when (e.Error.Code is ConfigErrorCode.ReviewRequired or ConfigErrorCode.RolloutRequired)
+        catch (ConfigException e)
+            when (e.Error.Code is ConfigErrorCode.ReviewRequired or ConfigErrorCode.RolloutRequired)
         {
-            throw new ConfigException(e.Error with { Remedy = $"Save the change as a draft (--draft). {e.Error.Remedy}" }, e);
+            throw new ConfigException(
+                e.Error with
+                {
+                    Remedy = $"Save the change as a draft (--draft). {e.Error.Remedy}",
+                },
+                e
+            );
         }
 
         ChangeSet Plan(ConfigState state, ConfigPath spelled, Actor actor)
@@ -63,7 +82,11 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         }
     }
 
-    private async Task<FlagOutcome> DraftAsync(ConfigPath path, ChangeFlagRequest request, CancellationToken cancellation)
+    private async Task<FlagOutcome> DraftAsync(
+        ConfigPath path,
+        ChangeFlagRequest request,
+        CancellationToken cancellation
+    )
     {
         FlagOutcome? outcome = null;
         var draft = await drafts.RewriteAsync(path, Rewrite, request.Author, request.DryRun, cancellation);
@@ -76,23 +99,41 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         }
     }
 
-    private static (ConfigDocument? Document, FlagOutcome Outcome) Edit(ConfigState state, ConfigPath path, ConfigDocument? document, ChangeFlagRequest request)
+    private static (ConfigDocument? Document, FlagOutcome Outcome) Edit(
+        ConfigState state,
+        ConfigPath path,
+        ConfigDocument? document,
+        ChangeFlagRequest request
+    )
     {
         var name = request.Flag.Name;
         var published = ResolvedView.Of(state, FlagSet.KeyOf(path));
         published.Access.Require(state.Rights);
-        if (request.IfVersion.Length > 0 && request.IfVersion != FlagSummary.Of(FlagSet.Of(published).Require(name)).Version)
+        if (
+            request.IfVersion.Length > 0
+            && request.IfVersion != FlagSummary.Of(FlagSet.Of(published).Require(name)).Version
+        )
         {
-            throw Refusal.Of(ConfigErrorCode.Conflict, $"Somebody has changed the flag '{name}' since you read it.", "Read it again, and repeat your change.");
+            throw Refusal.Of(
+                ConfigErrorCode.Conflict,
+                $"Somebody has changed the flag '{name}' since you read it.",
+                "Read it again, and repeat your change."
+            );
         }
 
         var view = request.Draft ? ViewOf(document) : published;
-        var before = request is { Create: true, Remove: false } ? FlagSet.Of(view).Find(name) : FlagSet.Of(view).Require(name);
+        var before = request is { Create: true, Remove: false }
+            ? FlagSet.Of(view).Find(name)
+            : FlagSet.Of(view).Require(name);
         name = before?.Name ?? NewName(name, FlagSet.Of(view));
         if (request.Remove)
         {
             var own = document?.Parse(path.Name).At(name)
-                ?? throw Refusal.Invalid($"'{name}' is inherited from {before!.Source}.", "flag", "Delete it there, or turn it off here.");
+                ?? throw Refusal.Invalid(
+                    $"'{name}' is inherited from {before!.Source}.",
+                    "flag",
+                    "Delete it there, or turn it off here."
+                );
             document = FlagWriter.Remove(document!, own, state.Checkpoint);
         }
         else
@@ -107,21 +148,35 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         // An invalid flag can always be switched off.
         var after = FlagSet.Of(ViewOf(document)).Find(name);
         return after is { Problem: { } problem, HasSecrets: false } && (after.IsEnabled || before?.Problem is null)
-            ? throw Refusal.Invalid($"The flag '{name}' would be invalid: {problem}", "flag", "Correct the change, or the document.")
+            ? throw Refusal.Invalid(
+                $"The flag '{name}' would be invalid: {problem}",
+                "flag",
+                "Correct the change, or the document."
+            )
             : (document, new(after, IsCreated: before is null));
 
-        ResolvedView ViewOf(ConfigDocument? planned) => ResolvedView.Of(state.With([new(path, planned)]), FlagSet.KeyOf(path));
+        ResolvedView ViewOf(ConfigDocument? planned) =>
+            ResolvedView.Of(state.With([new(path, planned)]), FlagSet.KeyOf(path));
     }
 
     /// <summary>OFREP's clients put the name into a path, some of them without escaping it.</summary>
     private static string NewName(string name, FlagSet flags) =>
         flags.Ignored.Contains(name, KeyText.Identity)
-            ? throw Refusal.Invalid($"'{name}' is an ordinary setting, not a flag.", "flag.name", "Choose another name, or change it with 'concord config put'.")
+            ? throw Refusal.Invalid(
+                $"'{name}' is an ordinary setting, not a flag.",
+                "flag.name",
+                "Choose another name, or change it with 'concord config put'."
+            )
         : char.IsLetter(name[0]) && name.All(static c => char.IsLetterOrDigit(c) || c is '.' or '_' or '-') ? name
-        : throw Refusal.Invalid($"'{ConfigNames.Shorten(name)}' cannot name a flag.", "flag.name", "Use letters, digits, '.', '_' and '-', beginning with a letter.");
+        : throw Refusal.Invalid(
+            $"'{ConfigNames.Shorten(name)}' cannot name a flag.",
+            "flag.name",
+            "Use letters, digits, '.', '_' and '-', beginning with a letter."
+        );
 
     private static string Describe(ChangeFlagRequest request) =>
         request.Remove ? $"Delete the flag {request.Flag.Name}"
-        : request.Fields.Contains("enabled") ? $"Turn the flag {request.Flag.Name} {(request.Flag.Enabled ? "on" : "off")}"
+        : request.Fields.Contains("enabled")
+            ? $"Turn the flag {request.Flag.Name} {(request.Flag.Enabled ? "on" : "off")}"
         : $"Set the flag {request.Flag.Name}";
 }

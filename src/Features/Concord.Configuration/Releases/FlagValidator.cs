@@ -16,7 +16,10 @@ public sealed class FlagValidator : IChangeValidator
     public void Validate(ChangeContext context)
     {
         // The library needs reflection, which the native command line lacks for its check without a server.
-        if (RuntimeFeature.IsDynamicCodeSupported && context.Change.Paths.Any(static path => path.Name == FlagDocuments.Name))
+        if (
+            RuntimeFeature.IsDynamicCodeSupported
+            && context.Change.Paths.Any(static path => path.Name == FlagDocuments.Name)
+        )
         {
             CheckViews(context);
         }

@@ -40,9 +40,13 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
     public static List<ReviewRecord> ReviewsOf(ChangeContext context)
     {
         var (state, change) = (context.Before, context.Change);
-        
+
         // The release of a single flag leaves the draft of its document, and so the review of that draft.
-        var published = change.Documents.Where(one => one.Draft is not null || change.Kind != ChangeKind.Publish).Select(static one => one.Path).Concat(change.UnchangedDrafts.Select(static draft => draft.Path)).ToHashSet();
+        var published = change
+            .Documents.Where(one => one.Draft is not null || change.Kind != ChangeKind.Publish)
+            .Select(static one => one.Path)
+            .Concat(change.UnchangedDrafts.Select(static draft => draft.Path))
+            .ToHashSet();
         return change.Kind == ChangeKind.Adoption
             ? []
             :

@@ -11,7 +11,12 @@ public interface IRolloutRegistry
     bool HasInstances(string service);
 
     /// <param name="sinceRevision">The start of the rollout. Earlier failures are not its fault.</param>
-    IEnumerable<RegisteredInstance> InstancesOf(string service, string environment, long sinceRevision, long sinceUnixMs);
+    IEnumerable<RegisteredInstance> InstancesOf(
+        string service,
+        string environment,
+        long sinceRevision,
+        long sinceUnixMs
+    );
 
     /// <param name="caller">Null is the server itself.</param>
     bool MaySee(RequestContext? caller, string service);

@@ -44,7 +44,12 @@ internal sealed class RolloutObserver(
         var registered =
             _fleet is not null && versions.SequenceEqual(_versions)
                 ? _fleet.Registered
-                : [.. _services.SelectMany(service => registry.InstancesOf(service, EnvironmentOf(rollout), started, rollout.StartedUnixMs))];
+                :
+                [
+                    .. _services.SelectMany(service =>
+                        registry.InstancesOf(service, EnvironmentOf(rollout), started, rollout.StartedUnixMs)
+                    ),
+                ];
         _versions = versions;
         var chosen = state.Canaries(rollout.Release);
         return
@@ -71,7 +76,11 @@ internal sealed class RolloutObserver(
             _readings = await answered;
         }
 
-        if (_asking is null && nowMs >= _askAtMs && fleet.Counts is { Pending: 0 } and ({ Applied: > 0 } or { Delivered: > 0 }))
+        if (
+            _asking is null
+            && nowMs >= _askAtMs
+            && fleet.Counts is { Pending: 0 } and ({ Applied: > 0 } or { Delivered: > 0 })
+        )
         {
             _askAtMs = nowMs + Math.Clamp(rollout.Plan.BakeMs / 10, 500, 15_000);
             _asking = gates.MeasureAsync(rollout, fleet, cancellation);

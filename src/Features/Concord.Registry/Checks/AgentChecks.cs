@@ -185,7 +185,10 @@ public sealed class AgentChecks(
         var bytes = 0;
         while (page.Set.Count < PageInstances && bytes < PageBytes && _due.TryDequeue(out var key))
         {
-            if (Find(state, key.Service, key.Id) is { } one && state.Rights.MayRegister(key.Service, key.Id, one.Environment))
+            if (
+                Find(state, key.Service, key.Id) is { } one
+                && state.Rights.MayRegister(key.Service, key.Id, one.Environment)
+            )
             {
                 _told[key] = one.Revision;
                 page.Set.Add(RegistryMessages.Assigned(one));

@@ -114,7 +114,8 @@ public sealed class CheckRunner(
         {
             var all = board.Entries();
             _hosts.Forget(all.Select(static one => one.Key).ToHashSet());
-            _checked = all.Where(one => _hosts.IsServers(one.Key, one.Value.Node, EnvironmentOf(one.Key))).ToDictionary();
+            _checked = all.Where(one => _hosts.IsServers(one.Key, one.Value.Node, EnvironmentOf(one.Key)))
+                .ToDictionary();
         }
 
         _scans = false;
@@ -351,7 +352,8 @@ public sealed class CheckOwnership(
             _agents.Add(node, agents = agentsOf(node, announced));
         }
 
-        return !_view.Dead.Contains(node) && agents.Any(may => may.MayRegister(instance.Service, instance.Id, environment));
+        return !_view.Dead.Contains(node)
+            && agents.Any(may => may.MayRegister(instance.Service, instance.Id, environment));
     }
 
     /// <summary>

@@ -208,7 +208,8 @@ public static class RegistryPlanner
 
         // Register must know that the instance was passing before a drain, or it would take that for a recovery. Other
         // states in a call are not noted, because an operator may name the generation too.
-        return Evaluate(known, next, reason, now, isOwn || (generation != 0 && next == InstanceState.Passing))?.Requiring(required);
+        return Evaluate(known, next, reason, now, isOwn || (generation != 0 && next == InstanceState.Passing))
+            ?.Requiring(required);
     }
 
     /// <summary>An operator has drained the instance, and this report of the instance does not end that.</summary>

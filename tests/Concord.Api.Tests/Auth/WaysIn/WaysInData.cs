@@ -259,7 +259,11 @@ internal static class WaysInData
 
         ["concord.v1.Flags/ListFlags"] = ("rep", static _ => new ListFlagsRequest { Id = Shop }),
         ["concord.v1.Flags/EvaluateFlags"] = ("rep", static _ => new EvaluateFlagsRequest { Id = Shop }),
-        ["concord.v1.Flags/ChangeFlag"] = ("", static _ => new ChangeFlagRequest { Id = Shop, Flag = new() { Name = "f" } }),
+        ["concord.v1.Flags/ChangeFlag"] = ("", static _ => new ChangeFlagRequest
+        {
+            Id = Shop,
+            Flag = new() { Name = "f" },
+        }),
 
         ["concord.v1.Registry/Register"] = ("e", static caller => new RegisterRequest
         {

@@ -190,11 +190,22 @@ internal sealed record ServiceBody(
     IReadOnlyList<string> Tags,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Environments = null,
     [property: Description("Present if the answer has instances of other environments than the caller's.")]
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Warning = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        string? Warning = null
 )
 {
     public static ServiceBody Of(ServiceView view) =>
-        new(view.Name, view.Total, view.Healthy, view.Held, view.IsPanic, view.PanicPercent, view.Tags, view.Environments.Count > 0 ? view.Environments : null, view.Warning.Length > 0 ? view.Warning : null);
+        new(
+            view.Name,
+            view.Total,
+            view.Healthy,
+            view.Held,
+            view.IsPanic,
+            view.PanicPercent,
+            view.Tags,
+            view.Environments.Count > 0 ? view.Environments : null,
+            view.Warning.Length > 0 ? view.Warning : null
+        );
 }
 
 internal sealed record ServiceList(

@@ -112,9 +112,7 @@ internal static class RegistryRest
     {
         var page = Page.From(limit ?? 0, after ?? "");
         var query = InstanceQuery.OfServices(prefix ?? "", tag ?? "").In(environment ?? "", "environment");
-        var (services, _, next, revision) = await access
-            .Reader(http)
-            .ServicesAsync(query, page, http.RequestAborted);
+        var (services, _, next, revision) = await access.Reader(http).ServicesAsync(query, page, http.RequestAborted);
         return TypedResults.Ok(
             new ServiceList([.. services.Select(ServiceBody.Of)], revision, next.Length == 0 ? null : next)
         );
@@ -138,18 +136,20 @@ internal static class RegistryRest
         HttpContext http
     )
     {
-        var query = InstanceQuery.From(
-            RegistryNames.Service(service, "service"),
-            "",
-            tag ?? [],
-            zone ?? "",
-            version ?? "",
-            (state ?? [])
-                .SelectMany(static text => text.Split(','))
-                .Select(static word => InstanceStates.Parse(word, "state")),
-            healthy ?? false,
-            ""
-        ).In(environment ?? "", "environment");
+        var query = InstanceQuery
+            .From(
+                RegistryNames.Service(service, "service"),
+                "",
+                tag ?? [],
+                zone ?? "",
+                version ?? "",
+                (state ?? [])
+                    .SelectMany(static text => text.Split(','))
+                    .Select(static word => InstanceStates.Parse(word, "state")),
+                healthy ?? false,
+                ""
+            )
+            .In(environment ?? "", "environment");
         var timeLimit = Wait(wait);
         if (since < 0)
         {
@@ -330,7 +330,9 @@ internal static class RegistryRest
                 dryRun: false,
                 cancellation
             );
-        return TypedResults.Ok(new DrainedBody(revision is not null, state.Word(), warning.Length > 0 ? warning : null));
+        return TypedResults.Ok(
+            new DrainedBody(revision is not null, state.Word(), warning.Length > 0 ? warning : null)
+        );
     }
 
     private static async Task<Ok<ChangedBody>> MaintainAsync(
@@ -450,7 +452,9 @@ internal static class RegistryRest
         HttpContext http
     )
     {
-        var query = InstanceQuery.From("", prefix ?? "", tag ?? [], "", "", [], healthy: false, "").In(environment ?? "", "environment");
+        var query = InstanceQuery
+            .From("", prefix ?? "", tag ?? [], "", "", [], healthy: false, "")
+            .In(environment ?? "", "environment");
         return TypedResults.Ok(
             PrometheusDiscovery.Of(await access.Reader(http).InstancesAsync(query, http.RequestAborted))
         );

@@ -79,16 +79,18 @@ internal static class RegistryRequests
     public static InstanceQuery Query(InstanceFilter? filter) =>
         filter is null
             ? InstanceQuery.From("", "", [], "", "", [], false, "filter")
-            : InstanceQuery.From(
-                filter.Service,
-                filter.Prefix,
-                filter.Tags,
-                filter.Zone,
-                filter.Version,
-                filter.States.Select(static state => InstanceStates.From((int)state, "filter.states")),
-                filter.Healthy,
-                "filter"
-            ).In(filter.Environment, "filter.environment");
+            : InstanceQuery
+                .From(
+                    filter.Service,
+                    filter.Prefix,
+                    filter.Tags,
+                    filter.Zone,
+                    filter.Version,
+                    filter.States.Select(static state => InstanceStates.From((int)state, "filter.states")),
+                    filter.Healthy,
+                    "filter"
+                )
+                .In(filter.Environment, "filter.environment");
 
     public static Page Page(int limit, string after) =>
         limit >= 0

@@ -113,7 +113,12 @@ internal sealed class RegistryService(
         var (service, id) = (Service(request.Service), Id(request.Id));
         var (revision, state, warning) = await Writer(context)
             .SetDrainAsync(service, id, request.Enabled, request.Reason, request.DryRun, context.CancellationToken);
-        return new() { Changed = revision is not null, State = (Protocol.V1.InstanceState)state, Warning = warning };
+        return new()
+        {
+            Changed = revision is not null,
+            State = (Protocol.V1.InstanceState)state,
+            Warning = warning,
+        };
     }
 
     public override async Task<DeregisterResponse> Deregister(DeregisterRequest request, ServerCallContext context)

@@ -20,8 +20,23 @@ internal static class FlagForm
             Percent = Number(visit.Form("percent"), 100),
             Users = { Split(visit.Form("users"), '\n') },
             ExcludedUsers = { Split(visit.Form("excluded"), '\n') },
-            Groups = { from one in groups where one.First.Trim().Length > 0 select new FlagInfo.Types.Group { Name = one.First.Trim(), Percent = Number(one.Second, 100) } },
-            Variants = { from one in variants where one.First.Trim().Length > 0 select new FlagInfo.Types.Variant { Name = one.First.Trim(), Percent = Number(one.Second, 0), Value = one.Third } },
+            Groups =
+            {
+                from one in groups
+                where one.First.Trim().Length > 0
+                select new FlagInfo.Types.Group { Name = one.First.Trim(), Percent = Number(one.Second, 100) },
+            },
+            Variants =
+            {
+                from one in variants
+                where one.First.Trim().Length > 0
+                select new FlagInfo.Types.Variant
+                {
+                    Name = one.First.Trim(),
+                    Percent = Number(one.Second, 0),
+                    Value = one.Third,
+                },
+            },
             DefaultVariant = visit.Form("default").Trim(),
         };
 
@@ -46,7 +61,8 @@ internal static class FlagForm
         return fields.Where(static one => one.IsChanged).Select(static one => one.Name);
     }
 
-    public static string[] Split(string text, char separator) => text.Split(separator, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    public static string[] Split(string text, char separator) =>
+        text.Split(separator, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     private static double Number(string text, double whenEmpty) =>
         text.Length == 0 ? whenEmpty

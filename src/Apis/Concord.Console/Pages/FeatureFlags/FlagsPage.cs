@@ -8,7 +8,14 @@ namespace Concord.WebConsole.Pages.FeatureFlags;
 
 /// <param name="Total">Flags that match the filter.</param>
 /// <param name="Results">What the user of the query gets, by flag. Empty without a user.</param>
-public sealed record FlagsModel(EnvironmentHead Head, ListFlagsResponse All, IReadOnlyList<FlagInfo> Rows, int Page, int Total, IReadOnlyDictionary<string, EvaluateFlagsResponse.Types.Result> Results)
+public sealed record FlagsModel(
+    EnvironmentHead Head,
+    ListFlagsResponse All,
+    IReadOnlyList<FlagInfo> Rows,
+    int Page,
+    int Total,
+    IReadOnlyDictionary<string, EvaluateFlagsResponse.Types.Result> Results
+)
 {
     public const int RowsPerPage = 100;
 }
@@ -29,12 +36,31 @@ internal static class FlagsPage
     private static async Task ListAsync(Visit visit)
     {
         var (head, all, words) = (await EnvironmentHead.ReadAsync(visit), await ReadAsync(visit), visit.FilterWords());
-        var found = all.Flags.Where(one => words.All(word => Filters.Has(one.Name, word) || Filters.Has(one.Description, word))).ToList();
+        var found = all
+            .Flags.Where(one => words.All(word => Filters.Has(one.Name, word) || Filters.Has(one.Description, word)))
+            .ToList();
         var page = Paging.Clamp(visit.Number("page"), found.Count, FlagsModel.RowsPerPage);
-        var asked = new EvaluateFlagsRequest { Id = Id(visit), User = visit.Query("user").Trim(), Groups = { FlagForm.Split(visit.Query("groups"), ',') } };
-        var results = asked.User.Length == 0 || found.Count == 0 ? new() : await Client(visit).EvaluateFlagsAsync(asked, cancellationToken: visit.Aborted);
+        var asked = new EvaluateFlagsRequest
+        {
+            Id = Id(visit),
+            User = visit.Query("user").Trim(),
+            Groups = { FlagForm.Split(visit.Query("groups"), ',') },
+        };
+        var results =
+            asked.User.Length == 0 || found.Count == 0
+                ? new()
+                : await Client(visit).EvaluateFlagsAsync(asked, cancellationToken: visit.Aborted);
         var rows = found.Skip((page - 1) * FlagsModel.RowsPerPage).Take(FlagsModel.RowsPerPage);
-        await visit.ShowAsync<FlagList>(new FlagsModel(head, all, [.. rows], page, found.Count, results.Results.ToDictionary(static one => one.Name)));
+        await visit.ShowAsync<FlagList>(
+            new FlagsModel(
+                head,
+                all,
+                [.. rows],
+                page,
+                found.Count,
+                results.Results.ToDictionary(static one => one.Name)
+            )
+        );
     }
 
     private static async Task EditAsync(Visit visit)
@@ -57,29 +83,37 @@ internal static class FlagsPage
             // Turning a flag on needs the audience that the page has shown. Turning it off must always work.
             var seen = action == "off" ? "" : wanted.Version;
             wanted = action is "on" or "off" ? new(present) { Enabled = action == "on" } : wanted;
-            var answer = await Client(visit).ChangeFlagAsync(
-                new()
-                {
-                    Id = Id(visit),
-                    Flag = wanted,
-                    Fields = { FlagForm.ChangedFields(present, wanted) },
-                    Create = visit.Form("version").Length == 0,
-                    Remove = action is "delete" or "delete-draft",
-                    IfVersion = seen,
-                    Draft = action is "draft" or "delete-draft",
-                    Author = Authors.Take(visit),
-                    Message = visit.Form("message"),
-                    Emergency = visit.Form("emergency").Trim(),
-                },
-                cancellationToken: visit.Aborted
-            );
+            var answer = await Client(visit)
+                .ChangeFlagAsync(
+                    new()
+                    {
+                        Id = Id(visit),
+                        Flag = wanted,
+                        Fields = { FlagForm.ChangedFields(present, wanted) },
+                        Create = visit.Form("version").Length == 0,
+                        Remove = action is "delete" or "delete-draft",
+                        IfVersion = seen,
+                        Draft = action is "draft" or "delete-draft",
+                        Author = Authors.Take(visit),
+                        Message = visit.Form("message"),
+                        Emergency = visit.Form("emergency").Trim(),
+                    },
+                    cancellationToken: visit.Aborted
+                );
             var place = Link.Environment(visit.Route("app"), visit.Route("env"));
-            await visit.GoTo(answer.Draft is not null ? $"{place}/changes" : Link.With($"{place}/flags", ("published", $"{answer.Release?.Release}")));
+            await visit.GoTo(
+                answer.Draft is not null
+                    ? $"{place}/changes"
+                    : Link.With($"{place}/flags", ("published", $"{answer.Release?.Release}"))
+            );
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
             var (head, problem) = (await EnvironmentHead.ReadAsync(visit, mayBeMissing: true), visit.ProblemOfWrite(e));
-            await visit.ShowAsync<FlagView>(new FlagModel(head, wanted, visit.Form("message"), problem), problem.Status);
+            await visit.ShowAsync<FlagView>(
+                new FlagModel(head, wanted, visit.Form("message"), problem),
+                problem.Status
+            );
         }
     }
 
@@ -100,7 +134,8 @@ internal static class FlagsPage
         }
     }
 
-    private static ConfigurationId Id(Visit visit) => new() { Application = visit.Route("app"), Environment = visit.Route("env") };
+    private static ConfigurationId Id(Visit visit) =>
+        new() { Application = visit.Route("app"), Environment = visit.Route("env") };
 
     private static Flags.FlagsClient Client(Visit visit) => new(visit.Api);
 }

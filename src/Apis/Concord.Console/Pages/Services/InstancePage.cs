@@ -135,7 +135,14 @@ internal static class InstancePage
 
         AsyncUnaryCall<SetDrainResponse> DrainAsync(bool dryRun) =>
             client.SetDrainAsync(
-                new() { Service = service, Id = id, Enabled = visit.Form("do") != "undrain", Reason = reason, DryRun = dryRun },
+                new()
+                {
+                    Service = service,
+                    Id = id,
+                    Enabled = visit.Form("do") != "undrain",
+                    Reason = reason,
+                    DryRun = dryRun,
+                },
                 cancellationToken: visit.Aborted
             );
     }

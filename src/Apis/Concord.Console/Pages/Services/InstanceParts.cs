@@ -9,7 +9,11 @@ internal static class InstanceParts
     private const int PartSize = 1_000;
 
     /// <summary>A part counts for the page until the next one is asked for.</summary>
-    public static async IAsyncEnumerable<ListServiceInstancesResponse> ReadAsync(Visit visit, string service, string environment = "")
+    public static async IAsyncEnumerable<ListServiceInstancesResponse> ReadAsync(
+        Visit visit,
+        string service,
+        string environment = ""
+    )
     {
         var client = new Registry.RegistryClient(visit.Api);
         var asked = new ListServiceInstancesRequest

@@ -86,7 +86,16 @@ internal static class ServicePage
         RowBytes + (EndpointBytes * row.Endpoints.Count) + (sizeof(char) * row.CalculateSize());
 
     private static IEnumerable<string> Texts(ServiceInstance one) =>
-        [one.Id, one.Environment, one.Zone, one.Version, one.State.ToString(), one.Node, .. one.Tags, .. one.Endpoints.Select(Address)];
+        [
+            one.Id,
+            one.Environment,
+            one.Zone,
+            one.Version,
+            one.State.ToString(),
+            one.Node,
+            .. one.Tags,
+            .. one.Endpoints.Select(Address),
+        ];
 
     public static string Address(ServiceEndpoint one) =>
         $"{one.Scheme}://{(one.Host.Contains(':', StringComparison.Ordinal) ? $"[{one.Host}]" : one.Host)}"

@@ -21,7 +21,11 @@ internal static class ServicesPage
             await new Registry.RegistryClient(visit.Api).ListServicesAsync(new(), cancellationToken: visit.Aborted)
         ).Services;
         var words = visit.FilterWords();
-        var found = all.Where(one => words.All(word => Filters.Has(one.Name, word) || one.Tags.Contains(word) || one.Environments.Contains(word)))
+        var found = all.Where(one =>
+                words.All(word =>
+                    Filters.Has(one.Name, word) || one.Tags.Contains(word) || one.Environments.Contains(word)
+                )
+            )
             .OrderBy(static one => one.Total == 0 ? 2 : (double)one.Healthy / one.Total)
             .ThenBy(static one => one.Name, StringComparer.Ordinal)
             .ToList();
