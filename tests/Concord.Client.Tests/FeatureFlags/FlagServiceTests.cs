@@ -118,7 +118,7 @@ public sealed class FlagServiceTests : IAsyncLifetime
         );
         await _team.OkAsync("root", "role grant-config r publish orders");
         await _team.RefusedAsync("alice", "flag on orders/dev f", "Permission denied");
-        await _team.RefusedAsync("eve", "flag on orders/dev f", "Permission denied");
+        await _team.RefusedAsync("eve", "flag on orders/dev f", "--draft");
         await _team.RefusedAsync("pat", "flag on orders/prod f", "--draft");
 
         await _team.OkAsync("eve", "flag on orders/prod f --draft");

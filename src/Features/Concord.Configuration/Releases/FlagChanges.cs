@@ -57,8 +57,7 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         {
             return outcome!;
         }
-        catch (ConfigException e)
-            when (e.Error.Code is ConfigErrorCode.ReviewRequired or ConfigErrorCode.RolloutRequired)
+        catch (ConfigException e) when (NeedsDraft(e.Error))
         {
             throw new ConfigException(
                 e.Error with
@@ -173,6 +172,11 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
             "flag.name",
             "Use letters, digits, '.', '_' and '-', beginning with a letter."
         );
+
+    /// <summary>The remedies of these errors assume a draft. An editor who may not publish gets one of them.</summary>
+    private static bool NeedsDraft(ConfigError error) =>
+        error.Code is ConfigErrorCode.ReviewRequired or ConfigErrorCode.RolloutRequired
+        || error.Remedy.Contains("concord review request", StringComparison.Ordinal);
 
     private static string Describe(ChangeFlagRequest request) =>
         request.Remove ? $"Delete the flag {request.Flag.Name}"
