@@ -92,7 +92,7 @@ public sealed class StagedReleaseTests : HistoryTest
         await Centre.ReleaseAsync("shop/prod", "mode=old");
         foreach (var zone in new[] { "a", "b" })
         {
-            var connection = new ChangeWaiter("");
+            var connection = new PollConnection();
             Centre.Hub.Add(connection);
             await Centre.SubscribeAsync(
                 connection,
