@@ -538,8 +538,8 @@ public sealed class DocumentEditorTests
     }
 
     [Theory]
-    [InlineData(ConfigFormat.Yaml, "a: [\n  1,\n  2\n ]\n")]
-    [InlineData(ConfigFormat.Toml, "a = [\n  1,\n  2\n]\n")]
+    [InlineData(ConfigFormat.Yaml, "a: {0: 1, b: 2}\n")]
+    [InlineData(ConfigFormat.Toml, "a = {0 = 1, b = 2}\n")]
     internal void The_refusal_to_remove_from_brackets_gives_that_reason(ConfigFormat format, string text) =>
         Assert.Contains(
             "in brackets",

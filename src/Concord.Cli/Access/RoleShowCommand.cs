@@ -1,7 +1,5 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Client.Users;
-using Concord.Protocol.V1;
 
 namespace Concord.Cli.Access;
 
@@ -36,25 +34,10 @@ internal sealed class RoleShowCommand : CliCommand
             call.Screen.Line(Ink.Dim("no permission"));
         }
 
-        var table = new TableView(new("ACCESS", KeepWidth: true), new("KEYS"));
-        foreach (var permission in permissions)
+        var table = new TableView(new("RIGHT", KeepWidth: true), new("ON"));
+        foreach (var (right, on) in permissions.Select(PermissionMeaning.Of))
         {
-            var keys = PermissionText.KeysOf(permission.Range);
-            if (
-                permission is { Access: KeyAccess.ReadWrite, Range.IsSingle: true }
-                && ConfigurationGrant.FromKey(keys) is { } grant
-            )
-            {
-                table.Row(grant.Right.Name, $"configurations of {grant.Target}");
-                continue;
-            }
-
-            var isLiteralPattern =
-                keys.StartsWith("/concord/config/", StringComparison.Ordinal) && NamePattern.IsPattern(keys[..^1]);
-            table.Row(
-                PermissionText.WordOf(permission.Access),
-                isLiteralPattern ? $"{keys} (no effect; grant it again with grant-config)" : keys
-            );
+            table.Row(right, on);
         }
 
         if (permissions.Count > 0)

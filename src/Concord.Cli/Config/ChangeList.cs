@@ -32,6 +32,7 @@ internal static class ChangeList
 
     public static void WriteKeys(Screen screen, IReadOnlyList<KeyChange> changes)
     {
+        changes = [.. ByElement(changes)];
         var width = Math.Min(KeyColumnMax, changes.Max(change => (int?)Visible.Of(change.Key).Length) ?? 0);
         foreach (var change in changes)
         {
@@ -99,13 +100,16 @@ internal static class ChangeList
 
         void Count(ChangeKind kind, string word)
         {
-            var count = diff.Changes.Count(change => change.Kind == kind);
+            var count = ByElement(diff.Changes).Count(change => change.Kind == kind);
             if (count > 0)
             {
                 parts.Add($"{count} {word}");
             }
         }
     }
+
+    private static IEnumerable<KeyChange> ByElement(IEnumerable<KeyChange> changes) =>
+        changes.SelectMany(change => change.ByElement ?? [change]);
 
     private static (char Sign, Style Style) SignOf(ChangeKind kind) =>
         kind switch

@@ -98,6 +98,7 @@ internal sealed class PutCommand : CliCommand
     [
         "concord config put orders/prod pricing:discount=10 features:fast-checkout=true",
         "concord config put orders/prod@zone=eu-1 pricing:currency=EUR",
+        "concord config put orders/prod 'Brokers=[a,b]'",
         "cat password.txt | concord config put orders/prod Db:Password=- --secret",
         "concord config put orders/default --file appsettings.json",
         "concord config put orders/prod/nlog --file nlog.json --references keep",

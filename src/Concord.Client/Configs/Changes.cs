@@ -19,6 +19,13 @@ public sealed record KeyChange(ConfigurationPath Path, string Key, ChangeKind Ki
     /// <inheritdoc cref="OldIsNull"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NewIsNull { get; init; }
+
+    /// <summary>
+    /// What to show people instead, if the elements of this key's list have moved: only those that were added, removed
+    /// or edited. The first change of the list has them all, and its other changes have none.
+    /// </summary>
+    [JsonIgnore]
+    public IReadOnlyList<KeyChange>? ByElement { get; init; }
 }
 
 /// <summary>The difference of two states, key by key.</summary>

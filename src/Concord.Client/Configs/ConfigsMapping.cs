@@ -130,6 +130,7 @@ internal static class ConfigsMapping
         {
             OldIsNull = change.OldIsNull,
             NewIsNull = change.NewIsNull,
+            ByElement = change.ByElement?.Changes.Select(static one => one.ToRecord()).ToList(),
         };
     }
 

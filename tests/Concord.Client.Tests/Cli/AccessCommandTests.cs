@@ -205,8 +205,8 @@ public sealed class AccessCommandTests
         await OkAsync(server, "role", "grant-config", "team", "edit", "orders");
         await OkAsync(server, "role", "grant-config", "team", "read", "orders");
         var shown = await OkAsync(server, "role", "show", "team");
-        Assert.Contains("readwrite  /concord/config/drafts/orders/*", shown, StringComparison.Ordinal);
-        Assert.Contains("readwrite  /concord/config/heads/orders/*", shown, StringComparison.Ordinal);
+        Assert.Contains("edit     configurations of orders", shown, StringComparison.Ordinal);
+        Assert.Contains("publish  configurations of orders", shown, StringComparison.Ordinal);
     }
 
     [Fact]

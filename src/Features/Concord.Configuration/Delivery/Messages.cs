@@ -61,6 +61,7 @@ public static class Messages
             NewValue = change.New ?? "",
             OldIsNull = change.OldIsNull,
             NewIsNull = change.NewIsNull,
+            ByElement = change.ByElement is { } list ? new() { Changes = { list.Changes.Select(Change) } } : null,
         };
 
     public static PublishResponse Outcome(ReleaseOutcome outcome) =>

@@ -121,11 +121,12 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                         start = keepsLists
                             ? InheritedLists.CopyInto(start, format, state, path, set.Select(static pair => pair.Key))
                             : start;
+                        var expanded = BracketList.Expand(start, path.Name, set);
                         var document = DocumentEditor.Edit(
                             start ?? new(format ?? ConfigFormat.Properties, ""),
                             path.Name,
-                            secrets.Seal(set, start?.KeepsReferences is true),
-                            remove,
+                            secrets.Seal(expanded.Set, start?.KeepsReferences is true),
+                            [.. remove, .. expanded.Remove],
                             state.Checkpoint
                         );
                         document = secrets.Seal(document, isEdit: true);
@@ -140,6 +141,34 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             keys: [.. set.Select(static pair => KeyText.Normalise(pair.Key.Trim()))]
         );
     }
+
+    /// <summary>Gives a key or a group of the draft its published values back.</summary>
+    public Task<StoredDraft> RevertAsync(ConfigPath path, string key, string author, string? match, CancellationToken cancellation) =>
+        WriteAsync(
+            path,
+            author,
+            wasAsked: true,
+            marks: null,
+            (state, writer, secrets) =>
+            {
+                state.Rights.RequireRead(writer.Path);
+                state.Rights.RequireReadDraft(writer.Path);
+                var published = state.Head(writer.Path) is { } head ? state.Document(head) : null;
+                return writer.Edit(
+                    start =>
+                    {
+                        start ??= new(ConfigFormat.Properties, "");
+                        var document = KeyRevert.Of(writer.Path, published, start, key, state.Checkpoint);
+                        Check(state, writer.Path, document, secrets, isNew: false);
+                        return document;
+                    },
+                    [],
+                    match
+                );
+            },
+            cancellation,
+            keys: []
+        );
 
     /// <summary>False if there was no draft.</summary>
     /// <param name="match">

@@ -1,4 +1,5 @@
 using Concord.Configuration.Storage;
+using Concord.Documents.Editing;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -45,6 +46,7 @@ internal static class DraftNotes
         var tree = document.Parse(path.Name);
         notes.AddRange(CredentialNote.Of(path, tree, keys));
         notes.AddRange(DottedKeys.Notes(tree, keys, state.Checkpoint));
+        notes.AddRange(BracketList.Notes(tree, keys));
         if (IsConfigMap(tree))
         {
             notes.Add(

@@ -26,7 +26,11 @@ public static class EffectiveDiff
     public static ViewChange Of(ChangeContext context, ViewKey key)
     {
         var (before, after) = (ResolvedView.Of(context.Baseline, key), context.ViewAfter(key));
-        return new(before, after, [.. Compare(before, after).OrderBy(static one => one.Key, KeyText.ByteOrder)]);
+        var changes = Compare(before, after).OrderBy(static one => one.Key, KeyText.ByteOrder).ToList();
+        return new(before, after, ListDiff.Annotate(changes, Values(before), Values(after)));
+
+        static IEnumerable<KeyValuePair<string, Written>> Values(ResolvedView view) =>
+            view.Settings.Select(static one => KeyValuePair.Create(one.Key, new Written(one.Value, one.IsNull, false)));
     }
 
     private static IEnumerable<KeyDifference> Compare(ResolvedView before, ResolvedView after)

@@ -112,7 +112,7 @@ public static class DocumentEditor
             ConfigFormat.Json => keys.Aggregate(text, (rest, key) => JsonEditor.Remove(rest, key, checkpoint)),
             ConfigFormat.Properties => PropertiesEditor.Remove(text, keys),
             ConfigFormat.Yaml => YamlEditor.Remove(text, keys, checkpoint),
-            ConfigFormat.Toml => TomlEditor.Remove(text, keys),
+            ConfigFormat.Toml => TomlEditor.Remove(text, keys, checkpoint),
             ConfigFormat.Ini => IniEditor.Remove(text, keys),
             ConfigFormat.Env => EnvEditor.Remove(text, keys),
             _ => throw CannotEdit($"Single keys of documents in {format.Word()} cannot be removed.", "remove"),
@@ -342,7 +342,7 @@ public static class DocumentEditor
         );
 
     internal static ConfigException InBrackets(string key) =>
-        CannotEdit($"'{ConfigNames.Shorten(key)}' cannot be removed from a list or group in brackets.", "remove");
+        CannotEdit($"'{ConfigNames.Shorten(key)}' cannot be removed from a group in brackets.", "remove");
 
     internal static ConfigException NotThere(string key) =>
         new(

@@ -87,10 +87,31 @@ internal static partial class TomlEditor
         return (TextChange.Apply(text, changes), later);
     }
 
-    /// <summary>Removes the lines of keys, and tables that are empty then.</summary>
-    public static string Remove(string text, IReadOnlyList<string> keys)
+    /// <param name="keys">The last elements of a list first.</param>
+    public static string Remove(string text, IReadOnlyList<string> keys, Action? checkpoint)
     {
         var places = new Places(Parse(text, "remove"));
+        var lines = new List<string>();
+        foreach (var key in keys)
+        {
+            if (places.Values.GetValueOrDefault(KeyText.Normalise(key)) is { Parent: ArrayItemSyntax, Span: var span })
+            {
+                checkpoint?.Invoke();
+                text = TextChange.Apply(text, [BracketList.Cut(text, span.Start.Offset, span.End.Offset + 1)]);
+                places = new(Parse(text, "remove"));
+            }
+            else
+            {
+                lines.Add(key);
+            }
+        }
+
+        return RemoveLines(text, places, lines);
+    }
+
+    /// <summary>Removes the lines of keys, and tables that are empty then.</summary>
+    private static string RemoveLines(string text, Places places, List<string> keys)
+    {
         var changes = new List<TextChange>();
         var wanted = keys.ToDictionary(KeyText.Normalise, static key => key, KeyText.Identity);
         var groups = wanted.Keys.ToHashSet(KeyText.Identity);

@@ -6,7 +6,7 @@ using YamlDotNet.Core;
 namespace Concord.Documents.Editing;
 
 /// <summary>
-/// Edits YAML where that is safe: it sets values on one line, adds to block mappings and block lists, and removes their
+/// Edits YAML where that is safe: it sets values on one line, adds to block mappings and to lists, and removes their
 /// members. Everything else (block texts, aliases, flow mappings) is refused.
 /// </summary>
 internal static class YamlEditor
@@ -101,6 +101,21 @@ internal static class YamlEditor
                 }
 
                 var (parent, member) = way[at];
+                if (parent.IsFlowSequence)
+                {
+                    // Neighbours share a comma, so each round removes one element.
+                    if (changes.Count + later.Count > 0)
+                    {
+                        later.Add(key);
+                    }
+                    else
+                    {
+                        changes.Add(BracketList.Cut(text, (int)member.Start.Index, member.Value.End));
+                    }
+
+                    continue;
+                }
+
                 var (start, last) = PlaceOf(text, parent, member, key);
                 var isInElement = at > 0 && way[at - 1].Node.IsBlockSequence;
                 var followsDash = isInElement && !BeginsLine(text, start);
@@ -243,7 +258,14 @@ internal static class YamlEditor
         )
         {
             throw DocumentEditor.CannotEdit(
-                $"The value of '{ConfigNames.Shorten(key)}' is not a text on one line.",
+                $"'{ConfigNames.Shorten(key)}' "
+                    + node switch
+                    {
+                        { IsBlockSequence: true } or { IsFlowSequence: true } =>
+                            "is a list. Set an element by its index, or a list of plain values as [a, b].",
+                        { Scalar: null, IsAlias: false } => "is a group of settings, not a value.",
+                        _ => "spans several lines, or has an anchor, an alias or a tag.",
+                    },
                 "set"
             );
         }
@@ -297,6 +319,14 @@ internal static class YamlEditor
         string newline
     )
     {
+        var count = node.Members.Count + added;
+        var isNext = rest is [var index] && index == count.ToString(CultureInfo.InvariantCulture);
+        if (node.IsFlowSequence && isNext)
+        {
+            var last = node.Members.Count > 0 ? node.Members[^1].Value.End : node.End - 1;
+            return new(last, last, (count > 0 ? ", " : "") + YamlText.Name(value));
+        }
+
         string lines;
         if (node is { IsBlockMapping: true, Members.Count: > 0 })
         {
@@ -304,16 +334,14 @@ internal static class YamlEditor
         }
         else if (
             node is { IsBlockSequence: true, Members.Count: > 0 }
-            && rest is [var index]
-            && index == (node.Members.Count + added).ToString(CultureInfo.InvariantCulture)
-        )
+&& isNext        )
         {
             lines = $"{new string(' ', (int)node.Start.Column - 1)}- {YamlText.Quote(value)}";
         }
         else
         {
             throw DocumentEditor.CannotEdit(
-                $"'{ConfigNames.Shorten(key)}' is not in a block mapping, and is not the next element of a block list.",
+                $"'{ConfigNames.Shorten(key)}' is not in a block mapping, and is not the next element of a list.",
                 "set"
             );
         }

@@ -18,6 +18,7 @@ internal sealed class YamlSyntax
         Scalar = start as ScalarEvent;
         IsBlockMapping = start is MappingStart { Style: MappingStyle.Block };
         IsBlockSequence = start is SequenceStart { Style: SequenceStyle.Block };
+        IsFlowSequence = start is SequenceStart { Style: SequenceStyle.Flow };
         IsAlias = start is AnchorAlias;
         Start = start.Start;
         End = (int)start.End.Index;
@@ -26,6 +27,8 @@ internal sealed class YamlSyntax
     public bool IsBlockMapping { get; }
 
     public bool IsBlockSequence { get; }
+
+    public bool IsFlowSequence { get; }
 
     public bool IsAlias { get; }
 

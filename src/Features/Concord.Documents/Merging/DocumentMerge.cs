@@ -251,7 +251,7 @@ public static class DocumentMerge
     /// <summary>
     /// The document with the changes. Null if its format does not allow them, or if another key would change too.
     /// </summary>
-    private static ConfigDocument? Apply(
+    internal static ConfigDocument? Apply(
         ConfigPath path,
         ComparedSettings settings,
         ConfigDocument document,

@@ -23,6 +23,11 @@ public sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind Ki
 
     public bool NewIsNull { get; init; }
 
+    /// <summary>
+    /// What people see instead, if the elements of this key's list have moved. The list's first change has all rows.
+    /// </summary>
+    public ElementChanges? ByElement { get; init; }
+
     /// <summary>The characters that it adds to an answer, including the field names and the path.</summary>
     public long Characters =>
         100L + (Path.AnswerBytes / sizeof(char)) + Key.Length + (Old?.Length ?? 0) + (New?.Length ?? 0);
@@ -56,12 +61,15 @@ public static class KeyDiff
     {
         var old = Settings(path, before, EmptyObject);
         var now = Settings(path, after, EmptyObject);
-        return old
+        return ListDiff.Annotate(Between(path, old, now), old, now);
+    }
+
+    internal static List<KeyDifference> Between(ConfigPath path, Dictionary<string, Written> old, Dictionary<string, Written> now) =>
+        old
             .Keys.Union(now.Keys, KeyText.Identity)
             .Order(KeyText.ByteOrder)
             .Select(key => Compare(path, key, old, now))
-            .OfType<KeyDifference>();
-    }
+            .OfType<KeyDifference>().ToList();
 
     /// <param name="characters">The sum for the differences of one answer.</param>
     public static void CheckSize(long characters)

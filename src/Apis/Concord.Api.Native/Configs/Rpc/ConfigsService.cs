@@ -161,7 +161,7 @@ public sealed class ConfigsService(
         );
 
     public override async Task<Draft> EditDraft(EditDraftRequest request, ServerCallContext context) =>
-        Messages.Draft(
+        request.Revert.Length > 0 ? await RevertAsync(request, context) : Messages.Draft(
             await access
                 .Drafts(context.GetHttpContext())
                 .EditAsync(
@@ -176,6 +176,20 @@ public sealed class ConfigsService(
                     new(request.Secret, request.Plain)
                 )
         );
+
+    private async Task<Draft> RevertAsync(EditDraftRequest request, ServerCallContext context)
+    {
+        if (request.Set.Count + request.Remove.Count + request.Secret.Count > 0)
+        {
+            throw new ConfigException(
+                new(ConfigErrorCode.InvalidRequest, "A revert cannot edit other keys.", "revert", "Send two requests.")
+            );
+        }
+
+        var (path, match) = (Requests.Path(request.Id), Requests.Match(request.IfMatch));
+        var drafts = access.Drafts(context.GetHttpContext());
+        return Messages.Draft(await drafts.RevertAsync(path, request.Revert, request.Author, match, context.CancellationToken));
+    }
 
     public override Task<Draft> PutSecretDraft(PutDraftRequest request, ServerCallContext context) =>
         PutDraft(request, context);
