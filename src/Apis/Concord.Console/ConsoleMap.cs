@@ -34,13 +34,16 @@ public static class ConsoleMap
         ILoggerFactory logging
     )
     {
-        endpoints.MapGet(Places.Root + "/assets/{hash}/{name}", AssetFiles.AnswerAsync).ExcludeFromDescription();
+        endpoints.MapGet(Places.Root + "/assets/{hash}/{**name}", AssetFiles.AnswerAsync).ExcludeFromDescription();
         var pages = new PageRoutes(endpoints, server, logging);
         Sessions.Map(pages);
         ProviderPages.Map(pages);
         LiveStream.Map(pages);
         HomePage.Map(pages);
         ApplicationsPage.Map(pages);
+        ComparisonPage.Map(pages);
+        ScopePage.Map(pages);
+        DraftsPage.Map(pages);
         ValuesPage.Map(pages);
         DocumentsPage.Map(pages);
         ChangesPage.Map(pages);
@@ -50,6 +53,7 @@ public static class ConsoleMap
         KeyPage.Map(pages);
         DocumentPage.Map(pages);
         EditorPage.Map(pages);
+        TextDiffPage.Map(pages);
         NewPage.Map(pages);
         ReviewsPage.Map(pages);
         PoliciesPage.Map(pages);

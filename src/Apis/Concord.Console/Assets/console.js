@@ -29,11 +29,15 @@
   // lost.
   let wasFresh = false;
 
-  // Rows and cards are identified by their link. So a new one at the top does not take the focus from the one below it.
-  const keyOf = node => node.nodeName === "TR" || node.nodeName === "LI" ? (node.querySelector(".act a") ?? node.querySelector("a"))?.getAttribute("href") : undefined;
+  // Rows and cards are identified by their key or link. So a new one at the top does not take the focus from the one below it.
+  const keyOf = node => node.nodeName === "TR" || node.nodeName === "LI" ? node.dataset.key ?? (node.querySelector(".act a") ?? node.querySelector("a"))?.getAttribute("href") : undefined;
+
+  // A row with an open form is updated after that form is closed.
+  const isEdited = node => node?.classList?.contains("editing");
 
   // Updates a part to match a fresh one. Unchanged elements keep their focus, their selection and their open state.
   function patch(part, fresh) {
+    if (isEdited(part)) return;
     if (part.nodeType !== fresh.nodeType || part.nodeName !== fresh.nodeName) {
       part.replaceWith(fresh);
     } else if (part.nodeType !== Node.ELEMENT_NODE) {
@@ -51,6 +55,7 @@
     let at = part.firstChild;
     for (const node of [...fresh.childNodes]) {
       const key = keyOf(node);
+      if (at?.classList?.contains("adding")) at = at.nextSibling;
       const same = key !== undefined ? known.get(key) : at && keyOf(at) === undefined ? at : undefined;
       known.delete(key);
       if (!same) {
@@ -65,7 +70,7 @@
 
     while (at) {
       const next = at.nextSibling;
-      at.remove();
+      if (!isEdited(at)) at.remove();
       at = next;
     }
   }
@@ -85,10 +90,13 @@
       // reader has to know that.
       if (answer.redirected || answer.status === 403 || answer.status === 404) return wasFresh && tell("This page is not kept up to date any more. ", true);
       const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
+      const focused = document.activeElement;
       each("[data-live]", part => {
         const next = fresh.getElementById(part.id);
         if (next) patchChildren(part, next);
       });
+      // A row loses the focus when it is moved.
+      if (focused !== document.activeElement) focused?.focus({ preventScroll: true });
       showTimes();
       wasFresh = true;
     } catch (error) {
@@ -245,6 +253,7 @@
     document.getElementById("main").prepend(note);
   }
 
+  document.addEventListener("concord:changed", changed);
   document.addEventListener("visibilitychange", follow);
 
   // The framework leaves the focus on a link that may be gone. Readers should begin at the new page instead.

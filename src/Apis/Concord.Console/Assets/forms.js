@@ -24,6 +24,15 @@
       sessionStorage.setItem(keptAs(form), JSON.stringify({ id: Math.random(), typed: valuesOf(typedFields(form)), base: valuesOf(baseFields(form)) }));
   });
 
+  document.addEventListener("reset", event => sessionStorage.removeItem(keptAs(event.target)));
+
+  // A link to another form takes along what both forms ask for.
+  document.addEventListener("input", ({ target }) => each("a[data-carry]", link => {
+    const url = new URL(link.href);
+    if (link.dataset.carry.split(" ").includes(target.name)) url.searchParams.set(target.name, target.value);
+    link.href = url;
+  }));
+
   // Only the server can confirm that it has accepted a form, because it may be down when the form is sent. It confirms
   // with a cookie that has the form's number.
   document.addEventListener("submit", event => {
@@ -90,6 +99,7 @@
       button("Restore it", () => {
         fill(fields, kept.typed);
         fill(baseFields(form), kept.base);
+        fields.at(-1).dispatchEvent(new Event("input", { bubbles: true }));
         end();
       }),
       button("Discard it", () => {
@@ -104,8 +114,8 @@
   let checking;
 
   document.addEventListener("input", event => {
-    const field = event.target;
-    if (!field.matches("[data-check]")) return;
+    const field = event.target.form?.querySelector("[data-check]");
+    if (!field) return;
     clearTimeout(typing);
     checking?.abort();
     typing = setTimeout(async () => {
@@ -119,6 +129,7 @@
         if (!answer.ok || !place) return;
         const found = new DOMParser().parseFromString(await answer.text(), "text/html").body;
         if (found.innerHTML !== place.innerHTML) place.replaceChildren(...document.adoptNode(found).childNodes);
+        field.dataset.line = place.querySelector("[data-at]")?.dataset.at ?? 0;
       } catch (error) {
         if (error.name !== "AbortError") console.info("The text was not checked:", error.message);
       }
@@ -151,7 +162,7 @@
   });
 
   // --- After a form, the focus moves to the answer, not to the top of the page. --------------------------------------
-  document.addEventListener("submit", event => {
+  window.addEventListener("submit", event => {
     if (event.target.method === "post" && !event.defaultPrevented) sessionStorage.setItem("concord acted", "yes");
   });
 
@@ -187,5 +198,6 @@
 
   arrive();
   goOn();
+  document.addEventListener("concord:forms", arrive);
   window.Blazor?.addEventListener("enhancedload", arrive);
 })();

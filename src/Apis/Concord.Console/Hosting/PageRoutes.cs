@@ -16,7 +16,7 @@ public sealed class PageRoutes
     /// <summary>Pages have no inline scripts or styles, load nothing from other sites, and cannot be framed.</summary>
     private const string Policy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; "
-        + "connect-src 'self'; form-action 'self'; base-uri 'self'; frame-ancestors 'none'";
+        + "connect-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'self'; frame-ancestors 'none'";
 
     private readonly IEndpointRouteBuilder _endpoints;
     private readonly Lazy<ConsoleHost> _host;

@@ -69,6 +69,8 @@ public sealed class Visit
 
     public Configs.ConfigsClient Configs => field ??= new(Api);
 
+    public ConfigEnvironments.ConfigEnvironmentsClient Environments => field ??= new(Api);
+
     public Schemas.SchemasClient Schemas => field ??= new(Api);
 
     public Approvals.ApprovalsClient Approvals => field ??= new(Api);

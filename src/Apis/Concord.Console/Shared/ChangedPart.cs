@@ -25,6 +25,21 @@ internal sealed record ChangedPart(string Before, string Text, string After, int
             return new("", value, "", 0);
         }
 
+        var (from, to) = Bounds(value, other);
+        var shown = isWhole ? to : Whole(value, Math.Min(to, from + CharactersShown));
+        var before = value[Whole(value, Math.Max(0, from - CharactersAround))..from];
+        var after = value[to..Whole(value, Math.Min(value.Length, to + CharactersAround))];
+        return new(
+            before.Length < from ? "…" + before : before,
+            value[from..shown],
+            after.Length < value.Length - to ? after + "…" : after,
+            to - shown
+        );
+    }
+
+    /// <summary>What lies between the beginning and the end that both values have.</summary>
+    public static (int From, int To) Bounds(string value, string other)
+    {
         var most = Math.Min(value.Length, other.Length);
         var from = value.AsSpan().CommonPrefixLength(other.AsSpan());
         var end = 0;
@@ -37,15 +52,7 @@ internal sealed record ChangedPart(string Before, string Text, string After, int
         from = Whole(value, from);
         var to = value.Length - end;
         to += to < value.Length && char.IsLowSurrogate(value[to]) ? 1 : 0;
-        var shown = isWhole ? to : Whole(value, Math.Min(to, from + CharactersShown));
-        var before = value[Whole(value, Math.Max(0, from - CharactersAround))..from];
-        var after = value[to..Whole(value, Math.Min(value.Length, to + CharactersAround))];
-        return new(
-            before.Length < from ? "…" + before : before,
-            value[from..shown],
-            after.Length < value.Length - to ? after + "…" : after,
-            to - shown
-        );
+        return (from, to);
     }
 
     /// <summary>The position, or the one before it if it would split a surrogate pair.</summary>

@@ -6,6 +6,12 @@ namespace Concord.WebConsole.Shared;
 /// <summary>Addresses of pages, relative to the console's root.</summary>
 internal static class Link
 {
+    public static string Application(string name) => $"apps/{Part(name)}";
+
+    /// <summary>A page that acts on an application. Below <c>apps/</c>, its name could be that of an environment.</summary>
+    public static string Scope(string page, string application, string environment = "") =>
+        With(page, ("app", application), ("env", environment));
+
     public static string Environment(string application, string environment) =>
         $"apps/{Part(application)}/{Part(environment)}";
 
@@ -25,6 +31,10 @@ internal static class Link
     /// <param name="page">A page of the document, such as <c>/edit</c>.</param>
     public static string Document(ConfigurationId id, string page = "") =>
         With($"{Environment(id.Application, id.Environment)}/documents/{Part(id.Name)}{page}", ("for", Selector(id)));
+
+    /// <param name="release">0 for the draft.</param>
+    public static string TextDiff(ConfigurationId id, long release) =>
+        With(Document(id, "/diff"), ("release", release == 0 ? "" : $"{release}"));
 
     public static string Key(EnvironmentHead head, string name, string key) =>
         With($"{head.Place}/key", ("name", name == "application" ? "" : name), ("key", key));

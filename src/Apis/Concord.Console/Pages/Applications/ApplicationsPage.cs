@@ -24,6 +24,11 @@ public sealed record ApplicationsModel(
 )
 {
     public const int RowsPerPage = 100;
+
+    /// <summary>The rows are the deleted environments instead of the present ones.</summary>
+    public bool ShowsDeleted { get; init; }
+
+    public int Deleted { get; init; }
 }
 
 /// <summary>All applications with their environments.</summary>
@@ -33,15 +38,18 @@ internal static class ApplicationsPage
 
     private static async Task ShowAsync(Visit visit)
     {
-        var listed = await visit.Configs.ListApplicationsAsync(new(), cancellationToken: visit.Aborted);
+        var listed = await visit.Configs.ListApplicationsAsync(new() { WithDeleted = true }, cancellationToken: visit.Aborted);
         var instances = await Shared.ConnectedInstances.ReadAsync(visit);
         var connected = instances.Entries.ToLookup(static one => (one.View.Application, one.View.Environment));
         var applications = listed.Applications;
         var words = visit.FilterWords();
-        var found = applications
+        var all = applications
             .SelectMany(static application =>
                 application.Environments.Select(environment => (application.Name, Environment: environment))
             )
+            .ToLookup(static one => ApplicationHead.IsDeleted(one.Environment));
+        var showsDeleted = visit.Query("show") == "deleted";
+        var found = all[showsDeleted]
             .Where(one => words.All(word => Shared.Filters.Has($"{one.Name}/{one.Environment.Name}", word)))
             .ToList();
         var page = Shared.Paging.Clamp(visit.Number("page"), found.Count, ApplicationsModel.RowsPerPage);
@@ -50,7 +58,7 @@ internal static class ApplicationsPage
                 visit.Query("q"),
                 page,
                 found.Count,
-                applications.Count > 0,
+                all.Contains(showsDeleted),
                 [
                     .. found
                         .Skip((page - 1) * ApplicationsModel.RowsPerPage)
@@ -64,7 +72,7 @@ internal static class ApplicationsPage
                         )),
                 ],
                 instances.Silent
-            )
+            ) { ShowsDeleted = showsDeleted, Deleted = all[true].Count() }
         );
     }
 }

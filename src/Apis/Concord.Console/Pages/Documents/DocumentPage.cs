@@ -52,13 +52,7 @@ internal static class DocumentPage
     {
         var id = DocumentIds.Of(visit);
         var found = await visit.Configs.GetConfigurationAsync(new() { Id = id }, cancellationToken: visit.Aborted);
-        var target = new Target
-        {
-            Application = id.Application,
-            Environment = id.Environment,
-            Name = id.Name,
-            Selector = { id.Selector },
-        };
+        var target = DocumentIds.TargetOf(id);
         var lost = found.Draft is null
             ? new()
             : await visit.Configs.DiffAsync(new() { Targets = { target } }, cancellationToken: visit.Aborted);

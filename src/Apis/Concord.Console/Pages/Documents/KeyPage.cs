@@ -147,11 +147,11 @@ internal static class KeyPage
         );
     }
 
-    /// <summary>Continue to the page of changes, unless there is a warning to show first.</summary>
+    /// <summary>Continue to the page of changes, unless there is a warning or the form was in a row.</summary>
     public static Task GoOnAsync(Visit visit, Draft draft)
     {
         var changes = $"{Link.Environment(draft.Id.Application, draft.Id.Environment)}/changes";
-        return draft.Notes.Count == 0
+        return draft.Notes.Count == 0 && visit.Form("in") != "row"
             ? visit.GoTo(changes)
             : visit.ShowAsync<Saved>(new SavedModel(changes, draft.Notes));
     }

@@ -155,17 +155,9 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
     /// <summary>The first such change of the draft; null if it has none.</summary>
     private static async Task<KeyChange?> ChangeAsync(Visit visit, ConfigurationId id, Func<KeyChange, bool> isWanted)
     {
-        var target = new Target
-        {
-            Application = id.Application,
-            Environment = id.Environment,
-            Name = id.Name,
-        };
         try
         {
-            return (
-                await visit.Configs.DiffAsync(new() { Targets = { target } }, cancellationToken: visit.Aborted)
-            ).Changes.FirstOrDefault(isWanted);
+            return (await DocumentIds.ChangesAsync(visit, id)).FirstOrDefault(isWanted);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.PermissionDenied)
         {

@@ -1,0 +1,68 @@
+using Concord.Protocol.V1;
+using Concord.WebConsole.Hosting;
+using Concord.WebConsole.Pages.Rollouts;
+using Concord.WebConsole.Shared;
+using Grpc.Core;
+
+namespace Concord.WebConsole.Pages.Configurations;
+
+/// <summary>What publishing the drafts of some environments would do.</summary>
+public sealed record PendingRelease(
+    IReadOnlyList<Target> Targets,
+    IReadOnlyList<KeyChange> Changes,
+    IReadOnlyList<ConfigurationId> TextOnly
+)
+{
+    /// <summary>Null if publishing is refused.</summary>
+    public PublishResponse? Plan { get; init; }
+
+    /// <summary>Why publishing is refused.</summary>
+    public PageProblem? Problem { get; init; }
+
+    /// <summary>Null if the visitor can neither publish this nor request a review.</summary>
+    public PolicyRequirements? Requirements { get; init; }
+
+    public bool ReachesProduction => Plan?.Reaches.Any(static one => Environments.IsProduction(one.Environment)) is true;
+
+    public static async Task<PendingRelease> ReadAsync(Visit visit, Target[] targets)
+    {
+        if (targets.Length == 0)
+        {
+            return new([], [], []);
+        }
+
+        var request = new PublishRequest { Targets = { targets }, Author = Authors.Of(visit) };
+        request.DryRun = request.WithPreview = true;
+        var requirements = await PublishForm.RequirementsAsync(visit, targets);
+        try
+        {
+            // The page shows the changes of this plan, and the form publishes this plan.
+            var plan = await visit.Configs.PublishAsync(request, cancellationToken: visit.Aborted);
+            return new(targets, plan.Changes, plan.TextOnly) { Plan = plan, Requirements = requirements };
+        }
+        catch (RpcException e)
+            when (PageProblem.Of(e) is { Kind: ProblemKind.Refused or ProblemKind.NotAllowed } problem)
+        {
+            var diff = await visit.Configs.DiffAsync(new() { Targets = { targets } }, cancellationToken: visit.Aborted);
+            return requirements is { MayPublish: false }
+                ? new(targets, diff.Changes, diff.TextOnly) { Requirements = requirements }
+                : new(targets, diff.Changes, diff.TextOnly) { Problem = problem };
+        }
+    }
+
+    /// <summary>Carries out the form of <see cref="PublishCard"/>, and returns the address of the result.</summary>
+    public static Task<string> PublishAsync(Visit visit, Target[] targets)
+    {
+        var request = new PublishRequest
+        {
+            Targets = { targets },
+            Author = Authors.Take(visit),
+            Message = visit.Form("message"),
+            IfPlan = visit.Form("seen"),
+            Emergency = PublishForm.Emergency(visit),
+        };
+        return PublishForm.AsksForReview(visit) ? PublishForm.RequestReviewAsync(visit, targets)
+            : request.IfPlan.Length > 0 ? RolloutsPage.PublishAsync(visit, request)
+            : throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its changes."));
+    }
+}
