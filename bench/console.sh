@@ -3,6 +3,7 @@
 # nobody has opened. Writes bench/results/console.md. The server and the load share the processors.
 #
 #   bench/console.sh
+#   ONLY=comparison bench/console.sh                           prints only the comparison of environments
 #   OTHER=/path/to/another/concord-server bench/console.sh     also measures another server whose console is never opened
 #
 # Variables: ROUNDS (20), SECONDS_EACH (5), APPLICATIONS (1000), INSTANCES (5000), PAGES (200), OUT, SKIP_BUILD, CONCORD,
@@ -92,6 +93,22 @@ for release in $(seq 20); do
   publish large/prod
 done
 
+for environment in dev test; do
+  seq 10000 | awk -v own="$environment" '{if ($1 % 100 == 1) printf "Section%03d:\n", $1 / 100; printf "  Setting%05d: value %s\n", $1, $1 % 10 ? $1 : own}' | put "large/$environment"
+done
+publish large/dev large/test
+
+comparison() {
+  echo "| page | first ms | median ms | max ms | KB | within limits |"
+  echo "|---|---:|---:|---:|---:|---|"
+  page "three environments with 10,000 keys, compared" apps/large "$PAGE_MS"
+  page "the same, only differences" "apps/large?only=different" "$PAGE_MS"
+}
+if [ "${ONLY:-}" = comparison ]; then
+  comparison
+  exit
+fi
+
 say "$APPLICATIONS applications with 100 values each"
 for from in $(seq 0 50 $((APPLICATIONS - 1))); do
   NAMES=()
@@ -124,8 +141,7 @@ say "pages"
   echo "- pages as a browser gets them, without compression; server and load share the processors"
   echo "- limits: $PAGE_MS ms in the median ($SEARCH_MS ms for a search) and $PAGE_KB KB"
   echo
-  echo "| page | first ms | median ms | max ms | KB | within limits |"
-  echo "|---|---:|---:|---:|---:|---|"
+  comparison
   page "home, with all of the following" "" "$PAGE_MS"
   page "application with 10,000 keys" apps/large/prod "$PAGE_MS"
   page "the same, filtered" "apps/large/prod?q=Setting09999" "$PAGE_MS"

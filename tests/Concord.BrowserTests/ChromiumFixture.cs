@@ -53,7 +53,12 @@ public sealed class ChromiumFixture : IAsyncLifetime
     }
 
     /// <summary>Opens a browser window that has its own cookies.</summary>
-    public async Task<IPage> OpenAsync(string address, int width = 1280, ColorScheme scheme = ColorScheme.Light)
+    public async Task<IPage> OpenAsync(
+        string address,
+        int width = 1280,
+        ColorScheme scheme = ColorScheme.Light,
+        bool withCodeEditor = false
+    )
     {
         Assert.SkipWhen(_browser is null, "There is no Chromium: install it, or set CONCORD_CHROMIUM to its path.");
         var context = await _browser.NewContextAsync(
@@ -66,6 +71,12 @@ public sealed class ChromiumFixture : IAsyncLifetime
                 TimezoneId = "UTC",
             }
         );
+        if (!withCodeEditor)
+        {
+            // Tests can fill the plain field, and it loads much faster.
+            await context.AddInitScriptAsync("localStorage.setItem('concord editor', 'plain')");
+        }
+
         context.SetDefaultTimeout(PatienceMs);
         Assertions.SetDefaultExpectTimeout(PatienceMs);
         return await context.NewPageAsync();

@@ -14,7 +14,7 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await page.GotoAsync("apps/orders/dev");
         await Expect(page.Locator("#state")).ToContainTextAsync("1 instance up to date");
 
-        await page.GetByLabel("Change Pricing:Discount").ClickAsync();
+        await page.GotoAsync("apps/orders/dev/key?key=Pricing:Discount");
         await SetAsync(page, "0.25", "Autumn sale");
         await Expect(page.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToContainTextAsync("Release");
         await Expect(page.Locator("#instances .good")).ToContainTextAsync("1 instance up to date");
@@ -197,6 +197,9 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await Expect(page.Locator("#value")).ToBeFocusedAsync();
         await page.Keyboard.TypeAsync("0.33");
         await PressAsync(page, "Save draft");
+        await Expect(page.Locator(".drafted")).ToContainTextAsync("0.33");
+        await Expect(page.GetByLabel("Change Pricing:Discount")).ToBeFocusedAsync();
+        await PressAsync(page, "draft");
         await Expect(page.Locator(".diff ins")).ToHaveTextAsync("0.33");
         await Expect(page.Locator("main")).ToBeFocusedAsync();
         await Expect(page.Locator("main")).ToHaveCSSAsync("outline-style", "none");

@@ -22,13 +22,18 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         await page.Locator("#author").FillAsync("ann");
         await page.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
         await page.Locator("#message").FillAsync("Autumn sale");
-        await ShootAsync(page, "changes", 750);
+        await ShootAsync(page, "changes", 980);
         await page.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
         await Expect(page.Locator("#instances")).ToContainTextAsync("all 2 instances up to date");
         await page.GotoAsync("apps/orders/dev");
         await Expect(page.Locator("#state")).ToContainTextAsync("all 2 instances up to date");
         await page.Locator("tr", new() { HasText = "Pricing:Discount" }).Locator("summary").ClickAsync();
+        await page.GetByLabel("Change Features:FreeShipping").ClickAsync();
+        await page.Locator("#value").WaitForAsync();
         await ShootAsync(page, "values", 800);
+        await page.GotoAsync("apps/orders");
+        await page.GetByLabel("Pricing:Discount").CheckAsync();
+        await ShootAsync(page, "compare", 800);
         await page.GotoAsync("");
         await ShootAsync(page, "home", 560);
     }

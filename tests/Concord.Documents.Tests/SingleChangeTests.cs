@@ -24,17 +24,19 @@ public sealed class SingleChangeTests
     [Fact]
     public void The_rows_of_a_list_make_the_new_list_from_the_old_one() =>
         Gen.Select(Gen.Char['a', 'e'].List[1, 14], Gen.Char['a', 'e'].List[1, 14])
-            .Sample(static (list, after) =>
-            {
-                var rows = Rows($"[{string.Join(',', list)}]", $"[{string.Join(',', after)}]")
-                    .Select(one => (At: int.Parse(one.Key[2..], provider: null), one.Kind, one.New))
-                    .OrderBy(one => one.At)
-                    .ToLookup(one => one.Kind);
-                rows[KeyChangeKind.Removed].Reverse().ToList().ForEach(one => list.RemoveAt(one.At));
-                rows[KeyChangeKind.Added].ToList().ForEach(one => list.Insert(one.At, one.New![0]));
-                rows[KeyChangeKind.Changed].ToList().ForEach(one => list[one.At] = one.New![0]);
-                Assert.Equal(after, list);
-            });
+            .Sample(
+                static (list, after) =>
+                {
+                    var rows = Rows($"[{string.Join(',', list)}]", $"[{string.Join(',', after)}]")
+                        .Select(one => (At: int.Parse(one.Key[2..], provider: null), one.Kind, one.New))
+                        .OrderBy(one => one.At)
+                        .ToLookup(one => one.Kind);
+                    rows[KeyChangeKind.Removed].Reverse().ToList().ForEach(one => list.RemoveAt(one.At));
+                    rows[KeyChangeKind.Added].ToList().ForEach(one => list.Insert(one.At, one.New![0]));
+                    rows[KeyChangeKind.Changed].ToList().ForEach(one => list[one.At] = one.New![0]);
+                    Assert.Equal(after, list);
+                }
+            );
 
     [Theory]
     [InlineData(ConfigFormat.Yaml, "l: [x, y, z] # c\n", "[a]", "l: [a] # c\n")]
@@ -53,7 +55,8 @@ public sealed class SingleChangeTests
             .Sample(
                 static text =>
                     Record.Exception(() => Set(new(ConfigFormat.Yaml, "l: [x]"), $"[{text}]"))
-                        is null or ConfigException { Error.Code: ConfigErrorCode.CannotEdit },
+                        is null
+                            or ConfigException { Error.Code: ConfigErrorCode.CannotEdit },
                 iter: 3_000
             );
 

@@ -285,11 +285,7 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
 
         var model = new ChangesModel(
             head,
-            [new() { Id = Id("listed") }, new() { Id = Id("late") }],
-            [Id("commented")],
-            null,
-            null,
-            ""
+            new([], [new() { Id = Id("listed") }, new() { Id = Id("late") }], [Id("commented")])
         );
 
         Assert.Equal(["listed", "late", "commented"], model.Drafts.Select(static id => id.Name));
@@ -493,7 +489,10 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
             ' ',
             page.QuerySelectorAll(".diff tbody tr")
                 .Select(static row =>
-                    string.Join('|', row.QuerySelectorAll("td").Select(static cell => cell.TextContent.Trim()))
+                    string.Join(
+                        '|',
+                        row.QuerySelectorAll("td:not(.act)").Select(static cell => cell.TextContent.Trim())
+                    )
                 )
         );
 }

@@ -22,7 +22,7 @@ internal static class AssetFiles
         .Assembly.GetManifestResourceNames()
         .Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal))
         .ToFrozenDictionary(
-            static name => name[Prefix.Length..].Replace('\\', '/'),
+            static name => name[Prefix.Length..],
             static name => new Lazy<Asset>(() => Asset.Read(name), LazyThreadSafetyMode.PublicationOnly)
         );
 
@@ -41,11 +41,7 @@ internal static class AssetFiles
                 brotli.Write(plain);
             }
 
-            return new(
-                plain,
-                packed.ToArray(),
-                Convert.ToHexStringLower(SHA256.HashData(plain).AsSpan(0, 6))
-            );
+            return new(plain, packed.ToArray(), Convert.ToHexStringLower(SHA256.HashData(plain).AsSpan(0, 6)));
         }
     }
 
@@ -111,7 +107,10 @@ internal static class AssetFiles
         const int ChunkBytes = 32 * 1024;
         for (var at = 0; at < bytes.Length && !http.RequestAborted.IsCancellationRequested; at += ChunkBytes)
         {
-            await http.Response.Body.WriteAsync(bytes.AsMemory(at, Math.Min(ChunkBytes, bytes.Length - at)), http.RequestAborted);
+            await http.Response.Body.WriteAsync(
+                bytes.AsMemory(at, Math.Min(ChunkBytes, bytes.Length - at)),
+                http.RequestAborted
+            );
         }
     }
 }

@@ -14,14 +14,15 @@ internal static class Environments
 
     /// <summary>Orders environments as changes usually pass through them.</summary>
     public static int Stage(string environment) =>
-        IsProduction(environment) ? 4
-        : environment.ToLowerInvariant().Split(['-', '_', '.'], 2)[0] switch
-        {
-            "default" => 0,
-            "local" or "dev" or "development" => 1,
-            "stage" or "staging" or "uat" or "pre" or "preprod" => 3,
-            _ => 2,
-        };
+        IsProduction(environment)
+            ? 4
+            : environment.ToLowerInvariant().Split(['-', '_', '.'], 2)[0] switch
+            {
+                "default" => 0,
+                "local" or "dev" or "development" => 1,
+                "stage" or "staging" or "uat" or "pre" or "preprod" => 3,
+                _ => 2,
+            };
 
     /// <summary>The usual names, also as a part: <c>prod-eu</c> and <c>eu-prod</c>, not <c>pre-prod</c>.</summary>
     public static bool IsProduction(string environment) =>

@@ -143,7 +143,13 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     }
 
     /// <summary>Gives a key or a group of the draft its published values back.</summary>
-    public Task<StoredDraft> RevertAsync(ConfigPath path, string key, string author, string? match, CancellationToken cancellation) =>
+    public Task<StoredDraft> RevertAsync(
+        ConfigPath path,
+        string key,
+        string author,
+        string? match,
+        CancellationToken cancellation
+    ) =>
         WriteAsync(
             path,
             author,

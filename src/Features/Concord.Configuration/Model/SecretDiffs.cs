@@ -10,7 +10,12 @@ internal static class SecretDiffs
     /// </summary>
     public static KeyDifference Masked(KeyDifference change) =>
         WithoutOld(
-            change.ByElement is { } list ? change with { ByElement = new([.. list.Changes.Select(WithoutOld)]) } : change
+            change.ByElement is { } list
+                ? change with
+                {
+                    ByElement = new([.. list.Changes.Select(WithoutOld)]),
+                }
+                : change
         );
 
     private static KeyDifference WithoutOld(KeyDifference change) =>

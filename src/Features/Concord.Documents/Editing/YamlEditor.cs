@@ -332,9 +332,7 @@ internal static class YamlEditor
         {
             lines = Lines(rest, value, new string(' ', (int)node.Members[0].Start.Column - 1), newline);
         }
-        else if (
-            node is { IsBlockSequence: true, Members.Count: > 0 }
-&& isNext        )
+        else if (node is { IsBlockSequence: true, Members.Count: > 0 } && isNext)
         {
             lines = $"{new string(' ', (int)node.Start.Column - 1)}- {YamlText.Quote(value)}";
         }

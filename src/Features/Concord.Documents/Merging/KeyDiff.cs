@@ -64,12 +64,17 @@ public static class KeyDiff
         return ListDiff.Annotate(Between(path, old, now), old, now);
     }
 
-    internal static List<KeyDifference> Between(ConfigPath path, Dictionary<string, Written> old, Dictionary<string, Written> now) =>
+    internal static List<KeyDifference> Between(
+        ConfigPath path,
+        Dictionary<string, Written> old,
+        Dictionary<string, Written> now
+    ) =>
         old
             .Keys.Union(now.Keys, KeyText.Identity)
             .Order(KeyText.ByteOrder)
             .Select(key => Compare(path, key, old, now))
-            .OfType<KeyDifference>().ToList();
+            .OfType<KeyDifference>()
+            .ToList();
 
     /// <param name="characters">The sum for the differences of one answer.</param>
     public static void CheckSize(long characters)

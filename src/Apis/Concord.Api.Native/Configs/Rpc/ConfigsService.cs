@@ -161,21 +161,23 @@ public sealed class ConfigsService(
         );
 
     public override async Task<Draft> EditDraft(EditDraftRequest request, ServerCallContext context) =>
-        request.Revert.Length > 0 ? await RevertAsync(request, context) : Messages.Draft(
-            await access
-                .Drafts(context.GetHttpContext())
-                .EditAsync(
-                    Requests.Path(request.Id),
-                    request.Set,
-                    request.Remove,
-                    Requests.OptionalFormat(request.Format, "format"),
-                    request.Author,
-                    context.CancellationToken,
-                    Requests.Match(request.IfMatch),
-                    request.KeepLists,
-                    new(request.Secret, request.Plain)
-                )
-        );
+        request.Revert.Length > 0
+            ? await RevertAsync(request, context)
+            : Messages.Draft(
+                await access
+                    .Drafts(context.GetHttpContext())
+                    .EditAsync(
+                        Requests.Path(request.Id),
+                        request.Set,
+                        request.Remove,
+                        Requests.OptionalFormat(request.Format, "format"),
+                        request.Author,
+                        context.CancellationToken,
+                        Requests.Match(request.IfMatch),
+                        request.KeepLists,
+                        new(request.Secret, request.Plain)
+                    )
+            );
 
     private async Task<Draft> RevertAsync(EditDraftRequest request, ServerCallContext context)
     {
@@ -188,7 +190,9 @@ public sealed class ConfigsService(
 
         var (path, match) = (Requests.Path(request.Id), Requests.Match(request.IfMatch));
         var drafts = access.Drafts(context.GetHttpContext());
-        return Messages.Draft(await drafts.RevertAsync(path, request.Revert, request.Author, match, context.CancellationToken));
+        return Messages.Draft(
+            await drafts.RevertAsync(path, request.Revert, request.Author, match, context.CancellationToken)
+        );
     }
 
     public override Task<Draft> PutSecretDraft(PutDraftRequest request, ServerCallContext context) =>

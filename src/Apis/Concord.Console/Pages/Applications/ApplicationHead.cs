@@ -18,7 +18,9 @@ public sealed record ApplicationHead(string Name, IReadOnlyList<Listed> Present,
             new() { WithDeleted = true },
             cancellationToken: visit.Aborted
         );
-        var found = listed.Applications.FirstOrDefault(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+        var found = listed.Applications.FirstOrDefault(one =>
+            one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+        );
         if (found is null)
         {
             // The server says whether a right is missing, or suggests a similar name.

@@ -38,7 +38,10 @@ internal static class ApplicationsPage
 
     private static async Task ShowAsync(Visit visit)
     {
-        var listed = await visit.Configs.ListApplicationsAsync(new() { WithDeleted = true }, cancellationToken: visit.Aborted);
+        var listed = await visit.Configs.ListApplicationsAsync(
+            new() { WithDeleted = true },
+            cancellationToken: visit.Aborted
+        );
         var instances = await Shared.ConnectedInstances.ReadAsync(visit);
         var connected = instances.Entries.ToLookup(static one => (one.View.Application, one.View.Environment));
         var applications = listed.Applications;
@@ -72,7 +75,11 @@ internal static class ApplicationsPage
                         )),
                 ],
                 instances.Silent
-            ) { ShowsDeleted = showsDeleted, Deleted = all[true].Count() }
+            )
+            {
+                ShowsDeleted = showsDeleted,
+                Deleted = all[true].Count(),
+            }
         );
     }
 }

@@ -61,16 +61,27 @@ internal static class ScopePage
     private static AsyncUnaryCall<DraftedSettings> DraftAsync(Visit visit, ScopeModel model)
     {
         var scope = new ScopeId { Application = model.Head.Name, Environment = model.Environment };
-        var copy = scope.Environment.Length == 0
-            ? new ScopeId { Application = model.Copy }
-            : new ScopeId(scope) { Environment = model.Copy };
-        var request = new ChangeScopeRequest { Scope = scope, Author = Authors.Take(visit), Force = visit.Form("force") == "yes" };
+        var copy =
+            scope.Environment.Length == 0
+                ? new ScopeId { Application = model.Copy }
+                : new ScopeId(scope) { Environment = model.Copy };
+        var request = new ChangeScopeRequest
+        {
+            Scope = scope,
+            Author = Authors.Take(visit),
+            Force = visit.Form("force") == "yes",
+        };
         return model.Action switch
         {
             ScopeAction.Delete => visit.Environments.DeleteScopeAsync(request, cancellationToken: visit.Aborted),
             ScopeAction.Restore => visit.Environments.RestoreScopeAsync(request, cancellationToken: visit.Aborted),
             _ => visit.Environments.CloneScopeAsync(
-                new() { From = scope, To = copy, Author = request.Author },
+                new()
+                {
+                    From = scope,
+                    To = copy,
+                    Author = request.Author,
+                },
                 cancellationToken: visit.Aborted
             ),
         };

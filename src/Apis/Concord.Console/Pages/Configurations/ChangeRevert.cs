@@ -14,7 +14,9 @@ internal static partial class ChangeRevert
 {
     /// <summary>The key to revert. If elements were added, removed or moved, that is their whole list.</summary>
     public static string KeyOf(KeyChange change) =>
-        change is { Kind: KeyChange.Types.Kind.Changed, ByElement: null } ? change.Key : Index().Split(change.Key, 2)[0];
+        change is { Kind: KeyChange.Types.Kind.Changed, ByElement: null }
+            ? change.Key
+            : Index().Split(change.Key, 2)[0];
 
     /// <summary>Identifies the changes that a page shows. An etag would cost the page a read of each draft.</summary>
     public static string Fingerprint(IEnumerable<KeyChange> changes)
@@ -45,12 +47,24 @@ internal static partial class ChangeRevert
         }
 
         var draft = await visit.Configs.EditDraftAsync(
-            new() { Id = id, Revert = key, IfMatch = found.Etag, Author = Authors.Of(visit) },
+            new()
+            {
+                Id = id,
+                Revert = key,
+                IfMatch = found.Etag,
+                Author = Authors.Of(visit),
+            },
             cancellationToken: visit.Aborted
         );
-        if (draft.Document is { } left && (found.Published?.Document.Equals(left) ?? string.IsNullOrWhiteSpace(left.Content)))
+        if (
+            draft.Document is { } left
+            && (found.Published?.Document.Equals(left) ?? string.IsNullOrWhiteSpace(left.Content))
+        )
         {
-            await visit.Configs.DiscardDraftAsync(new() { Id = id, IfMatch = draft.Etag }, cancellationToken: visit.Aborted);
+            await visit.Configs.DiscardDraftAsync(
+                new() { Id = id, IfMatch = draft.Etag },
+                cancellationToken: visit.Aborted
+            );
         }
     }
 

@@ -22,7 +22,8 @@ public sealed record PendingRelease(
     /// <summary>Null if the visitor can neither publish this nor request a review.</summary>
     public PolicyRequirements? Requirements { get; init; }
 
-    public bool ReachesProduction => Plan?.Reaches.Any(static one => Environments.IsProduction(one.Environment)) is true;
+    public bool ReachesProduction =>
+        Plan?.Reaches.Any(static one => Environments.IsProduction(one.Environment)) is true;
 
     public static async Task<PendingRelease> ReadAsync(Visit visit, Target[] targets)
     {

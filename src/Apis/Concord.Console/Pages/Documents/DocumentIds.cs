@@ -16,14 +16,30 @@ internal static class DocumentIds
     public static ConfigurationId Of(Visit visit) => Of(visit, visit.Route("name"), visit.Query("for"));
 
     /// <summary>What the draft of a document changes, or how two of its releases differ.</summary>
-    public static async Task<IReadOnlyList<KeyChange>> ChangesAsync(Visit visit, ConfigurationId id, long from = 0, long to = 0)
+    public static async Task<IReadOnlyList<KeyChange>> ChangesAsync(
+        Visit visit,
+        ConfigurationId id,
+        long from = 0,
+        long to = 0
+    )
     {
-        var request = new DiffRequest { Targets = { TargetOf(id) }, FromRelease = from, ToRelease = to };
+        var request = new DiffRequest
+        {
+            Targets = { TargetOf(id) },
+            FromRelease = from,
+            ToRelease = to,
+        };
         return (await visit.Configs.DiffAsync(request, cancellationToken: visit.Aborted)).Changes;
     }
 
     public static Target TargetOf(ConfigurationId id) =>
-        new() { Application = id.Application, Environment = id.Environment, Name = id.Name, Selector = { id.Selector } };
+        new()
+        {
+            Application = id.Application,
+            Environment = id.Environment,
+            Name = id.Name,
+            Selector = { id.Selector },
+        };
 
     /// <param name="selector">Labels as <c>zone=eu,version=2</c>.</param>
     /// <exception cref="RpcException">The selector is not a list of labels.</exception>

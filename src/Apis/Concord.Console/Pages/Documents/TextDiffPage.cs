@@ -64,7 +64,10 @@ internal static class TextDiffPage
     private static async Task ShowAsync(Visit visit)
     {
         var (id, to) = (DocumentIds.Of(visit), visit.Number("release"));
-        var found = await FindAsync(visit, id, to);
+        var found = await visit.Configs.GetConfigurationAsync(
+            new() { Id = id, Release = to },
+            cancellationToken: visit.Aborted
+        );
         var now = to == 0 && found.Draft is { } draft ? draft.Document : found.Published?.Document;
 
         // A publish merges a draft with later releases. So its own changes are those from its base.
@@ -73,10 +76,26 @@ internal static class TextDiffPage
         var hidesSecret =
             old is not null
             && SecretMask.IsIn(now?.Content)
-            && (await DocumentIds.ChangesAsync(visit, id, to > 0 ? from : 0, to)).Any(static one => one.OldValue == SecretMask.Hidden);
-        var model = new TextDiffModel(await EnvironmentHead.ReadAsync(visit, mayBeMissing: true), id, old?.Release ?? 0, to);
+            && (await DocumentIds.ChangesAsync(visit, id, to > 0 ? from : 0, to)).Any(static one =>
+                one.OldValue == SecretMask.Hidden
+            );
+        var model = new TextDiffModel(
+            await EnvironmentHead.ReadAsync(visit, mayBeMissing: true),
+            id,
+            old?.Release ?? 0,
+            to
+        );
         await visit.ShowAsync<TextDiff>(
-            hidesSecret ? model with { HidesSecret = true } : model with { Old = Lines(old?.Document), New = Lines(now) }
+            hidesSecret
+                ? model with
+                {
+                    HidesSecret = true,
+                }
+                : model with
+                {
+                    Old = Lines(old?.Document),
+                    New = Lines(now),
+                }
         );
 
         string[] Lines(Document? document)
@@ -91,11 +110,14 @@ internal static class TextDiffPage
     {
         try
         {
-            return await visit.Configs.GetConfigurationAsync(new() { Id = id, Release = release }, cancellationToken: visit.Aborted);
+            return await visit.Configs.GetConfigurationAsync(
+                new() { Id = id, Release = release },
+                cancellationToken: visit.Aborted
+            );
         }
-        catch (RpcException e) when (release > 0 && PageProblem.Of(e).Detail?.Code == "unknown_configuration")
+        catch (RpcException e) when (PageProblem.Of(e).Detail?.Code == "unknown_release")
         {
-            // The document did not exist yet, or this release has removed it.
+            // The document did not exist yet.
             return new();
         }
     }
