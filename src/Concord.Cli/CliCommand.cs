@@ -17,6 +17,9 @@ internal abstract class CliCommand : Command
     /// <summary>How long the command may keep running after Ctrl-C or SIGTERM before the process is ended.</summary>
     public virtual TimeSpan StopTimeOf(ParseResult parsed) => TimeSpan.FromSeconds(2);
 
+    /// <summary>The command passes signals on to a program, which decides whether they end it.</summary>
+    public virtual bool RelaysSignals => false;
+
     /// <summary>The exit code after Ctrl-C. It is success for a command that runs until it is stopped.</summary>
     protected virtual ExitCode WhenInterrupted => ExitCode.Interrupted;
 

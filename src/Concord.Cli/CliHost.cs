@@ -39,7 +39,10 @@ internal sealed class CliHost : IDisposable
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    public static CliHost OfProcess()
+    /// <inheritdoc cref="ProcessSignals.RelayTo"/>
+    public Action<Action<int>> RelaySignals { get; init; } = static _ => { };
+
+    public static CliHost OfProcess(ProcessSignals signals)
     {
         var output = Console.OpenStandardOutput();
         return new()
@@ -51,6 +54,7 @@ internal sealed class CliHost : IDisposable
             OutIsTerminal = !Console.IsOutputRedirected,
             ErrorIsTerminal = !Console.IsErrorRedirected,
             IsTyped = Question.IsProcessTyped,
+            RelaySignals = signals.RelayTo,
             Width = WidthOfTerminal(),
             Variable = Environment.GetEnvironmentVariable,
             DefaultAuthor = $"{Environment.UserName}@{Environment.MachineName}",

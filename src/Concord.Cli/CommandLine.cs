@@ -22,7 +22,7 @@ internal static class CommandLine
         var configuration = new CliInvocationConfiguration(host);
         if (parsed is { Errors.Count: 0, CommandResult.Command: CliCommand command })
         {
-            configuration.ProcessTerminationTimeout = command.StopTimeOf(parsed);
+            configuration.ProcessTerminationTimeout = command.RelaysSignals ? null : command.StopTimeOf(parsed);
         }
 
         if (parsed.Errors.Count == 0 || parsed.Action is HelpWithExamples)

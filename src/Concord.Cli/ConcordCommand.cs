@@ -18,6 +18,7 @@ using Concord.Cli.Rollouts;
 using Concord.Cli.Schemas;
 using Concord.Cli.Secrets;
 using Concord.Cli.Services;
+using Concord.Cli.Sidecar;
 using Concord.Cli.Snapshot;
 using Concord.Cli.Status;
 using Concord.Cli.Webhooks;
@@ -54,6 +55,8 @@ internal sealed class ConcordCommand : RootCommand
         Add(ServiceCommands.Create());
         Add(MirrorCommands.Create());
         Add(KvCommands.Create());
+        Add(new RunCommand());
+        Add(new RenderCommand());
         Add(new LockCommand());
         Add(new ElectCommand());
         Add(new StatusCommand());

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Cli.Sidecar;
 using Concord.Client.Configs;
 using Concord.Protocol.V1;
 
@@ -23,18 +24,21 @@ internal sealed class GetCommand : CliCommand
         OutputFormat.Json,
         OutputFormat.Yaml,
         OutputFormat.Properties,
+        OutputFormat.Env,
         OutputFormat.Value
     )
     {
         Description =
             "How to print: table for people; json, yaml or properties as the document that the service sees; "
-            + "value for the bare value of KEY",
+            + "env as quoted variables for a shell; value for the bare value of KEY",
     };
 
     private readonly Option<bool> _reveal = new("--reveal")
     {
         Description = "Show secrets instead of their masks. It needs the right read-secrets, and is audited",
     };
+
+    private readonly VariableOptions _variables = new();
 
     public GetCommand()
         : base("get", "Show the effective configuration: all layers merged, as an instance gets it.")
@@ -45,6 +49,7 @@ internal sealed class GetCommand : CliCommand
         Add(_release);
         Add(_reveal);
         Add(_output);
+        _variables.AddTo(this);
         Validators.Add(result =>
         {
             var output = result.GetResult(_output)?.Tokens.SingleOrDefault()?.Value;
@@ -100,6 +105,10 @@ internal sealed class GetCommand : CliCommand
                 break;
             case OutputFormat.Properties:
                 RenderedDocument.WriteProperties(call.Host.Out, snapshot.Rendered, settings);
+                break;
+            case OutputFormat.Env:
+                var script = _variables.Of(call, new(call.ErrorScreen)).ToScript(settings.Pairs);
+                RenderedDocument.WriteText(call.Host.Out, call.Host.OutIsTerminal ? Visible.Lines(script) : script);
                 break;
             default:
                 WriteTable(call, snapshot, settings);

@@ -92,6 +92,9 @@ internal sealed partial class ChildProcess : IDisposable
     /// <summary>After the end of the command: true if processes that it has started still run.</summary>
     public bool HasLeftProcesses() => Processes().Count > 0;
 
+    /// <summary>Windows has no such signals. There, the console tells all its processes itself.</summary>
+    public void Signal(int signal) => Signal(OperatingSystem.IsWindows() ? [] : [_process.Id], signal);
+
     public void Dispose() => _process.Dispose();
 
     private async Task AskAsync(CancellationToken timeLimit)

@@ -14,6 +14,9 @@ internal enum OutputFormat
     Yaml,
     Properties,
 
+    /// <summary>Variables for a shell.</summary>
+    Env,
+
     /// <summary>Only the value, without anything around it.</summary>
     Value,
 
@@ -70,6 +73,7 @@ internal sealed class OutputOption : Option<OutputFormat>
             OutputFormat.Yaml => "yaml",
             OutputFormat.Properties => "properties",
             OutputFormat.Markdown => "markdown",
+            OutputFormat.Env => "env",
             _ => "value",
         };
 }

@@ -88,7 +88,7 @@ internal sealed class RegistrationArguments
             Metadata = call.Get(_metadata) ?? [],
         };
 
-    private static ServiceEndpoint[] ParseAddresses(ArgumentResult result)
+    public static ServiceEndpoint[] ParseAddresses(ArgumentResult result)
     {
         var endpoints = new List<ServiceEndpoint>();
         foreach (var token in result.Tokens)

@@ -41,6 +41,9 @@ public sealed class ConfigCacheFile
     /// <summary>Saves secrets even without a protector. Otherwise a view with secrets has no file.</summary>
     public bool AllowClearSecrets { get; init; }
 
+    internal string SecretsRemedy { get; init; } =
+        "Encrypt the file (Cache.ProtectWith), or set Concord:Cache:AllowClearSecrets";
+
     /// <summary>Why the last <see cref="TryLoad"/> ignored the file. Null if it was valid or missing.</summary>
     public string? Problem => _file.Problem;
 
@@ -127,8 +130,7 @@ public sealed class ConfigCacheFile
         {
             // The old file may have these values from before they were secret, and would become outdated.
             _file.Discard(
-                "the settings have secrets, so this service cannot start without a server. "
-                    + "Encrypt the file (Cache.ProtectWith), or set Concord:Cache:AllowClearSecrets"
+                $"the settings have secrets, so this service cannot start without a server. {SecretsRemedy}"
             );
         }
     }

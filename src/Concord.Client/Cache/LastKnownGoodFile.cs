@@ -102,8 +102,10 @@ internal sealed class LastKnownGoodFile(
     public void Discard(string reason)
     {
         ClientLog.CacheNotWritten(log, Path, reason);
-        DeleteQuietly(Path);
+        Delete();
     }
+
+    public void Delete() => DeleteQuietly(Path);
 
     /// <summary>Logs why the file is not used. Always returns false.</summary>
     public bool Ignore(string reason)

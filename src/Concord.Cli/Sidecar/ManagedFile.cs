@@ -1,0 +1,108 @@
+namespace Concord.Cli.Sidecar;
+
+/// <summary>A file that is replaced atomically, and only by content that its program accepts.</summary>
+internal sealed class ManagedFile(SidecarContext context, string path, string? check, string? reload)
+{
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    /// <summary>False at the start, because an earlier run may have been killed before its check or reload.</summary>
+    private bool _isVerified;
+
+    public string Path { get; } =
+        string.IsNullOrWhiteSpace(path)
+            ? throw new CommandException(ExitCode.Usage, "--to is empty.", "Give the name of a file.")
+            : System.IO.Path.GetFullPath(path);
+
+    /// <summary>Holds for the first write only: the program may be waiting for its file before it starts.</summary>
+    public bool ToleratesFailedReload { get; init; }
+
+    /// <summary>Calls must not overlap. Returns false if the file has this content already.</summary>
+    /// <param name="isPrivate">Only its owner may read a new file. An existing file keeps its mode.</param>
+    /// <exception cref="CommandException">The file has its old content.</exception>
+    public async Task<bool> WriteAsync(byte[] content, bool isPrivate, CancellationToken stop)
+    {
+        try
+        {
+            var file = new FileInfo(Path);
+            var target = file.LinkTarget is null ? Path : file.ResolveLinkTarget(returnFinalTarget: true)!.FullName;
+            var old = File.Exists(target) ? await File.ReadAllBytesAsync(target, stop) : null;
+            if (_isVerified && old?.SequenceEqual(content) == true)
+            {
+                return false;
+            }
+
+            await ReplaceAsync(target, content, old, isPrivate, stop);
+            return _isVerified = true;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(ExitCode.Failure, $"{Path} cannot be written: {error.Message}");
+        }
+    }
+
+    private async Task ReplaceAsync(string target, byte[] content, byte[]? old, bool isPrivate, CancellationToken stop)
+    {
+        // A command such as 'nginx -t' finds the file by itself. Before the replacement, it would check the old one.
+        var checksCandidate = check?.Contains(ShellCommand.FileVariable, StringComparison.Ordinal) == true;
+        using var candidate = new TemporaryFile(target);
+        using var backup = new TemporaryFile(target);
+        candidate.Write(content, isPrivate);
+        backup.Write(old ?? [], isPrivate);
+        await ShellCommand.RunAsync(checksCandidate ? check : null, candidate.Path, context.Time, stop);
+        File.Move(candidate.Path, target, overwrite: true);
+        try
+        {
+            await ShellCommand.RunAsync(checksCandidate ? null : check, target, context.Time, stop);
+            await ReloadAsync(stop);
+        }
+        catch when (old is null)
+        {
+            File.Delete(target);
+            throw;
+        }
+        catch
+        {
+            File.Move(backup.Path, target, overwrite: true);
+            throw;
+        }
+    }
+
+    private async Task ReloadAsync(CancellationToken stop)
+    {
+        try
+        {
+            await ShellCommand.RunAsync(reload, Path, context.Time, stop);
+        }
+        catch (CommandException) when (ToleratesFailedReload && !_isVerified)
+        {
+            context.Log.Warn($"'{reload}' failed. The file stays, because its program may not be running yet.");
+        }
+    }
+
+    /// <summary>Beside its target, with the same extension. It is hidden, so that <c>*.conf</c> misses it.</summary>
+    private sealed class TemporaryFile(string target) : IDisposable
+    {
+        public string Path { get; } =
+            target.Insert(target.Length - System.IO.Path.GetFileName(target).Length, $".{Guid.NewGuid():N}.");
+
+        public void Write(byte[] content, bool isPrivate)
+        {
+            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+            if (!OperatingSystem.IsWindows() && (isPrivate || File.Exists(target)))
+            {
+                options.UnixCreateMode = OwnerOnly;
+            }
+
+            using var file = new FileStream(Path, options);
+            if (!OperatingSystem.IsWindows() && File.Exists(target))
+            {
+                File.SetUnixFileMode(file.SafeFileHandle, File.GetUnixFileMode(target));
+            }
+
+            file.Write(content);
+            file.Flush(flushToDisk: true);
+        }
+
+        public void Dispose() => File.Delete(Path);
+    }
+}

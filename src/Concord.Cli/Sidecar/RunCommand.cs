@@ -1,0 +1,136 @@
+using System.CommandLine;
+using Concord.Cli.Services;
+using Concord.Client.Registry;
+using Concord.Client.Subscriptions;
+
+namespace Concord.Cli.Sidecar;
+
+internal sealed class RunCommand : SidecarCommand
+{
+    private readonly Argument<string[]> _command = new("COMMAND")
+    {
+        Description = "The program and its arguments, after --",
+        Arity = ArgumentArity.OneOrMore,
+    };
+    private readonly Option<bool> _restart = new("--restart")
+    {
+        Description = "Restart the program when its settings change, and take part in rollouts",
+    };
+    private readonly Option<TimeSpan?> _startTime = TimeOption.Create(
+        "--start-time",
+        "A program that fails within this time rejects its settings. Default: 5s",
+        canBeZero: true
+    );
+    private readonly Option<TimeSpan?> _stopTime = TimeOption.Create(
+        "--stop-time",
+        "The time between SIGTERM and SIGKILL in a restart. Default: 10s"
+    );
+    private readonly Option<string?> _register = new("--register")
+    {
+        HelpName = "SERVICE",
+        Description = "Register the program as an instance of this service, once it accepts connections",
+    };
+    private readonly Option<ServiceEndpoint[]> _addresses = new("--address")
+    {
+        HelpName = "[NAME=]URL",
+        Description = "With --register: the address of the program, such as http://10.0.0.1:8080",
+        CustomParser = RegistrationArguments.ParseAddresses,
+    };
+    private readonly Option<string?> _id = new("--id")
+    {
+        HelpName = "ID",
+        Description = "With --register: the id of the instance. Default: HOST:PORT",
+    };
+
+    public RunCommand()
+        : base("run", "Run a program with its settings as environment variables.")
+    {
+        Add(_command);
+        AddOptions(_restart, _startTime, _stopTime, _register, _addresses, _id);
+        Validators.Add(result =>
+        {
+            if (result.GetResult(_register) is null != result.GetResult(_addresses) is null)
+            {
+                result.AddError("--register and --address belong together");
+            }
+
+            if (result.GetResult(_command)?.Tokens is [{ Value: ['-', ..] } word, ..])
+            {
+                result.AddError($"there is no option '{word.Value}'");
+            }
+        });
+    }
+
+    public override IReadOnlyList<string> Examples { get; } =
+    [
+        "concord run orders/prod -- env",
+        "concord run orders/prod --upper --restart --register orders --address http://127.0.0.1:8080 -- node server.js",
+    ];
+
+    public override bool RelaysSignals => true;
+
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var context = ContextOf(call);
+        await using var program = new Supervisor(context, call.Get(_command), InstanceOf(context))
+        {
+            StartTime = call.Get(_startTime) ?? TimeSpan.FromSeconds(5),
+            StopTime = call.Get(_stopTime) ?? TimeSpan.FromSeconds(10),
+        };
+        call.Host.RelaySignals(program.Signal);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var running = call.Get(_restart)
+            ? FollowAsync(context, program, ending.Token)
+            : RunOnceAsync(context, program, ending.Token);
+        await Task.WhenAny(running, program.Exit);
+        await ending.CancelAsync();
+        try
+        {
+            await running;
+        }
+        catch (OperationCanceledException) when (program.Exit.IsCompleted)
+        {
+            // The program has ended, so it needs no more settings.
+        }
+        catch (CommandException) when (program.FailedWith is { } code)
+        {
+            return (ExitCode)code;
+        }
+
+        return (ExitCode)await program.Exit.WaitAsync(stop);
+    }
+
+    private static async Task FollowAsync(SidecarContext context, Supervisor program, CancellationToken stop)
+    {
+        await using var follower = new SettingsFollower(context, program.ApplyAsync);
+        await follower.StartAsync(stop);
+        follower.Follow();
+        await program.Exit.WaitAsync(stop);
+    }
+
+    /// <summary>A job must not run twice, and a program that gets no changes must not be chosen as a canary.</summary>
+    private static async Task RunOnceAsync(SidecarContext context, Supervisor program, CancellationToken stop)
+    {
+        SettingsSnapshot settings;
+        await using (var follower = new SettingsFollower(context, static (_, _) => Task.CompletedTask))
+        {
+            settings = await follower.StartAsync(stop);
+        }
+
+        await program.ApplyAsync(settings, stop);
+        SettingsFollower.CacheOf(context).Save(settings);
+    }
+
+    private InstanceRegistration? InstanceOf(SidecarContext context) =>
+        context.Call.Get(_addresses) is [var first, ..] endpoints
+            ? new()
+            {
+                Service = context.Call.Get(_register)!,
+                Id = context.Call.Get(_id) ?? $"{first.Host.TrimStart(':')}:{first.Port}",
+                Endpoints = endpoints,
+                Environment = context.View.Environment,
+                Zone = context.View.Labels.GetValueOrDefault("zone", ""),
+                Version = context.View.Labels.GetValueOrDefault("version", ""),
+            }
+            : null;
+}

@@ -1,0 +1,121 @@
+using System.Net.Sockets;
+using Concord.Cli.Coordination;
+using Concord.Client;
+using Concord.Client.Registry;
+
+namespace Concord.Cli.Sidecar;
+
+/// <summary>One process of a program, with its registration.</summary>
+internal sealed class RunningProgram : IAsyncDisposable
+{
+    private const string MarkVariable = "CONCORD_RUN_ID";
+
+    private readonly SidecarContext _context;
+    private readonly TimeSpan _stopTime;
+    private readonly ChildProcess _process;
+    private readonly CancellationTokenSource _leaving = new();
+    private readonly Task _registering;
+
+    public RunningProgram(
+        SidecarContext context,
+        string[] command,
+        IDictionary<string, string> variables,
+        InstanceRegistration? instance,
+        TimeSpan stopTime
+    )
+    {
+        (_context, _stopTime) = (context, stopTime);
+        var marked = new Dictionary<string, string>(variables) { [MarkVariable] = Guid.NewGuid().ToString("N") };
+        _process = ChildProcess.Start(command, marked, MarkVariable);
+        Exit = _process.WaitAsync(CancellationToken.None);
+        _registering = instance is null ? Task.CompletedTask : RegisterAsync(instance, _leaving.Token);
+    }
+
+    public Task<int> Exit { get; }
+
+    public async Task SignalAsync(int number, bool drainFirst)
+    {
+        if (drainFirst)
+        {
+            await LeaveAsync();
+        }
+
+        if (!Exit.IsCompleted)
+        {
+            _process.Signal(number);
+        }
+    }
+
+    /// <summary>Drains the instance, and ends the process with all that it has started.</summary>
+    public async Task EndAsync()
+    {
+        await LeaveAsync();
+        await _process.EndAsync(_stopTime, _context.Time, CancellationToken.None);
+    }
+
+    /// <summary>A program that has ended by itself may leave a daemon behind, as it could without Concord.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await (Exit.IsCompleted ? LeaveAsync() : EndAsync());
+        await Exit;
+        _process.Dispose();
+        _leaving.Dispose();
+    }
+
+    /// <summary>Only a refusal counts, because a host may be unable to reach its own public address.</summary>
+    private static async Task<bool> RefusesAsync(ServiceEndpoint endpoint, CancellationToken stop)
+    {
+        using var probe = new TcpClient();
+        try
+        {
+            await probe.ConnectAsync(endpoint.Host, endpoint.Port, stop).AsTask().WaitAsync(TimeSpan.FromSeconds(5), stop);
+            return false;
+        }
+        catch (Exception error) when (error is SocketException or TimeoutException)
+        {
+            return error is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+        }
+    }
+
+    private async Task LeaveAsync()
+    {
+        await _leaving.CancelAsync();
+        await _registering;
+    }
+
+    private async Task RegisterAsync(InstanceRegistration instance, CancellationToken stop)
+    {
+        var (name, endpoint) = ($"{instance.Service}/{instance.Id}", instance.Endpoints[0]);
+        try
+        {
+            _context.Log.Note($"Registering {name} once {endpoint.Url} accepts connections.");
+            while ((endpoint.Scheme != "udp" && await RefusesAsync(endpoint, stop)) || !await TryHoldAsync())
+            {
+                await _context.PauseAsync(stop);
+            }
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The process is about to end.
+        }
+        catch (ConcordException refusal)
+        {
+            _context.Log.Warn($"{name} is not registered. {refusal.Message}");
+        }
+
+        async Task<bool> TryHoldAsync()
+        {
+            try
+            {
+                await using var registration = await _context.Call.Client.Registry.RegisterAsync(instance, null, stop);
+                _context.Log.Note($"{name} is registered.");
+                await registration.Completion.WaitAsync(stop);
+                return true;
+            }
+            catch (ConcordException outage) when (outage.IsTransient)
+            {
+                return false;
+            }
+        }
+    }
+}

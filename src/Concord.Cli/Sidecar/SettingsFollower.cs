@@ -1,0 +1,212 @@
+using Concord.Client;
+using Concord.Client.Cache;
+using Concord.Client.Subscriptions;
+
+namespace Concord.Cli.Sidecar;
+
+/// <summary>Applies the releases of a view one at a time, reports the results, and saves the last good one.</summary>
+internal sealed class SettingsFollower : IAsyncDisposable
+{
+    private readonly SidecarContext _context;
+    private readonly Func<SettingsSnapshot, CancellationToken, Task> _apply;
+
+    /// <summary>Cancelled only after the subscription has ended, so that a shutdown reports no rejection.</summary>
+    private readonly CancellationTokenSource _ending = new();
+    private readonly SemaphoreSlim _applying = new(1, 1);
+    private readonly Lock _saving = new();
+    private readonly ConfigCacheFile _cache;
+    private readonly ConfigSubscription _subscription;
+    private volatile SettingsSnapshot? _applied;
+    private bool _isConnected;
+
+    /// <param name="apply">Throws a <see cref="CommandException"/> to reject the settings.</param>
+    public SettingsFollower(
+        SidecarContext context,
+        Func<SettingsSnapshot, CancellationToken, Task> apply
+    )
+    {
+        (_context, _apply) = (context, apply);
+        _cache = CacheOf(context);
+        _subscription = context.Call.Client.Subscribe(
+            context.View,
+            new()
+            {
+                Known = _cache.TryLoad(out var known) ? known : null,
+                HoldReports = true,
+                // The stream waits for the verdict, so "applied" is reported only when the program has the settings.
+                Judge = snapshot => JudgeAsync(snapshot).GetAwaiter().GetResult(),
+            }
+        );
+    }
+
+    /// <summary>Raised with the settings in use, after each change and when their rollout is completed.</summary>
+    public event Action<SettingsSnapshot>? Confirmed;
+
+    /// <summary>Why the newest release is not in use. Null if it is.</summary>
+    public string? Rejection => _subscription.State.RejectedReason;
+
+    public static ConfigCacheFile CacheOf(SidecarContext context) =>
+        new(context.CacheDirectory, context.View, context.Log)
+        {
+            AllowClearSecrets = context.CachesSecrets,
+            SecretsRemedy = "To save them in clear text, add --cache-secrets",
+        };
+
+    /// <summary>Applies the newest settings. If they are rejected or unavailable, it applies the saved ones.</summary>
+    /// <exception cref="ConcordException">The server refuses, or none answers and nothing is saved.</exception>
+    /// <exception cref="CommandException">All settings were rejected.</exception>
+    public async Task<SettingsSnapshot> StartAsync(CancellationToken stop)
+    {
+        await _subscription.FirstAttempt.WaitAsync(stop);
+        if (_subscription.State.Refusal is { } refusal)
+        {
+            throw refusal;
+        }
+
+        if (_subscription.Received is null)
+        {
+            // A call fails with the exact reason, such as a wrong password. A stream only tries again.
+            await _context.Call.Client.Configs.GetEffectiveAsync(_context.View, cancellationToken: stop);
+            await _subscription.WaitForServerAsync(stop);
+        }
+
+        var fault = Rejection;
+        if (_applied is null && _subscription.Current is { } saved)
+        {
+            if (fault is not null || !_subscription.State.Connected)
+            {
+                _context.Log.Warn($"Using the last known good release {saved.Release}. {_subscription.State.LastError}");
+            }
+
+            fault = await TryApplyAsync(() => _applied ?? saved, stop);
+        }
+
+        return _applied ?? throw new CommandException(ExitCode.Failure, fault!) { Code = "rejected" };
+    }
+
+    /// <summary>Runs a fallback for a failed start, unless a server has sent settings meanwhile.</summary>
+    public async Task FallBackAsync(Func<CancellationToken, Task> fallback, CancellationToken stop)
+    {
+        await _applying.WaitAsync(stop);
+        try
+        {
+            await (_applied is null ? fallback(stop) : Task.CompletedTask);
+        }
+        finally
+        {
+            _applying.Release();
+        }
+    }
+
+    /// <summary>Begins to report and to save. Call it after <see cref="StartAsync"/>, even if that failed.</summary>
+    public void Follow()
+    {
+        _isConnected = _subscription.State.Connected;
+        _subscription.StateChanged += LogConnection;
+        _subscription.Changed += _ => Save();
+        _subscription.Renewed += _ => Save();
+        Save();
+        if (_applied is null && Rejection is null)
+        {
+            // The subscription takes the saved settings for applied.
+            _subscription.Reconsider();
+        }
+
+        _subscription.StartReporting();
+    }
+
+    /// <summary>Applies the settings again, because another input has changed.</summary>
+    public async Task ReapplyAsync(CancellationToken stop)
+    {
+        if (_applied is not null && await TryApplyAsync(() => _applied, stop) is { } fault)
+        {
+            _context.Log.Warn(fault);
+        }
+
+        lock (_saving)
+        {
+            if (_subscription.Current is { } current)
+            {
+                Confirmed?.Invoke(current);
+            }
+        }
+
+        if (Rejection is not null)
+        {
+            _subscription.Reconsider();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        var leaving = _subscription.DisposeAsync();
+        await _ending.CancelAsync();
+        await leaving;
+        _ending.Dispose();
+        _applying.Dispose();
+    }
+
+    private async Task<ConfigVerdict> JudgeAsync(SettingsSnapshot snapshot)
+    {
+        while (true)
+        {
+            try
+            {
+                if (await TryApplyAsync(() => snapshot, _ending.Token) is not { } fault)
+                {
+                    return ConfigVerdict.Accepted;
+                }
+
+                _context.Log.Warn($"Release {snapshot.Release} is rejected. {fault}");
+                return ConfigVerdict.Rejected(fault);
+            }
+            catch (ConcordException error) when (error.IsTransient)
+            {
+                // An outage is no fault of the release.
+                await _context.PauseAsync(_ending.Token);
+            }
+        }
+    }
+
+    /// <param name="choose">Runs when no other settings are being applied.</param>
+    /// <returns>The reason for a rejection, without secrets.</returns>
+    private async Task<string?> TryApplyAsync(Func<SettingsSnapshot> choose, CancellationToken stop)
+    {
+        await _applying.WaitAsync(stop);
+        var snapshot = choose();
+        try
+        {
+            await _apply(snapshot, stop);
+            _applied = snapshot;
+            return null;
+        }
+        catch (Exception error) when (error is CommandException or ConcordException { IsTransient: false })
+        {
+            return snapshot.Redact($"{error.Message} {(error as CommandException)?.Remedy}".TrimEnd()).ReplaceLineEndings(" ");
+        }
+        finally
+        {
+            _applying.Release();
+        }
+    }
+
+    private void Save()
+    {
+        lock (_saving)
+        {
+            if (_subscription.Current is { } current)
+            {
+                _cache.Save(current);
+                Confirmed?.Invoke(current);
+            }
+        }
+    }
+
+    private void LogConnection(ConfigSubscriptionState state)
+    {
+        if (Interlocked.Exchange(ref _isConnected, state.Connected) != state.Connected)
+        {
+            _context.Log.Note(state.Connected ? "Connected." : $"Disconnected; the settings stay. {state.LastError}");
+        }
+    }
+}
