@@ -1,6 +1,9 @@
 using Concord.Api.Compatible.Consul;
 using Concord.Api.Compatible.Dns;
 using Concord.Api.Compatible.Eureka;
+using Concord.Api.Compatible.Apollo;
+using Concord.Api.Compatible.Nacos;
+using Concord.Api.Compatible.Spring;
 using Concord.Settings;
 
 namespace Concord.Api.Compatible;
@@ -34,6 +37,21 @@ public static class CompatibleSlice
         }
 
         services.AddSingleton<AdapterRegistry>();
+
+        services.AddSingleton<NamedViews>();
+        services.AddAdapter<SpringApi>("spring", options, SpringApi.Policy);
+        if (services.AddAdapter<NacosApi>("nacos", options, NacosApi.Policy))
+        {
+            services.AddSingleton<NacosCalls>().AddSingleton<NacosStreams>();
+            services.AddSingleton<NacosConfigs>().AddSingleton<NacosNaming>();
+            services.AddHostedService(static all => all.GetRequiredService<NamedViews>());
+        }
+
+        if (services.AddAdapter<ApolloApi>("apollo", options, ApolloApi.Policy))
+        {
+            services.AddSingleton<ApolloSignatures>();
+            services.AddHostedService(static all => all.GetRequiredService<NamedViews>());
+        }
     }
 
     /// <param name="unmatched">The policy for paths without a route.</param>

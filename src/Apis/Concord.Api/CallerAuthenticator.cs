@@ -29,14 +29,14 @@ public sealed class CallerAuthenticator(
 )
 {
     /// <summary>The caller, or why there is none. Used only while access control is on.</summary>
-    public ValueTask<(Caller? Caller, AuthRefusal Refusal)> IdentifyAsync(HttpContext http)
-    {
-        if (ForwardedClient.SessionOf(http) is { Length: > 0 } session)
-        {
-            return BySessionAsync(session, http.RequestAborted);
-        }
+    public ValueTask<(Caller? Caller, AuthRefusal Refusal)> IdentifyAsync(HttpContext http) =>
+        ForwardedClient.SessionOf(http) is { Length: > 0 } session
+            ? BySessionAsync(session, http.RequestAborted)
+            : IdentifyAsync(http, http.Policy().Credentials(http.Request));
 
-        return http.Policy().Credentials(http.Request) switch
+    /// <summary>The same, for a protocol that has its credentials in the body.</summary>
+    public ValueTask<(Caller? Caller, AuthRefusal Refusal)> IdentifyAsync(HttpContext http, RequestCredentials? claim) =>
+        claim switch
         {
             RequestCredentials.Token { Text: var text } when MachineTokens.HasShape(text) => ByBearerAsync(text, http),
             RequestCredentials.Password { Text: var text } when MachineTokens.HasShape(text) => ByMachineAsync(
@@ -50,11 +50,11 @@ public sealed class CallerAuthenticator(
                 ForwardedClient.AddressOf(http),
                 http.RequestAborted
             ),
+            RequestCredentials.Signature signature => BySignatureAsync(signature, http),
             RequestCredentials.Malformed malformed => new((null, malformed.Refusal)),
             null when ByCommonName(ForwardedClient.CommonNameOf(http)) is { } caller => new((caller, AuthRefusal.None)),
             _ => new((null, AuthRefusal.UserEmpty)),
         };
-    }
 
     /// <summary>
     /// The token or the certificate of a request from the network. Null if it has neither, or if it has a password,
@@ -69,7 +69,7 @@ public sealed class CallerAuthenticator(
         };
 
     /// <summary>
-    /// The user that <see cref="IdentifyAsync"/> would find and that the gate would let pass. Null if that is not
+    /// The user that <see cref="IdentifyAsync(HttpContext)"/> would find and that the gate would let pass. Null if that is not
     /// certain without a signature check or a newer state.
     /// </summary>
     public Caller? Recall(AuthState state, Credentials credentials) =>
@@ -151,6 +151,9 @@ public sealed class CallerAuthenticator(
                 (null, AuthRefusal.InvalidToken)
             ? own
             : await ByMachineAsync(token, http).ConfigureAwait(false);
+
+    private async ValueTask<(Caller?, AuthRefusal)> BySignatureAsync(RequestCredentials.Signature claim, HttpContext http) =>
+        await IdentifyAsync(http, await claim.VerifyAsync(http).ConfigureAwait(false)).ConfigureAwait(false);
 
     private async ValueTask<(Caller?, AuthRefusal)> ByMachineAsync(string token, HttpContext http)
     {

@@ -58,6 +58,12 @@ public abstract class RequestCredentials
         public string Text => text;
     }
 
+    /// <summary>The protocol checks it, and returns the credentials that belong to its key.</summary>
+    public sealed class Signature(Func<HttpContext, Task<RequestCredentials>> verify) : RequestCredentials
+    {
+        public Task<RequestCredentials> VerifyAsync(HttpContext http) => verify(http);
+    }
+
     public sealed class Malformed(AuthRefusal refusal) : RequestCredentials
     {
         public AuthRefusal Refusal => refusal;

@@ -74,6 +74,18 @@ internal static class CompatibleFlags
                     ? null
                     : $"'{FlagValue.Show(url)}' leaves no port for gRPC, which is 1000 higher; choose a lower port"
         ),
+        Text(
+            "nacos-names",
+            "FROM=TO,…",
+            "Other names for Nacos namespaces and groups, such as 7f3a9c=prod,SHOP=DEFAULT_GROUP",
+            static c => string.Join(',', c.NacosNames.Select(static one => $"{one.Key}={one.Value}")),
+            static (c, text) => c with { NacosNames = Pairs(text).ToDictionary(static p => p[0], static p => p[1]) },
+            static text =>
+                Pairs(text).All(static p => p is [not "", var to] && ConfigNames.IsName(to.ToLowerInvariant()))
+                && Pairs(text).CountBy(static p => p[0]).All(static from => from.Value == 1)
+                    ? null
+                    : $"'{text}' is not a list of names; write FROM=TO, with each FROM once"
+        ),
         Listener(
             "apollo",
             "Apollo clients, such as http://127.0.0.1:8080",
@@ -126,6 +138,10 @@ internal static class CompatibleFlags
                 return problem;
             }
         );
+
+    private static IEnumerable<string[]> Pairs(string text) =>
+        text.Split(',', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static pair => pair.Split('=', StringSplitOptions.TrimEntries));
 
     private static string? CheckEnvironment(string text)
     {

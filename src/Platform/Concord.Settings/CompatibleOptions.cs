@@ -1,3 +1,5 @@
+using System.Collections.ObjectModel;
+
 namespace Concord.Settings;
 
 /// <summary>The APIs for unmodified clients of other systems. An API without addresses is off.</summary>
@@ -24,6 +26,9 @@ public sealed record CompatibleOptions
     public string DnsUser { get; init; } = "";
 
     public IReadOnlyList<Uri> NacosUrls { get; init; } = [];
+
+    /// <summary>Other names for namespaces and groups, such as an environment for a UUID.</summary>
+    public IReadOnlyDictionary<string, string> NacosNames { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     public IReadOnlyList<Uri> ApolloUrls { get; init; } = [];
 

@@ -1,0 +1,126 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Concord.Admission;
+using Concord.Api.Compatible.Nacos.Wire;
+using Concord.Api.Errors;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Kernel;
+using Concord.Store;
+using Grpc.Core;
+
+namespace Concord.Api.Compatible.Nacos;
+
+/// <summary>One call of an identified client.</summary>
+/// <param name="Answer">The handler adds its fields. They are sent with a refusal too.</param>
+internal sealed record NacosCall(NacosConnection Connection, RequestContext Context, NacosRequest Body, JsonObject Answer);
+
+/// <summary>Authenticates and dispatches calls. Errors are in the body, and the gRPC status is always OK.</summary>
+internal sealed class NacosCalls(
+    NacosConfigs configs,
+    NacosNaming naming,
+    CallerAuthenticator callers,
+    IStore store,
+    AdmissionControl admission
+) : Request.RequestBase
+{
+    /// <summary>On this type, clients try again. On their request's own type, they believe the error.</summary>
+    private const string Retry = "ErrorResponse";
+
+    private const int NotFound = 300;
+    private const int NotConnected = 301;
+    private const int UnknownRequest = 302;
+
+    public override async Task<Payload> request(Payload request, ServerCallContext context)
+    {
+        var (http, type) = (context.GetHttpContext(), request.Head?.Type ?? "");
+        var (answerType, answer, handle) = RouteOf(type);
+        (answer["resultCode"], answer["errorCode"]) = (200, 0);
+        try
+        {
+            answer["requestId"] = request.RequestId();
+            if (type == "ServerCheckRequest")
+            {
+                (answer["connectionId"], answer["supportAbilityNegotiation"]) = (http.Connection.Id, true);
+            }
+            else if (answerType == Retry)
+            {
+                return Refuse(Retry, UnknownRequest, $"Concord does not support '{ConfigNames.Shorten(type)}'.");
+            }
+            else if (await NacosConnection.FindAsync(http) is not { } connection)
+            {
+                return Refuse(Retry, NotConnected, "This connection has no stream. Proxies must pass TCP through.");
+            }
+            else if (handle is not null)
+            {
+                using var caller = await IdentifyAsync(http, request.Head!);
+                var body = JsonSerializer.Deserialize(request.Json(), NacosJson.Default.NacosRequest);
+                await handle(new(connection, caller, body ?? throw new JsonException(), answer));
+            }
+
+            return NacosPayloads.Of(answerType, answer);
+        }
+        catch (JsonException e)
+        {
+            return Refuse(answerType, 400, $"The request is not valid at {ConfigNames.Shorten(e.Path ?? "$")}.");
+        }
+        catch (Exception e) when (ApiError.In(e) is { } error)
+        {
+            return error.Kind switch
+            {
+                ErrorKind.NotFound => Refuse(answerType, NotFound, error.Text()),
+                ErrorKind.Unauthenticated or ErrorKind.PermissionDenied => Refuse(answerType, 403, error.Text()),
+                ErrorKind.Unavailable or ErrorKind.Overloaded => Refuse(Retry, 503, error.Text()),
+                _ => Refuse(answerType, 500, error.Text()),
+            };
+        }
+
+        Payload Refuse(string refusalType, int code, string message)
+        {
+            (answer["resultCode"], answer["errorCode"], answer["message"]) = (500, code, message);
+            return NacosPayloads.Of(refusalType, answer);
+        }
+    }
+
+    /// <summary>The Rust client needs some fields even in a refusal.</summary>
+    private (string AnswerType, JsonObject Answer, Func<NacosCall, Task>? Handle) RouteOf(string type) =>
+        type switch
+        {
+            "ServerCheckRequest" => ("ServerCheckResponse", [], null),
+            "HealthCheckRequest" => ("HealthCheckResponse", [], null),
+            "ConfigQueryRequest" => (
+                "ConfigQueryResponse",
+                new() { ["lastModified"] = 0, ["beta"] = false },
+                configs.QueryAsync
+            ),
+            "ConfigBatchListenRequest" => ("ConfigChangeBatchListenResponse", [], configs.ListenAsync),
+            "ConfigPublishRequest" => ("ConfigPublishResponse", [], static _ => throw AdapterErrors.ReadOnly()),
+            "ConfigRemoveRequest" => ("ConfigRemoveResponse", [], static _ => throw AdapterErrors.ReadOnly()),
+            "InstanceRequest" => ("InstanceResponse", [], naming.ChangeAsync),
+            "BatchInstanceRequest" => ("BatchInstanceResponse", [], naming.ReplaceAsync),
+            "PersistentInstanceRequest" => ("InstanceResponse", [], naming.ChangePersistentAsync),
+            "ServiceQueryRequest" => ("QueryServiceResponse", [], naming.QueryAsync),
+            "SubscribeServiceRequest" => ("SubscribeServiceResponse", [], naming.SubscribeAsync),
+            "ServiceListRequest" => ("ServiceListResponse", [], naming.ListAsync),
+            _ => (Retry, [], null),
+        };
+
+    private async Task<RequestContext> IdentifyAsync(HttpContext http, PayloadHead head)
+    {
+        var token = head.Headers.FirstOrDefault(static one =>
+            one.Key.Equals("accessToken", StringComparison.OrdinalIgnoreCase)
+        );
+        var (caller, refusal) = store.View.Auth.IsEnabled
+            ? await callers.IdentifyAsync(http, AdapterCredentials.From(token.Value))
+            : (null, AuthRefusal.None);
+        return caller is null && refusal != AuthRefusal.None
+            ? throw new AdapterException(ApiError.Of(refusal))
+            : new(admission)
+            {
+                Caller = caller,
+                Address = http.Context().Address,
+                Memory = http.Context().Memory,
+                Cancellation = http.RequestAborted,
+            };
+    }
+}

@@ -1,0 +1,115 @@
+using Concord.Registry.Model;
+using Concord.Registry.Streams;
+using Concord.Store;
+
+namespace Concord.Api.Compatible.Nacos;
+
+/// <summary>The ephemeral instances of one connection, which are those of a registration stream. Thread-safe.</summary>
+internal sealed class NacosInstances(AdapterRegistry registry, StreamServices services) : IAsyncDisposable
+{
+    /// <summary>As long as Nacos keeps a silent instance. A client needs some seconds to find another member.</summary>
+    private const int TtlSeconds = 30;
+
+    /// <summary>A client whose proxy has dropped its connection registers again within three seconds.</summary>
+    private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(4);
+
+    private readonly SemaphoreSlim _writing = new(1, 1);
+    private readonly Dictionary<(string Service, string Id), string> _environments = [];
+    private InstanceHolder? _holder;
+    private string? _user;
+    private bool _isClosed;
+
+    /// <summary>Makes these the connection's instances of a service.</summary>
+    public async Task ReplaceAsync(NacosCall call, NacosService service, Registration[] wanted)
+    {
+        await _writing.WaitAsync(call.Context.Cancellation);
+        try
+        {
+            // A write that its call had cancelled could commit without the holder's knowledge.
+            var holder = HolderFor(call);
+            foreach (var registration in wanted)
+            {
+                await holder.PutAsync(registration, 0, TtlSeconds, CancellationToken.None);
+                _environments[(service.Service, registration.Id)] = service.Environment;
+            }
+
+            var held = _environments.Where(one => one.Key.Service == service.Service && one.Value == service.Environment);
+            foreach (var id in held.Select(static one => one.Key.Id).Except(wanted.Select(static one => one.Id)).ToList())
+            {
+                await RemoveAsync(holder, service.Service, id);
+            }
+        }
+        finally
+        {
+            _writing.Release();
+        }
+    }
+
+    /// <summary>False if the client has to register again.</summary>
+    public async Task<bool> RenewAsync(CancellationToken cancellation)
+    {
+        if (_holder is not { } holder)
+        {
+            return true;
+        }
+
+        try
+        {
+            await holder.RemoveForbiddenAsync(static _ => { }, cancellation);
+            return await holder.RenewAsync()
+                && holder.FindLosses().All(static loss => loss.Reason.Code != RegistryErrorCode.Expired);
+        }
+        catch (StoreException e) when (e.Failure != StoreFailure.Stopped)
+        {
+            // The lease outlasts several attempts, and a member without a leader ends its streams.
+            return true;
+        }
+    }
+
+    /// <summary>Makes the instances critical, except those that another connection has registered meanwhile.</summary>
+    public async Task LoseAsync(CancellationToken stopping)
+    {
+        if (_holder is { Count: > 0 } holder)
+        {
+            await Task.Delay(ReconnectTime, services.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!stopping.IsCancellationRequested && !services.Grace.IsOverloaded)
+            {
+                await holder.LoseAsync("the connection of the instance broke", stopping);
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _writing.WaitAsync();
+        _isClosed = true;
+        _holder?.Dispose();
+        _writing.Release();
+    }
+
+    private InstanceHolder HolderFor(NacosCall call)
+    {
+        services.Store.RequireNewFeatures("Registration through this API");
+        if (_isClosed || (_holder is not null && _user != call.Context.Caller?.User))
+        {
+            throw new StoreException(StoreFailure.Stopped, "The stream has ended, or belongs to another user.");
+        }
+
+        _user = call.Context.Caller?.User;
+        return _holder ??= new(registry.Writer(call.Connection.Extend(call.Context)), services);
+    }
+
+    private async Task RemoveAsync(InstanceHolder holder, string service, string id)
+    {
+        try
+        {
+            await holder.RemoveAsync(service, id, CancellationToken.None);
+        }
+        catch (RegistryException e) when (e.Error.Code is RegistryErrorCode.UnknownInstance or RegistryErrorCode.Superseded)
+        {
+            // An operator has removed it, or it belongs to a newer connection.
+        }
+
+        _environments.Remove((service, id));
+    }
+}

@@ -1,0 +1,69 @@
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Concord.Settings;
+
+namespace Concord.Api.Compatible.Nacos;
+
+/// <summary>Namespaces and groups, after the operator's renaming.</summary>
+internal static class NacosNames
+{
+    public const string DefaultGroup = "DEFAULT_GROUP";
+
+    public static string NacosEnvironment(this CompatibleOptions options, string? space) =>
+        options.NacosNames.GetValueOrDefault(string.IsNullOrEmpty(space) ? "public" : space)
+        ?? (space is null or "" or "public" ? options.Environment : PublishedNames.Fold(space));
+
+    /// <summary>Null for the default group.</summary>
+    public static string? NacosGroup(this CompatibleOptions options, string? group) =>
+        (options.NacosNames.GetValueOrDefault(group ?? "") ?? group) is not (null or "" or DefaultGroup) and var name
+            ? PublishedNames.Fold(name)
+            : null;
+}
+
+/// <summary>In the default group, a data id names an application. In another, the group does.</summary>
+internal sealed record NacosDataId(
+    string Environment,
+    string? Group,
+    DocumentName Document,
+    Labels Labels,
+    InstanceIdentity Instance
+) : IViewName
+{
+    private readonly string _stem = PublishedNames.Fold(Document.Stem);
+
+    public bool DependsOn(string application) =>
+        application == PublishedNames.Shared || (Group ?? _stem).StartsWith(application, StringComparison.Ordinal);
+
+    /// <summary>Spring also asks for each name without its extension, and must not get the settings twice.</summary>
+    public ConfigQuery? Locate(ConfigSnapshot published) =>
+        (Group is null ? FindApplication(published) : KeyOf(Group, Environment, _stem)) is { } key
+        && published.HasView(key)
+        && (Group is not null || Document.Extension.Length > 0 || DocumentName.IsText(published.Select(new(key)).Layers))
+            ? new(key, Instance) { IsTyped = Document.IsTyped }
+            : null;
+
+    /// <summary>Reads <c>APP</c> or <c>APP-ENV</c>. The longest name of an application wins.</summary>
+    private ViewKey? FindApplication(ConfigSnapshot published)
+    {
+        for (var end = _stem.Length; end > 0; end = _stem.LastIndexOf('-', end - 1))
+        {
+            var application = _stem[..end];
+            if (application == "application" && !published.HasApplication(application))
+            {
+                application = PublishedNames.Shared;
+            }
+
+            var profile = end < _stem.Length ? _stem[(end + 1)..] : null;
+            if (published.HasApplication(application) && (profile is null || published.HasEnvironment(application, profile)))
+            {
+                return KeyOf(application, profile ?? Environment, ConfigNames.DefaultName);
+            }
+        }
+
+        return null;
+    }
+
+    private ViewKey KeyOf(string application, string environment, string name) =>
+        ViewKey.From(application, environment, [name], Labels.Items, "dataId");
+}

@@ -1,0 +1,149 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Concord.Admission;
+using Concord.Api.Compatible.Nacos.Wire;
+using Concord.Api.Errors;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Concord.Http.Calls;
+using Concord.Registry.Streams;
+using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
+
+namespace Concord.Api.Compatible.Nacos;
+
+/// <summary>
+/// The life of a client's stream. After any fault the stream ends: the client then connects again, perhaps to another
+/// member, and repeats its registrations and subscriptions.
+/// </summary>
+internal sealed class NacosStreams(
+    AdapterRegistry registry,
+    StreamServices services,
+    AdmissionControl admission,
+    LeaderMonitor leader,
+    IHostApplicationLifetime lifetime
+) : BiRequestStream.BiRequestStreamBase
+{
+    private const string LabelPrefix = "app_";
+
+    /// <summary>An idle client sends a health check this often.</summary>
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(5);
+
+    public override async Task requestBiStream(
+        IAsyncStreamReader<Payload> requestStream,
+        IServerStreamWriter<Payload> responseStream,
+        ServerCallContext context
+    )
+    {
+        var (http, stopping) = (context.GetHttpContext(), lifetime.ApplicationStopping);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, leader.Lost);
+        await using var instances = new NacosInstances(registry, services);
+        var isClosedByClient = false;
+        try
+        {
+            ending.CancelAfter(2 * Tick);
+            if (!await requestStream.MoveNext(ending.Token))
+            {
+                return;
+            }
+
+            ending.CancelAfter(Timeout.InfiniteTimeSpan);
+            var setup = SetupOf(requestStream.Current);
+            await using var connection = new NacosConnection(http.Context(), responseStream, admission, services.Time)
+            {
+                Instance = IdentityOf(http, requestStream.Current.Head, setup),
+                Labels = LabelsOf(setup),
+                Instances = instances,
+            };
+            connection.Attach(http);
+            if (setup.AbilityTable is not null)
+            {
+                await connection.PushAsync("SetupAckRequest", static () =>
+                    new() { ["abilityTable"] = new JsonObject { ["supportPersistentInstanceByGrpc"] = true } }
+                );
+            }
+
+            var reading = ReadAsync(requestStream, connection, ending.Token);
+            var keeping = KeepAliveAsync(connection, ending.Token);
+            var first = await Task.WhenAny(reading, keeping, connection.Failure);
+            isClosedByClient = http.RequestAborted.IsCancellationRequested
+                || (first == reading && !ending.IsCancellationRequested);
+            await ending.CancelAsync();
+            await Task.WhenAll(reading, keeping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await first;
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException || ApiError.In(e) is not null)
+        {
+            context.Status = new(StatusCode.Unavailable, ApiError.In(e)?.Text() ?? "Connect again.");
+        }
+
+        if (isClosedByClient)
+        {
+            await instances.LoseAsync(stopping);
+        }
+        else if (!http.RequestAborted.IsCancellationRequested)
+        {
+            http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        }
+    }
+
+    private static NacosSetup SetupOf(Payload first)
+    {
+        try
+        {
+            return first.Head?.Type == "ConnectionSetupRequest"
+                && first.CalculateSize() <= NacosSetup.BytesMax
+                && JsonSerializer.Deserialize(first.Json(), NacosJson.Default.NacosSetup) is { } setup
+                ? setup
+                : throw new JsonException();
+        }
+        catch (JsonException)
+        {
+            throw AdapterErrors.Invalid(
+                "The first message is no valid ConnectionSetupRequest.",
+                "",
+                $"Send one with at most {NacosSetup.BytesMax} bytes."
+            );
+        }
+    }
+
+    private static InstanceIdentity IdentityOf(HttpContext http, PayloadHead head, NacosSetup setup)
+    {
+        var host = head.ClientIp.Length > 0 ? head.ClientIp : http.CallerAddress();
+        return InstanceIdentity.From($"nacos@{host}", host, 0, setup.ClientVersion ?? "nacos");
+    }
+
+    /// <summary>Clients put the prefix before the labels from <c>nacos.app.conn.labels</c>.</summary>
+    private static Labels LabelsOf(NacosSetup setup) =>
+        Labels.From(
+            from label in setup.Labels ?? []
+            where label.Key.StartsWith(LabelPrefix, StringComparison.Ordinal) && !string.IsNullOrEmpty(label.Value)
+            select KeyValuePair.Create(label.Key[LabelPrefix.Length..], label.Value!),
+            "labels"
+        );
+
+    private static async Task ReadAsync(IAsyncStreamReader<Payload> acks, NacosConnection from, CancellationToken end)
+    {
+        while (await acks.MoveNext(end) && acks.Current.CalculateSize() <= NacosSetup.BytesMax)
+        {
+            from.NoteHeard();
+        }
+    }
+
+    private async Task KeepAliveAsync(NacosConnection connection, CancellationToken end)
+    {
+        using var timer = new PeriodicTimer(Tick, services.Time);
+        while (await timer.WaitForNextTickAsync(end) && connection.Silence < 4 * Tick)
+        {
+            if (connection.Silence >= 2 * Tick)
+            {
+                var probing = connection.PushAsync("ClientDetectionRequest", static () => []);
+                await probing.WaitAsync(Tick, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            else if (!await connection.Instances.RenewAsync(end))
+            {
+                return;
+            }
+        }
+    }
+}

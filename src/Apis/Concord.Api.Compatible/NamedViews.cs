@@ -1,0 +1,117 @@
+using Concord.Admission;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Store;
+
+namespace Concord.Api.Compatible;
+
+/// <summary>A name of another system. The view that it means depends on what is published.</summary>
+internal interface IViewName
+{
+    /// <summary>Null if nothing has this name.</summary>
+    /// <param name="published">Has the server's rights, so that a name means the same for every caller.</param>
+    ConfigQuery? Locate(ConfigSnapshot published);
+
+    /// <summary>Whether a release of this application can create the view.</summary>
+    bool DependsOn(string application);
+}
+
+/// <summary>The result of a read, and the point from which to wait for a change. It keeps no view alive.</summary>
+/// <param name="Query">Null if nothing has the name.</param>
+internal sealed record ViewPosition(IViewName Name, ConfigQuery? Query, ResumePoint Point);
+
+/// <summary>Reads and follows views by foreign names. Clients also wait for names that do not exist yet.</summary>
+internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader, ILogger<NamedViews> logger)
+    : BackgroundService
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<TaskCompletionSource, IViewName> _awaited = [];
+
+    /// <summary>For a missing view on a member that may be behind. Clients delete their copy on "not found".</summary>
+    public static StoreException Uncertain() =>
+        new(StoreFailure.NoLeader, "This member has no leader, and cannot tell whether the configuration exists.");
+
+    /// <summary>False if this member may be behind. These clients give up sooner than an election ends.</summary>
+    public async ValueTask<bool> TryCatchUpAsync(CancellationToken cancellation) =>
+        store.HasLeader() && await store.TryCatchUpAsync(cancellation);
+
+    /// <summary>Locates, authorizes and encodes a view under one permit.</summary>
+    public Task<(ViewPosition Position, T? Encoded)> ReadAsync<T>(
+        RequestContext request,
+        IViewName name,
+        Func<ConfigQuery, ResolvedView, T?> encode
+    )
+    {
+        return store.For(request).RunAsync(WorkClass.ConfigRead, Read, request.Cancellation);
+
+        (ViewPosition, T?) Read(ConfigState state)
+        {
+            if (name.Locate(reader.At(state.Store, request.Deadline)) is not { } query)
+            {
+                return (new(name, null, ResumePoint.Nothing), default);
+            }
+
+            var visible = reader.For(request).At(state.Store, request.Deadline);
+            var view = visible.Get(visible.Select(query));
+            return (new(name, query, new(view.Revision, query.VersionOf(view))), encode(query, view));
+        }
+    }
+
+    public async Task<ViewPosition> FindAsync(RequestContext request, IViewName name) =>
+        (await ReadAsync(request, name, static (_, _) => true)).Position;
+
+    /// <summary>Returns when the view may have changed. Meanwhile its instance is listed and can be a canary.</summary>
+    public async Task WaitAsync(RequestContext request, ViewPosition position, CancellationToken cancellation)
+    {
+        if (position.Query is { } query)
+        {
+            await reader.For(request).WaitForChangeAsync(query, position.Point, cancellation);
+            return;
+        }
+
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_lock)
+        {
+            _awaited.Add(released, position.Name);
+        }
+
+        try
+        {
+            // It may have been published since the caller's read.
+            if ((await FindAsync(request, position.Name)).Query is null)
+            {
+                await released.Task.WaitAsync(cancellation);
+            }
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _awaited.Remove(released);
+            }
+        }
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        reader.Feed.FollowAsync(WakeAsync, error => LogFollowFailed(logger, error), stoppingToken);
+
+    [LoggerMessage(10700, LogLevel.Error, "Following releases for Nacos and Apollo clients failed")]
+    private static partial void LogFollowFailed(ILogger logger, Exception error);
+
+    private Task WakeAsync(ConfigChange change)
+    {
+        lock (_lock)
+        {
+            foreach (var (released, name) in _awaited)
+            {
+                if (change.IsReset || change.Applications.Any(name.DependsOn))
+                {
+                    released.TrySetResult();
+                }
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+}
