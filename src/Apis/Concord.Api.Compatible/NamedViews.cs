@@ -19,7 +19,11 @@ internal interface IViewName
 
 /// <summary>The result of a read, and the point from which to wait for a change. It keeps no view alive.</summary>
 /// <param name="Query">Null if nothing has the name.</param>
-internal sealed record ViewPosition(IViewName Name, ConfigQuery? Query, ResumePoint Point);
+internal sealed record ViewPosition(IViewName Name, ConfigQuery? Query, ResumePoint Point)
+{
+    /// <summary>The last change of the view, or of an overlay that other labels would add to it.</summary>
+    public long RevisionForAnyLabels { get; init; }
+}
 
 /// <summary>Reads and follows views by foreign names. Clients also wait for names that do not exist yet.</summary>
 internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader, ILogger<NamedViews> logger)
@@ -54,7 +58,16 @@ internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader,
 
             var visible = reader.For(request).At(state.Store, request.Deadline);
             var view = visible.Get(visible.Select(query));
-            return (new(name, query, new(view.Revision, query.VersionOf(view))), encode(query, view));
+            var overlays =
+                from scope in view.Layers.Scopes
+                from head in state.Heads(scope.Application, scope.Environment)
+                where head.Path.IsOverlay
+                select head.Revision;
+            var position = new ViewPosition(name, query, new(view.Revision, query.VersionOf(view)))
+            {
+                RevisionForAnyLabels = overlays.Append(view.Revision).Max(),
+            };
+            return (position, encode(query, view));
         }
     }
 
@@ -62,14 +75,14 @@ internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader,
         (await ReadAsync(request, name, static (_, _) => true)).Position;
 
     /// <summary>Returns when the view may have changed. Meanwhile its instance is listed and can be a canary.</summary>
-    public async Task WaitAsync(RequestContext request, ViewPosition position, CancellationToken cancellation)
-    {
-        if (position.Query is { } query)
-        {
-            await reader.For(request).WaitForChangeAsync(query, position.Point, cancellation);
-            return;
-        }
+    public Task WaitAsync(RequestContext request, ViewPosition position, CancellationToken cancellation) =>
+        position.Query is { } query
+            ? reader.For(request).WaitForChangeAsync(query, position.Point, cancellation)
+            : WaitForReleaseAsync(request, position, cancellation);
 
+    /// <summary>Returns after any release of an application that the name depends on.</summary>
+    public async Task WaitForReleaseAsync(RequestContext request, ViewPosition position, CancellationToken cancellation)
+    {
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
         {
@@ -79,7 +92,7 @@ internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader,
         try
         {
             // It may have been published since the caller's read.
-            if ((await FindAsync(request, position.Name)).Query is null)
+            if ((await FindAsync(request, position.Name)).RevisionForAnyLabels == position.RevisionForAnyLabels)
             {
                 await released.Task.WaitAsync(cancellation);
             }

@@ -15,6 +15,10 @@ internal static class PublishedNames
         string.Concat(text.ToLowerInvariant().Select(static c => ConfigNames.IsNameCharacter(c) ? c : '-'))
             .TrimStart('-', '.', '_');
 
+    /// <summary>The same for an application. Concord uses two names for its traffic rules.</summary>
+    public static string Application(string text) =>
+        Fold(text) is var name && name is "gateway" or "routing" ? $"{name}-app" : name;
+
     public static bool HasApplication(this ConfigSnapshot published, string application) =>
         ConfigNames.IsName(application) && published.Published(application).Any();
 

@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
-using Concord.Http.Calls;
+using Concord.Http;
 using Concord.Settings;
 using Concord.Store;
 
@@ -178,7 +178,7 @@ internal sealed class ApolloApi(
             foreach (var (index, (name, heldId)) in known.Index())
             {
                 positions[index] = await views.FindAsync(request, NamespaceOf(http, name));
-                var id = positions[index].Point.Revision;
+                var id = positions[index].RevisionForAnyLabels;
 
                 // A client that is ahead of the leader has its id from Apollo itself, or from before a restore.
                 if (positions[index].Query is not null && (isNewest ? id != heldId : id > heldId))
@@ -205,7 +205,13 @@ internal sealed class ApolloApi(
             leader.Lost,
             lifetime.ApplicationStopping
         );
-        var waits = Array.ConvertAll(positions, one => views.WaitAsync(request, one, ending.Token));
+
+        // Clients send fewer labels with a poll than with a read, so an overlay that does not match counts too.
+        Task[] waits =
+        [
+            .. positions.Select(one => views.WaitAsync(request, one, ending.Token)),
+            .. positions.Select(one => views.WaitForReleaseAsync(request, one, ending.Token)),
+        ];
         var first = await Task.WhenAny([.. waits, Task.Delay(PollTime, time, ending.Token)]);
         await ending.CancelAsync();
         await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -222,7 +228,7 @@ internal sealed class ApolloApi(
             ("label", Parameter(http, "label")),
         ];
         var key = ViewKey.From(
-            PublishedNames.Fold(Parameter(http, "appId") ?? ""),
+            PublishedNames.Application(Parameter(http, "appId") ?? ""),
             Parameter(http, "env") ?? options.Environment,
             [PublishedNames.Fold(document.Stem)],
             from label in labels where label.Value is not null select KeyValuePair.Create(label.Name, label.Value),

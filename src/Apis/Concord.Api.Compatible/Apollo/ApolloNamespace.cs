@@ -48,9 +48,9 @@ internal sealed record ApolloNamespace(ViewKey Key, DocumentName Document, Insta
         var copy = new ConfigNode(node.Name) { IsList = node.IsList, Value = isShown ? node.Value : null };
         foreach (var child in node.Children.Select(one => Shown(view, one, KeyText.Join(key, one.Name))))
         {
-            if (child.Value is not null || child.Children.Count > 0)
+            if (!child.IsEmpty)
             {
-                copy.Add(child);
+                copy.Replace(child);
             }
         }
 

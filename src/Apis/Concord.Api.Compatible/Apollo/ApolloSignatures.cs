@@ -16,12 +16,15 @@ namespace Concord.Api.Compatible.Apollo;
 
 /// <summary>
 /// Exchanges the signature of a request for a token. An access key is a secret setting <c>SECRET:TOKEN</c> in
-/// <c>apollo-keys/default/APP</c>. docs/design/0056-unchanged-programs.md.
+/// <c>apollo-keys/all/APP</c>. docs/design/0056-unchanged-programs.md.
 /// </summary>
 internal sealed class ApolloSignatures(ConfigStore store, ConfigReader reader)
 {
     private const string Scheme = "Apollo ";
     private const string KeysApplication = "apollo-keys";
+
+    /// <summary>Not the defaults, because a right such as read-secrets on <c>*/dev</c> includes those.</summary>
+    private const string KeysEnvironment = "all";
 
     /// <summary>As in Apollo. It limits how long a recorded request can be replayed.</summary>
     private const long ClockSkewMsMax = 60_000;
@@ -84,7 +87,7 @@ internal sealed class ApolloSignatures(ConfigStore store, ConfigReader reader)
         {
             var name = PublishedNames.Fold(application);
             var published = reader.At(state.Store, new(http.RequestAborted));
-            var keys = published.Select(new(ViewKey.From(KeysApplication, "default", [name], [], "appId")));
+            var keys = published.Select(new(ViewKey.From(KeysApplication, KeysEnvironment, [name], [], "appId")));
             var signed = $"{timestamp}\n{http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget}";
 
             // Anonymous callers must not fill the cache of views with invented names.

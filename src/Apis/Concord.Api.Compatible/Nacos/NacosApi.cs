@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Concord.AccessControl;
 using Concord.AccessControl.Machines;
 using Concord.Api.Errors;
-using Concord.Http.Calls;
+using Concord.Http;
 using Concord.Kernel;
 using Concord.Settings;
 using Concord.Store;

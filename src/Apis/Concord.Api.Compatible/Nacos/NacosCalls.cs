@@ -4,7 +4,7 @@ using Concord.Admission;
 using Concord.Api.Compatible.Nacos.Wire;
 using Concord.Api.Errors;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
+using Concord.Http;
 using Concord.Kernel;
 using Concord.Store;
 using Grpc.Core;

@@ -33,11 +33,11 @@ internal sealed record NacosDataId(
     private readonly string _stem = PublishedNames.Fold(Document.Stem);
 
     public bool DependsOn(string application) =>
-        application == PublishedNames.Shared || (Group ?? _stem).StartsWith(application, StringComparison.Ordinal);
+        application == PublishedNames.Shared || (Group ?? _stem).StartsWith(application.Split('-')[0], StringComparison.Ordinal);
 
     /// <summary>Spring also asks for each name without its extension, and must not get the settings twice.</summary>
     public ConfigQuery? Locate(ConfigSnapshot published) =>
-        (Group is null ? FindApplication(published) : KeyOf(Group, Environment, _stem)) is { } key
+        (Group is null ? FindApplication(published) : KeyOf(PublishedNames.Application(Group), Environment, _stem)) is { } key
         && published.HasView(key)
         && (Group is not null || Document.Extension.Length > 0 || DocumentName.IsText(published.Select(new(key)).Layers))
             ? new(key, Instance) { IsTyped = Document.IsTyped }
@@ -48,7 +48,7 @@ internal sealed record NacosDataId(
     {
         for (var end = _stem.Length; end > 0; end = _stem.LastIndexOf('-', end - 1))
         {
-            var application = _stem[..end];
+            var application = PublishedNames.Application(_stem[..end]);
             if (application == "application" && !published.HasApplication(application))
             {
                 application = PublishedNames.Shared;

@@ -5,7 +5,7 @@ using Concord.Api.Compatible.Nacos.Wire;
 using Concord.Api.Errors;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
-using Concord.Http.Calls;
+using Concord.Http;
 using Concord.Registry.Streams;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;

@@ -5,7 +5,7 @@ using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
-using Concord.Http.Calls;
+using Concord.Http;
 using Concord.Settings;
 
 namespace Concord.Api.Compatible.Spring;
@@ -152,7 +152,7 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
 
     private SpringName NameOf(HttpContext http, string application, string profiles, string label) =>
         new(
-            PublishedNames.Fold(application),
+            PublishedNames.Application(application),
             Array.ConvertAll(ListOf(profiles), PublishedNames.Fold),
             SpringLabel.Parse(label),
             options.Environment,

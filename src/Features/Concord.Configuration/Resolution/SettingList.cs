@@ -80,7 +80,7 @@ public sealed class SettingList : IReadOnlyList<ResolvedSetting>
     }
 
     /// <summary>The setting whose key has exactly this spelling.</summary>
-    internal ResolvedSetting? Find(string key)
+    public ResolvedSetting? Find(string key)
     {
         var (low, high) = (0, Count);
         while (low < high)

@@ -1,0 +1,64 @@
+using System.Text.Json;
+using Concord.Api.Compatible.Nacos.Wire;
+using Concord.Tests.Client;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+
+namespace Concord.Tests.Compatible;
+
+/// <summary>One connection that sends what Nacos' Java client sends.</summary>
+internal sealed class JavaClient(Uri server) : IDisposable
+{
+    private static readonly Marshaller<Payload> Wire = Marshallers.Create(static one => one.ToByteArray(), Payload.Parser.ParseFrom);
+    private static readonly Method<Payload, Payload> Unary = new(MethodType.Unary, "Request", "request", Wire, Wire);
+    private static readonly Method<Payload, Payload> Duplex = new(MethodType.DuplexStreaming, "BiRequestStream", "requestBiStream", Wire, Wire);
+
+    private readonly GrpcChannel _channel = GrpcChannel.ForAddress(server);
+    private AsyncDuplexStreamingCall<Payload, Payload>? _stream;
+
+    public string Token { get; set; } = "";
+
+    public static async Task<JavaClient> ConnectAsync(AdapterHost host)
+    {
+        var client = new JavaClient(host.Url("nacos"));
+        await client.CallAsync("ServerCheckRequest", new { }, 0, "\"supportAbilityNegotiation\":true");
+        client._stream = client._channel.CreateCallInvoker().AsyncDuplexStreamingCall(Duplex, null, default);
+        var setup = new { labels = new { app_zone = "eu" }, abilityTable = new { } };
+        await client._stream.RequestStream.WriteAsync(client.PayloadOf("ConnectionSetupRequest", setup));
+        await client.UntilPushedAsync("supportPersistentInstanceByGrpc");
+        return client;
+    }
+
+    /// <summary>Asserts the error code, and a part of the answer's type and body.</summary>
+    public async Task<JsonElement> CallAsync(string type, object body, int code = 0, string part = "")
+    {
+        var answer = await _channel.CreateCallInvoker().AsyncUnaryCall(Unary, null, default, PayloadOf(type, body));
+        var json = JsonElement.Parse(answer.Body.Json.Span);
+        var text = $"{answer.Head.Type} {json}";
+        Assert.True(json.GetProperty("errorCode").GetInt32() == code && text.Contains(part, StringComparison.Ordinal), text);
+        return json;
+    }
+
+    public async Task UntilPushedAsync(string part)
+    {
+        using var limit = new CancellationTokenSource(Wait.Bound);
+        do
+        {
+            Assert.True(await _stream!.ResponseStream.MoveNext(limit.Token));
+        } while (!_stream.ResponseStream.Current.Body.Json.ToStringUtf8().Contains(part, StringComparison.Ordinal));
+    }
+
+    public void Dispose()
+    {
+        _stream?.Dispose();
+        _channel.Dispose();
+    }
+
+    private Payload PayloadOf(string type, object body) =>
+        new()
+        {
+            Head = new() { Type = type, Headers = { ["accessToken"] = Token } },
+            Body = new() { Json = ByteString.CopyFromUtf8(JsonSerializer.Serialize(body)) },
+        };
+}

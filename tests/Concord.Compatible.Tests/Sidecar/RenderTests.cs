@@ -1,0 +1,119 @@
+using System.Runtime.Versioning;
+using Concord.Cli;
+using Concord.Cli.Sidecar;
+using Concord.Client.Registry;
+using Concord.Tests.Client;
+using Concord.Tests.Mirrors;
+using Concord.Tests.Redis;
+
+namespace Concord.Tests.Compatible;
+
+[SystemTest]
+[LinuxOnly("its shell commands")]
+[SupportedOSPlatform("linux")]
+public sealed class RenderTests : SidecarHost
+{
+    [Fact]
+    public async Task Nginx_follows_settings_and_instances_and_its_check_stops_a_rollout()
+    {
+        Programs.Require("nginx", "nginx");
+        var url = new Uri($"http://127.0.0.1:{ReservedPorts.Next()}");
+        var template = Write("template", $$$"""
+            daemon off; pid pid; events {}
+            http {
+              access_log off; client_body_temp_path t; proxy_temp_path t;
+              fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
+              client_max_body_size {{ settings.size }}; keepalive_timeout 0;
+              server {
+                listen {{{url.Authority}}};
+                return 200 "{{ settings.size }}{{ for one in services.cart }} {{ one.address }}{{ end }}";
+              }
+            }
+            """);
+        var nginx = $"nginx -e stderr -p {PathOf("")} -c {PathOf("nginx.conf")}";
+        await Host.PublishAsync("orders/prod", """{"Size":"1m"}""");
+        string[] hooks = ["--check", $"{nginx} -t", "--reload", $"{nginx} -s reload"];
+        _ = RunAsync("render", ["--template", template, "--service", "cart", "--to", PathOf("nginx.conf"), .. hooks]);
+        await Host.UntilPrintsAsync("config instances orders/prod -o json", "\"applied\"");
+        await using var server = new OutsideProgram("nginx", nginx.Split(' ')[1..]);
+        await UntilAsync("pid", "\n");
+
+        await Host.PublishAsync("orders/prod", """{"Size":"2m"}""");
+        await Host.CliAsync("service", "register", "cart", "--id", "c", "--address", "http://127.0.0.1:81");
+        await Wait.UntilAsync(async () => (await Host.SendAsync(url, "GET /")).Text == "2m 127.0.0.1:81", "it reloads");
+        var good = Read("nginx.conf");
+        await Host.StartRolloutAsync("Size=huge");
+
+        await Host.UntilPrintsAsync("rollout status 3", "client_max_body_size");
+        Assert.Equal(good, Read("nginx.conf"));
+        Assert.Empty(Directory.GetFiles(PathOf(""), ".*"));
+    }
+
+    [Fact]
+    public async Task A_canary_gets_its_document_but_only_the_stable_one_is_restored_without_servers()
+    {
+        await Host.PublishAsync("orders/prod", """{"n":1,"text":"1"}""");
+        _ = RunAsync("render", "--to", PathOf("a.json"));
+        await Host.UntilPrintsAsync("config instances orders/prod -o json", "\"applied\"");
+        await Host.StartRolloutAsync("n=2");
+        await UntilAsync("a.json", "\"n\": 2");
+
+        IsDown = true;
+        var run = await RunAsync("render", "--to", PathOf("a.json"), "--once");
+
+        Assert.Equal((0, "{\n  \"n\": 1,\n  \"text\": \"1\"\n}\n"), (run.ExitCode, Read("a.json")));
+    }
+
+    [Theory]
+    [InlineData("--check")]
+    [InlineData("--reload")]
+    public async Task A_failed_command_keeps_the_old_file_and_discloses_no_secret(string hook)
+    {
+        await Host.PublishSecretAsync("orders/prod", "password", "correct-horse");
+
+        var run = await RunAsync("render", "--to", Write("a.env", "old"), "--once", hook, "cat $CONCORD_FILE; false");
+
+        Assert.Equal((1, "old"), (run.ExitCode, Read("a.env")));
+        Assert.Contains("password='(secret)'", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_with_secrets_is_private_and_is_the_only_copy()
+    {
+        await Host.PublishSecretAsync("orders/prod", "password", "correct-horse");
+
+        await RunAsync("render", "--to", PathOf("a.yaml"), "--once");
+        IsDown = true;
+
+        Assert.Equal(0, (await RunAsync("render", "--to", PathOf("a.yaml"), "--once")).ExitCode);
+        Assert.Contains("correct-horse", Read("a.yaml"), StringComparison.Ordinal);
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(PathOf("a.yaml")));
+        Assert.Single(Directory.GetFiles(PathOf(""), "*", SearchOption.AllDirectories));
+    }
+}
+
+public sealed class FileTemplateTests
+{
+    [Theory]
+    [InlineData("{{ settings.db.port + 1 }} {{ settings.zip }}", "81 007")]
+    [InlineData("{{ if settings.on }}yes{{ else }}no{{ end }}", "no")]
+    [InlineData("{{ settings.list | array.join ',' }}", "a,{{ b }}")]
+    [InlineData("{{ values['db:port'] }} {{ object.has_key values 'other' }}", "80 false")]
+    public void Settings_are_typed_and_print_as_written(string text, string output) => Assert.Equal(output, Render(text));
+
+    [Theory]
+    [InlineData("{{ setting }}")]
+    [InlineData("{{ settings.db.prot }}")]
+    [InlineData("{{ values['other'] }}")]
+    [InlineData("{{ for one in services.cart }}{{ end }}")]
+    [InlineData("{{ if }}")]
+    public void A_mistake_is_an_error_with_its_place(string text) =>
+        Assert.StartsWith("t(1,", Assert.Throws<CommandException>(() => Render(text)).Message, StringComparison.Ordinal);
+
+    private static string Render(string text) =>
+        FileTemplate.Parse(text, "t").Render(
+            new Dictionary<string, string> { ["Db:Port"] = "80", ["zip"] = "007", ["on"] = "false", ["list:1"] = "{{ b }}", ["list:0"] = "a" },
+            new Dictionary<string, IReadOnlyList<ServiceInstance>>(),
+            TestContext.Current.CancellationToken
+        );
+}

@@ -1,0 +1,51 @@
+using Concord.Tests.Cli;
+using Concord.Tests.Client;
+using Concord.Tests.Mirrors;
+
+namespace Concord.Tests.Compatible;
+
+/// <summary>A server, a directory, and the commands that run against them in this process.</summary>
+public abstract class SidecarHost : IAsyncLifetime
+{
+    private readonly TemporaryDirectory _directory = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly List<Task> _commands = [];
+
+    private protected AdapterHost Host { get; private set; } = null!;
+
+    /// <summary>Further commands get an endpoint at which nothing listens.</summary>
+    protected bool IsDown { get; set; }
+
+    public async ValueTask InitializeAsync() => Host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await Task.WhenAll(_commands);
+        await Host.DisposeAsync();
+        _stop.Dispose();
+        _directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    protected string PathOf(string name) => Path.Combine(_directory.Path, name);
+
+    protected string Write(string name, string text) => _directory.Write(name, text);
+
+    protected string Read(string name) => File.Exists(PathOf(name)) ? File.ReadAllText(PathOf(name)) : "";
+
+    protected Task UntilAsync(string name, string part) =>
+        Wait.UntilAsync(() => Read(name).Contains(part, StringComparison.Ordinal), $"{name} has {part}");
+
+    private protected Task<CliRun> RunAsync(string verb, params string[] args)
+    {
+        var running = new CliStart
+        {
+            Endpoint = IsDown ? $"http://127.0.0.1:{ReservedPorts.Next()}" : Host.Cluster.ClientUrl(0),
+            Time = TimeProvider.System,
+            Stop = _stop.Token,
+        }.RunAsync([verb, "orders/prod", "--cache-dir", PathOf("cache"), "--timeout", IsDown ? "1s" : "30s", .. args]);
+        _commands.Add(running);
+        return running;
+    }
+}

@@ -1,0 +1,72 @@
+namespace Concord.Tests.Compatible;
+
+public sealed class SpringTests
+{
+    [SystemTest]
+    [Fact]
+    public async Task The_real_client_reads_with_a_token_at_another_member_and_is_listed()
+    {
+        await using var host = await AdapterHost.StartAsync(members: 3, secure: true);
+        await host.AllowAsync("read");
+        await host.PublishAsync("orders/prod", """{"a":{"b":[1,"2"]},"on":false}""");
+        var token = await host.CliAsync("token", "create", "orders", "--role", "r");
+
+        var output = await NodeScript.RunAsync("Spring/client.js", "cloud-config-client", $"{host.Url("spring", 2)}", token);
+
+        Assert.Equal("""{"a":{"b":[1,"2"]},"on":false}""", output);
+        await host.UntilPrintsAsync("config instances orders/prod", "delivered");
+    }
+
+    [Fact]
+    public async Task Profiles_labels_and_file_names_select_the_view()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await host.PublishAsync("orders/default", """{"v":"default","n":1.10,"map":{"/a":1},"p":"$${PORT:1}"}""");
+        await host.PublishAsync("orders/prod", """{"v":"old"}""");
+        await host.PublishAsync("orders/prod", """{"v":"prod"}""");
+        await host.PublishAsync("orders/prod@zone=eu", """{"v":"eu"}""");
+        await host.PublishAsync("orders/prod/limits", """{"max":5}""");
+        await host.PublishAsync("gateway-app/dev", """{"v":"edge"}""");
+        (string Request, int Status, string Part)[] cases =
+        [
+            ("GET /orders/default", 200, """{"map[/a]":1,"n":"1.10","p":"${PORT:1}","v":"default"}"""),
+            ("GET /ORDERS/production,mysql/main", 200, "\"v\":\"prod\""),
+            ("GET /orders/prod/2", 200, "\"v\":\"old\""),
+            ("GET /orders/prod/zone=eu", 200, "\"v\":\"eu\""),
+            ("GET /orders/prod/99", 404, "no release 99"),
+            ("GET /orders/prod/feature(_)x", 404, "no label"),
+            ("GET /gateway/dev", 200, "edge"),
+            ("GET /gateway/default", 200, "\"propertySources\":[]"),
+            ("GET /other/prod", 200, "\"propertySources\":[]"),
+            ("GET /orders-prod.properties", 200, "p=${PORT:1}\nv=prod"),
+            ("GET /2/orders-prod.json", 200, "\"old\""),
+            ("GET /orders/prod/main/limits.yml", 200, "max: 5"),
+            ("GET /orders/prod/other.yml?useDefaultLabel", 404, "Nothing is published"),
+            ("POST /encrypt", 501, "concord config put"),
+        ];
+
+        foreach (var (request, status, part) in cases)
+        {
+            var accept = ("Accept", "application/vnd.spring-cloud.config-server.v2+json");
+            (await host.SendAsync("spring", request, headers: accept)).Is(status, part);
+        }
+    }
+
+    [Fact]
+    public async Task Each_environment_and_its_secrets_need_their_rights()
+    {
+        await using var host = await AdapterHost.StartAsync(secure: true, configure: Scenarios.WithSecrets);
+        await host.PublishAsync("orders/default", """{"v":1}""");
+        await host.PublishAsync("orders/test", """{"v":2}""");
+        await host.PublishSecretAsync("orders/prod", "password", "correct-horse");
+        await host.AllowAsync("read");
+
+        (await host.SendAsync("spring", "GET /actuator/health")).Is(200);
+        (await host.SendAsync("spring", "GET /orders/prod")).Is(401);
+        (await host.SendAsync("spring", "GET /orders/default", user: "alice:alice")).Is(200);
+        (await host.SendAsync("spring", "GET /orders/test", user: "alice:alice")).Is(403);
+        (await host.SendAsync("spring", "GET /orders/prod", user: "alice:alice")).Is(403, "read-secrets");
+        await host.AllowAsync("read-secrets");
+        (await host.SendAsync("spring", "GET /orders/prod", user: "alice:alice")).Is(200, "correct-horse");
+    }
+}
