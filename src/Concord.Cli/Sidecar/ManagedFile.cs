@@ -50,10 +50,12 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
         backup.Write(old ?? [], isPrivate);
         await ShellCommand.RunAsync(checksCandidate ? check : null, candidate.Path, context.Time, stop);
         File.Move(candidate.Path, target, overwrite: true);
+        var isChecked = false;
         try
         {
             await ShellCommand.RunAsync(checksCandidate ? null : check, target, context.Time, stop);
-            await ReloadAsync(stop);
+            isChecked = true;
+            await ReloadAsync(mayFail: ToleratesFailedReload && !_isVerified, stop);
         }
         catch when (old is null)
         {
@@ -63,19 +65,25 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
         catch
         {
             File.Move(backup.Path, target, overwrite: true);
+            if (isChecked && !stop.IsCancellationRequested)
+            {
+                // The reload may have been a restart, which has left the program down.
+                await ReloadAsync(mayFail: true, stop);
+            }
+
             throw;
         }
     }
 
-    private async Task ReloadAsync(CancellationToken stop)
+    private async Task ReloadAsync(bool mayFail, CancellationToken stop)
     {
         try
         {
             await ShellCommand.RunAsync(reload, Path, context.Time, stop);
         }
-        catch (CommandException) when (ToleratesFailedReload && !_isVerified)
+        catch (CommandException) when (mayFail)
         {
-            context.Log.Warn($"'{reload}' failed. The file stays, because its program may not be running yet.");
+            context.Log.Warn($"'{reload}' failed. Its program may not be running.");
         }
     }
 
