@@ -1,7 +1,7 @@
+using Concord.Api.Compatible.Apollo;
 using Concord.Api.Compatible.Consul;
 using Concord.Api.Compatible.Dns;
 using Concord.Api.Compatible.Eureka;
-using Concord.Api.Compatible.Apollo;
 using Concord.Api.Compatible.Nacos;
 using Concord.Api.Compatible.Spring;
 using Concord.Settings;

@@ -56,6 +56,11 @@ internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader,
                 return (new(name, null, ResumePoint.Nothing), default);
             }
 
+            if (query.Key.Release > 0 && query.Key.Release > state.LastRelease().Number)
+            {
+                throw AdapterErrors.NotFound($"There is no release {query.Key.Release}.", "See 'concord config history'.");
+            }
+
             var visible = reader.For(request).At(state.Store, request.Deadline);
             var view = visible.Get(visible.Select(query));
             var overlays =

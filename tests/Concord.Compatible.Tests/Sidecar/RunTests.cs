@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Concord.Cli;
 using Concord.Cli.Sidecar;
 
 namespace Concord.Tests.Compatible;
@@ -69,7 +68,10 @@ public sealed class RunTests : SidecarHost
         await Host.PublishAsync("orders/prod", """{"v":1}""");
         var options = $"run orders/prod --restart --endpoints {Host.Url("concord")} --cache-dir {PathOf("c")} -- sh -c";
 
-        await using var run = new OutsideProgram("dotnet", [typeof(CliHost).Assembly.Location, .. options.Split(' '), Script]);
+        var here = new DirectoryInfo(AppContext.BaseDirectory);
+        var built = Path.Combine(here.FullName, "../../Concord.Cli", here.Name, "concord.dll");
+
+        await using var run = new OutsideProgram("dotnet", [built, .. options.Split(' '), Script]);
 
         Assert.Equal("hup\nusr1\nterm", await run.FinishAsync());
     }

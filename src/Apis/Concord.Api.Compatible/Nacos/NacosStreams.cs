@@ -6,6 +6,7 @@ using Concord.Api.Errors;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Concord.Http;
+using Concord.Http.Grpc;
 using Concord.Registry.Streams;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
@@ -38,20 +39,23 @@ internal sealed class NacosStreams(
         var (http, stopping) = (context.GetHttpContext(), lifetime.ApplicationStopping);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, leader.Lost);
         await using var instances = new NacosInstances(registry, services);
+        using var requests = new RequestStream<Payload>(http, requestStream, ending.Token);
         var isClosedByClient = false;
         try
         {
+            // The Rust client makes no call before it has the headers of its stream.
+            await context.WriteResponseHeadersAsync([]);
             ending.CancelAfter(2 * Tick);
-            if (!await requestStream.MoveNext(ending.Token))
+            if (await requests.ReadAsync() is not { } opening)
             {
                 return;
             }
 
             ending.CancelAfter(Timeout.InfiniteTimeSpan);
-            var setup = SetupOf(requestStream.Current);
+            var setup = SetupOf(opening);
             await using var connection = new NacosConnection(http.Context(), responseStream, admission, services.Time)
             {
-                Instance = IdentityOf(http, requestStream.Current.Head, setup),
+                Instance = IdentityOf(http, opening.Head, setup),
                 Labels = LabelsOf(setup),
                 Instances = instances,
             };
@@ -63,7 +67,7 @@ internal sealed class NacosStreams(
                 );
             }
 
-            var reading = ReadAsync(requestStream, connection, ending.Token);
+            var reading = ReadAsync(requests, connection);
             var keeping = KeepAliveAsync(connection, ending.Token);
             var first = await Task.WhenAny(reading, keeping, connection.Failure);
             isClosedByClient = http.RequestAborted.IsCancellationRequested
@@ -122,9 +126,9 @@ internal sealed class NacosStreams(
             "labels"
         );
 
-    private static async Task ReadAsync(IAsyncStreamReader<Payload> acks, NacosConnection from, CancellationToken end)
+    private static async Task ReadAsync(RequestStream<Payload> acks, NacosConnection from)
     {
-        while (await acks.MoveNext(end) && acks.Current.CalculateSize() <= NacosSetup.BytesMax)
+        while (await acks.ReadAsync() is { } ack && ack.CalculateSize() <= NacosSetup.BytesMax)
         {
             from.NoteHeard();
         }

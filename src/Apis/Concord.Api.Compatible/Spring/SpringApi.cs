@@ -140,12 +140,6 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
             return null;
         }
 
-        if (query.Key.Release != 0)
-        {
-            // This read refuses a release that does not exist.
-            view = await reader.For(request).GetAsync(query, request.Cancellation);
-        }
-
         reader.For(request).NoteRead(query, view);
         return view;
     }
