@@ -9,7 +9,11 @@ internal static class Scenarios
 {
     private static readonly string MasterKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
 
-    public static ServerOptions WithSecrets(ServerOptions options) => options with { Secrets = new() { Key = MasterKey } };
+    public static ServerOptions WithSecrets(ServerOptions options) =>
+        options with
+        {
+            Secrets = new() { Key = MasterKey },
+        };
 
     public static async Task PublishSecretAsync(this AdapterHost host, string path, string key, string value)
     {

@@ -58,7 +58,10 @@ internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader,
 
             if (query.Key.Release > 0 && query.Key.Release > state.LastRelease().Number)
             {
-                throw AdapterErrors.NotFound($"There is no release {query.Key.Release}.", "See 'concord config history'.");
+                throw AdapterErrors.NotFound(
+                    $"There is no release {query.Key.Release}.",
+                    "See 'concord config history'."
+                );
             }
 
             var visible = reader.For(request).At(state.Store, request.Deadline);

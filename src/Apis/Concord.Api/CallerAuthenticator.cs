@@ -35,7 +35,10 @@ public sealed class CallerAuthenticator(
             : IdentifyAsync(http, http.Policy().Credentials(http.Request));
 
     /// <summary>The same, for a protocol that has its credentials in the body.</summary>
-    public ValueTask<(Caller? Caller, AuthRefusal Refusal)> IdentifyAsync(HttpContext http, RequestCredentials? claim) =>
+    public ValueTask<(Caller? Caller, AuthRefusal Refusal)> IdentifyAsync(
+        HttpContext http,
+        RequestCredentials? claim
+    ) =>
         claim switch
         {
             RequestCredentials.Token { Text: var text } when MachineTokens.HasShape(text) => ByBearerAsync(text, http),
@@ -69,7 +72,7 @@ public sealed class CallerAuthenticator(
         };
 
     /// <summary>
-    /// The user that <see cref="IdentifyAsync(HttpContext)"/> would find and that the gate would let pass. Null if that is not
+    /// The user that <c>IdentifyAsync</c> would find and that the gate would let pass. Null if that is not
     /// certain without a signature check or a newer state.
     /// </summary>
     public Caller? Recall(AuthState state, Credentials credentials) =>
@@ -152,8 +155,10 @@ public sealed class CallerAuthenticator(
             ? own
             : await ByMachineAsync(token, http).ConfigureAwait(false);
 
-    private async ValueTask<(Caller?, AuthRefusal)> BySignatureAsync(RequestCredentials.Signature claim, HttpContext http) =>
-        await IdentifyAsync(http, await claim.VerifyAsync(http).ConfigureAwait(false)).ConfigureAwait(false);
+    private async ValueTask<(Caller?, AuthRefusal)> BySignatureAsync(
+        RequestCredentials.Signature claim,
+        HttpContext http
+    ) => await IdentifyAsync(http, await claim.VerifyAsync(http).ConfigureAwait(false)).ConfigureAwait(false);
 
     private async ValueTask<(Caller?, AuthRefusal)> ByMachineAsync(string token, HttpContext http)
     {

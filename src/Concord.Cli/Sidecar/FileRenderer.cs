@@ -69,7 +69,9 @@ internal sealed class FileRenderer(
         var newest = await configs.GetEffectiveAsync(context.View, wanted, stop);
         return newest.Version == settings.Version
             ? newest.Rendered
-            : (await configs.GetEffectiveAsync(context.View with { Release = settings.Release }, wanted, stop)).Rendered;
+            : (
+                await configs.GetEffectiveAsync(context.View with { Release = settings.Release }, wanted, stop)
+            ).Rendered;
     }
 
     private sealed record Content(string Version, byte[] Bytes);

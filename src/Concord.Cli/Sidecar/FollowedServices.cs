@@ -56,5 +56,10 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
     }
 
     private InstanceFilter FilterOf(string name) =>
-        new() { Service = name, Environment = context.View.Environment, Healthy = true };
+        new()
+        {
+            Service = name,
+            Environment = context.View.Environment,
+            Healthy = true,
+        };
 }

@@ -68,7 +68,10 @@ internal sealed class RunningProgram : IAsyncDisposable
         using var probe = new TcpClient();
         try
         {
-            await probe.ConnectAsync(endpoint.Host, endpoint.Port, stop).AsTask().WaitAsync(TimeSpan.FromSeconds(5), stop);
+            await probe
+                .ConnectAsync(endpoint.Host, endpoint.Port, stop)
+                .AsTask()
+                .WaitAsync(TimeSpan.FromSeconds(5), stop);
             return false;
         }
         catch (Exception error) when (error is SocketException or TimeoutException)

@@ -20,10 +20,7 @@ internal sealed class SettingsFollower : IAsyncDisposable
     private bool _isConnected;
 
     /// <param name="apply">Throws a <see cref="CommandException"/> to reject the settings.</param>
-    public SettingsFollower(
-        SidecarContext context,
-        Func<SettingsSnapshot, CancellationToken, Task> apply
-    )
+    public SettingsFollower(SidecarContext context, Func<SettingsSnapshot, CancellationToken, Task> apply)
     {
         (_context, _apply) = (context, apply);
         _cache = CacheOf(context);
@@ -75,7 +72,9 @@ internal sealed class SettingsFollower : IAsyncDisposable
         {
             if (fault is not null || !_subscription.State.Connected)
             {
-                _context.Log.Warn($"Using the last known good release {saved.Release}. {_subscription.State.LastError}");
+                _context.Log.Warn(
+                    $"Using the last known good release {saved.Release}. {_subscription.State.LastError}"
+                );
             }
 
             fault = await TryApplyAsync(() => _applied ?? saved, stop);
@@ -182,7 +181,9 @@ internal sealed class SettingsFollower : IAsyncDisposable
         }
         catch (Exception error) when (error is CommandException or ConcordException { IsTransient: false })
         {
-            return snapshot.Redact($"{error.Message} {(error as CommandException)?.Remedy}".TrimEnd()).ReplaceLineEndings(" ");
+            return snapshot
+                .Redact($"{error.Message} {(error as CommandException)?.Remedy}".TrimEnd())
+                .ReplaceLineEndings(" ");
         }
         finally
         {

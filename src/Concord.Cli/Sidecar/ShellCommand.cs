@@ -50,7 +50,7 @@ internal static class ShellCommand
         }
     }
 
-    /// <summary>The reason for a rejection goes to the servers, and the rest of a command may hold a password.</summary>
+    /// <summary>A rejection goes to the servers, and the rest of a command may hold a password.</summary>
     private static string NameOf(string command) => command.TrimStart().Split(' ', '=')[0];
 
     private static Process Start(string command, string file)

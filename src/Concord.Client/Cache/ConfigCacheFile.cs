@@ -129,9 +129,7 @@ public sealed class ConfigCacheFile
         else
         {
             // The old file may have these values from before they were secret, and would become outdated.
-            _file.Discard(
-                $"the settings have secrets, so this service cannot start without a server. {SecretsRemedy}"
-            );
+            _file.Discard($"the settings have secrets, so this service cannot start without a server. {SecretsRemedy}");
         }
     }
 

@@ -110,9 +110,12 @@ internal static class CompatibleFlags
             (ref options, text) =>
             {
                 var next = options;
-                var problem =
-                    FlagValue.ListenUrls(text, ref next, (o, v) => o with { Compatible = set(o.Compatible, v) }, scheme)
-                    ?? get(next.Compatible).Select(url => check?.Invoke(url)).OfType<string>().FirstOrDefault();
+                var problem = FlagValue.ListenUrls(
+                    text,
+                    ref next,
+                    (o, v) => o with { Compatible = set(o.Compatible, v) },
+                    scheme
+                ) ?? get(next.Compatible).Select(url => check?.Invoke(url)).OfType<string>().FirstOrDefault();
                 options = problem is null ? next : options;
                 return problem;
             }

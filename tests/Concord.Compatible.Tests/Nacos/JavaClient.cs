@@ -10,9 +10,18 @@ namespace Concord.Tests.Compatible;
 /// <summary>One connection that sends what Nacos' Java client sends.</summary>
 internal sealed class JavaClient(Uri server) : IDisposable
 {
-    private static readonly Marshaller<Payload> Wire = Marshallers.Create(static one => one.ToByteArray(), Payload.Parser.ParseFrom);
+    private static readonly Marshaller<Payload> Wire = Marshallers.Create(
+        static one => one.ToByteArray(),
+        Payload.Parser.ParseFrom
+    );
     private static readonly Method<Payload, Payload> Unary = new(MethodType.Unary, "Request", "request", Wire, Wire);
-    private static readonly Method<Payload, Payload> Duplex = new(MethodType.DuplexStreaming, "BiRequestStream", "requestBiStream", Wire, Wire);
+    private static readonly Method<Payload, Payload> Duplex = new(
+        MethodType.DuplexStreaming,
+        "BiRequestStream",
+        "requestBiStream",
+        Wire,
+        Wire
+    );
 
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(server);
     private AsyncDuplexStreamingCall<Payload, Payload>? _stream;
@@ -36,7 +45,10 @@ internal sealed class JavaClient(Uri server) : IDisposable
         var answer = await _channel.CreateCallInvoker().AsyncUnaryCall(Unary, null, default, PayloadOf(type, body));
         var json = JsonElement.Parse(answer.Body.Json.Span);
         var text = $"{answer.Head.Type} {json}";
-        Assert.True(json.GetProperty("errorCode").GetInt32() == code && text.Contains(part, StringComparison.Ordinal), text);
+        Assert.True(
+            json.GetProperty("errorCode").GetInt32() == code && text.Contains(part, StringComparison.Ordinal),
+            text
+        );
         return json;
     }
 

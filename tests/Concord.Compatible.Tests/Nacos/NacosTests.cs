@@ -23,7 +23,11 @@ public sealed class NacosTests
         await host.PublishAsync("orders/prod", """{"v":1}""");
         using var home = new TemporaryDirectory();
         var ports = Enumerable.Range(0, 3).Select(member => $"{host.Url("nacos", member).Port}");
-        await using var client = NodeScript.Start("Nacos/client.js", "nacos-sdk-rust-binding-node", [home.Path, .. ports]);
+        await using var client = NodeScript.Start(
+            "Nacos/client.js",
+            "nacos-sdk-rust-binding-node",
+            [home.Path, .. ports]
+        );
         await client.UntilPrintsAsync("v: 1 at 81");
         var first = await host.UntilPrintsAsync("service show orders -o json", "127.0.0.1:81@prod");
 
@@ -35,7 +39,12 @@ public sealed class NacosTests
         await host.Cluster.StopAsync(2);
         await host.Cluster.LeaderAsync();
         await host.PublishAsync("orders/prod", """{"v":3}""");
-        await Wait.UntilAsync(async () => await host.UntilPrintsAsync("service show orders -o json", "passing") is var now && Generation(now) > Generation(first), "it registers again");
+        await Wait.UntilAsync(
+            async () =>
+                await host.UntilPrintsAsync("service show orders -o json", "passing") is var now
+                && Generation(now) > Generation(first),
+            "it registers again"
+        );
         await host.CliAsync("service", "register", "orders", "--id", "native", "--address", "http://127.0.0.1:82");
         await client.UntilPrintsAsync("v: 3 at 81,82");
 
@@ -47,7 +56,12 @@ public sealed class NacosTests
     public async Task Data_ids_groups_and_namespaces_select_the_view()
     {
         var names = new Dictionary<string, string> { ["7f3a"] = "prod", ["SHOP"] = "DEFAULT_GROUP" };
-        await using var host = await AdapterHost.StartAsync(configure: o => o with { Compatible = o.Compatible with { NacosNames = names } });
+        await using var host = await AdapterHost.StartAsync(configure: o =>
+            o with
+            {
+                Compatible = o.Compatible with { NacosNames = names },
+            }
+        );
         await host.PublishAsync("my-app/default", """{"v":1}""");
         await host.PublishAsync("my-app/prod@zone=eu", """{"v":2}""");
         await host.PipeAsync("[1, 2]", "config", "put", "my-app/prod/rules", "--format", "text", "--file", "-");
@@ -56,8 +70,28 @@ public sealed class NacosTests
 
         await client.CallAsync(Query, new { dataId = "my-app.properties", tenant = "public" }, 0, "v=1");
         await client.CallAsync(Query, new { dataId = "my-app-prod.yml" }, 0, "v: 2");
-        await client.CallAsync(Query, new { dataId = "my-app.yaml", tenant = "7f3a", group = "SHOP" }, 0, "v: 2");
-        await client.CallAsync(Query, new { dataId = "rules.json", tenant = "prod", group = "my-app" }, 0, "\"[1, 2]\"");
+        await client.CallAsync(
+            Query,
+            new
+            {
+                dataId = "my-app.yaml",
+                tenant = "7f3a",
+                group = "SHOP",
+            },
+            0,
+            "v: 2"
+        );
+        await client.CallAsync(
+            Query,
+            new
+            {
+                dataId = "rules.json",
+                tenant = "prod",
+                group = "my-app",
+            },
+            0,
+            "\"[1, 2]\""
+        );
         await client.CallAsync(Query, new { dataId = "my-app" }, 300, "ConfigQueryResponse");
         await client.CallAsync(Query, new { dataId = "my-app-mysql.yaml" }, 300);
         await client.CallAsync(Query, new { dataId = 5 }, 400, "dataId");
@@ -79,7 +113,11 @@ public sealed class NacosTests
         using var http = new HttpClient();
         using var form = new FormUrlEncodedContent([new("password", "alice")]);
         var stop = TestContext.Current.CancellationToken;
-        using var login = await http.PostAsync(new Uri(host.Url("nacos"), "/nacos/v3/auth/user/login?username=alice"), form, stop);
+        using var login = await http.PostAsync(
+            new Uri(host.Url("nacos"), "/nacos/v3/auth/user/login?username=alice"),
+            form,
+            stop
+        );
         client.Token = $"{JsonElement.Parse(await login.Content.ReadAsStringAsync(stop)).GetProperty("accessToken")}";
 
         await client.CallAsync(Query, other, 403);
@@ -103,10 +141,25 @@ public sealed class NacosTests
         await client.CallAsync("InstanceRequest", Instance(81, space: "test"));
         await client.CallAsync("PersistentInstanceRequest", Instance(82, group: "SHOP"));
 
-        await client.CallAsync("SubscribeServiceRequest", new { serviceName = "orders", subscribe = true }, 0, "\"hosts\":[]");
+        await client.CallAsync(
+            "SubscribeServiceRequest",
+            new { serviceName = "orders", subscribe = true },
+            0,
+            "\"hosts\":[]"
+        );
         await client.CallAsync("ServiceQueryRequest", Instance(0, space: "prod"), 0, "\"hosts\":[]");
         await client.CallAsync("ServiceQueryRequest", Instance(0, group: "SHOP"), 0, "\"ephemeral\":false");
-        await client.CallAsync("ServiceListRequest", new { groupName = "SHOP", pageNo = 1, pageSize = int.MaxValue }, 0, "[\"orders\"]");
+        await client.CallAsync(
+            "ServiceListRequest",
+            new
+            {
+                groupName = "SHOP",
+                pageNo = 1,
+                pageSize = int.MaxValue,
+            },
+            0,
+            "[\"orders\"]"
+        );
         await client.CallAsync("InstanceRequest", Instance(83));
         await client.UntilPushedAsync("\"port\":83");
         (await host.SendAsync("consul", "GET /v1/health/service/orders")).Is(200, "\"Port\":83");
@@ -130,10 +183,27 @@ public sealed class NacosTests
 
         await host.UntilPrintsAsync("service show orders", "connection of the instance broke");
 
-        var found = await next.CallAsync("ServiceQueryRequest", new { serviceName = "orders", healthyOnly = true }, 0, ":81");
+        var found = await next.CallAsync(
+            "ServiceQueryRequest",
+            new { serviceName = "orders", healthyOnly = true },
+            0,
+            ":81"
+        );
         Assert.Single(found.GetProperty("serviceInfo").GetProperty("hosts").EnumerateArray());
     }
 
-    private static object Instance(int port, string? space = null, string? group = null, string type = "registerInstance") =>
-        new { type, @namespace = space, groupName = group, serviceName = "orders", instance = new { ip = "127.0.0.1", port } };
+    private static object Instance(
+        int port,
+        string? space = null,
+        string? group = null,
+        string type = "registerInstance"
+    ) =>
+        new
+        {
+            type,
+            @namespace = space,
+            groupName = group,
+            serviceName = "orders",
+            instance = new { ip = "127.0.0.1", port },
+        };
 }

@@ -18,7 +18,9 @@ public sealed class RenderTests : SidecarHost
     {
         Programs.Require("nginx", "nginx");
         var url = new Uri($"http://127.0.0.1:{ReservedPorts.Next()}");
-        var template = Write("template", $$$"""
+        var template = Write(
+            "template",
+            $$$"""
             daemon off; pid pid; events {}
             http {
               access_log off; client_body_temp_path t; proxy_temp_path t;
@@ -29,7 +31,8 @@ public sealed class RenderTests : SidecarHost
                 return 200 "{{ settings.size }}{{ for one in services.cart }} {{ one.address }}{{ end }}";
               }
             }
-            """);
+            """
+        );
         var nginx = $"nginx -e stderr -p {PathOf("")} -c {PathOf("nginx.conf")}";
         await Host.PublishAsync("orders/prod", """{"Size":"1m"}""");
         string[] hooks = ["--check", $"{nginx} -t", "--reload", $"{nginx} -s reload"];
@@ -99,7 +102,8 @@ public sealed class FileTemplateTests
     [InlineData("{{ if settings.on }}yes{{ else }}no{{ end }}", "no")]
     [InlineData("{{ settings.list | array.join ',' }}", "a,{{ b }}")]
     [InlineData("{{ values['db:port'] }} {{ object.has_key values 'other' }}", "80 false")]
-    public void Settings_are_typed_and_print_as_written(string text, string output) => Assert.Equal(output, Render(text));
+    public void Settings_are_typed_and_print_as_written(string text, string output) =>
+        Assert.Equal(output, Render(text));
 
     [Theory]
     [InlineData("{{ setting }}")]
@@ -108,12 +112,25 @@ public sealed class FileTemplateTests
     [InlineData("{{ for one in services.cart }}{{ end }}")]
     [InlineData("{{ if }}")]
     public void A_mistake_is_an_error_with_its_place(string text) =>
-        Assert.StartsWith("t(1,", Assert.Throws<CommandException>(() => Render(text)).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "t(1,",
+            Assert.Throws<CommandException>(() => Render(text)).Message,
+            StringComparison.Ordinal
+        );
 
     private static string Render(string text) =>
-        FileTemplate.Parse(text, "t").Render(
-            new Dictionary<string, string> { ["Db:Port"] = "80", ["zip"] = "007", ["on"] = "false", ["list:1"] = "{{ b }}", ["list:0"] = "a" },
-            new Dictionary<string, IReadOnlyList<ServiceInstance>>(),
-            TestContext.Current.CancellationToken
-        );
+        FileTemplate
+            .Parse(text, "t")
+            .Render(
+                new Dictionary<string, string>
+                {
+                    ["Db:Port"] = "80",
+                    ["zip"] = "007",
+                    ["on"] = "false",
+                    ["list:1"] = "{{ b }}",
+                    ["list:0"] = "a",
+                },
+                new Dictionary<string, IReadOnlyList<ServiceInstance>>(),
+                TestContext.Current.CancellationToken
+            );
 }

@@ -13,7 +13,11 @@ public sealed class RunTests : SidecarHost
     [InlineData("DB_HOST-$LD_PRELOAD", "db-", "--upper")]
     [InlineData("PATH", "/mine", "--upper", "--allow", "PATH")]
     [InlineData("APP_PATH", "/mine", "--upper", "--prefix", "APP_")]
-    public async Task The_program_gets_variables_and_gives_its_exit_code(string name, string value, params string[] options)
+    public async Task The_program_gets_variables_and_gives_its_exit_code(
+        string name,
+        string value,
+        params string[] options
+    )
     {
         await Host.PublishAsync("orders/prod", """{"Db":{"Host":"db"},"Path":"/mine","ld":{"preload":"x.so"}}""");
 
@@ -62,7 +66,8 @@ public sealed class RunTests : SidecarHost
     public async Task Signals_reach_the_program()
     {
         const string Script = """
-            trap 'echo hup; kill -USR1 $PPID' HUP; trap 'echo usr1; kill -TERM $PPID' USR1; trap 'echo term; exit 0' TERM
+            trap 'echo hup; kill -USR1 $PPID' HUP; trap 'echo usr1; kill -TERM $PPID' USR1
+            trap 'echo term; exit 0' TERM
             kill -HUP $PPID; while :; do sleep 0.02; done
             """;
         await Host.PublishAsync("orders/prod", """{"v":1}""");
@@ -80,7 +85,9 @@ public sealed class RunTests : SidecarHost
     public async Task A_shell_reads_any_printed_value_back()
     {
         var random = new Random(7);
-        var settings = Enumerable.Range(100, 200).ToDictionary(i => $"k:{i}", _ => random.GetString("'\"\\$`(){}\n ;#!é*", 12));
+        var settings = Enumerable
+            .Range(100, 200)
+            .ToDictionary(i => $"k:{i}", _ => random.GetString("'\"\\$`(){}\n ;#!é*", 12));
         var script = new EnvironmentVariables(false, "", [], Assert.Fail).ToScript(settings);
         var names = string.Concat(settings.Keys.Select(static key => $"[$k__{key[2..]}]"));
 
@@ -94,7 +101,14 @@ public sealed class RunTests : SidecarHost
     {
         await Host.PublishAsync("orders/prod", """{"1 a;b":"x","db":{"host":"a"},"db_host":"b"}""");
 
-        Assert.Equal("_1_a_b='x'\ndb__host='a'\ndb_host='b'", await Host.CliAsync("config", "get", "orders/prod", "-o", "env"));
-        Assert.Contains("both set DB_HOST", (await RunAsync("run", "--upper", "--", "true")).Error, StringComparison.Ordinal);
+        Assert.Equal(
+            "_1_a_b='x'\ndb__host='a'\ndb_host='b'",
+            await Host.CliAsync("config", "get", "orders/prod", "-o", "env")
+        );
+        Assert.Contains(
+            "both set DB_HOST",
+            (await RunAsync("run", "--upper", "--", "true")).Error,
+            StringComparison.Ordinal
+        );
     }
 }

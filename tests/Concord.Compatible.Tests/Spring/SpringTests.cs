@@ -11,7 +11,12 @@ public sealed class SpringTests
         await host.PublishAsync("orders/prod", """{"a":{"b":[1,"2"]},"on":false}""");
         var token = await host.CliAsync("token", "create", "orders", "--role", "r");
 
-        var output = await NodeScript.RunAsync("Spring/client.js", "cloud-config-client", $"{host.Url("spring", 2)}", token);
+        var output = await NodeScript.RunAsync(
+            "Spring/client.js",
+            "cloud-config-client",
+            $"{host.Url("spring", 2)}",
+            token
+        );
 
         Assert.Equal("""{"a":{"b":[1,"2"]},"on":false}""", output);
         await host.UntilPrintsAsync("config instances orders/prod", "delivered");

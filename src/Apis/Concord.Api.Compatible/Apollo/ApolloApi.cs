@@ -38,8 +38,7 @@ internal sealed class ApolloApi(
             IsReadOnly = true,
         };
 
-    public void Map(LazyRoutes routes) =>
-        routes.Add(Policy, root =>
+    public void Map(LazyRoutes routes) => routes.Add(Policy, root =>
         {
             foreach (var group in (IEndpointRouteBuilder[])[root, root.MapGroup("/env/{env}")])
             {
@@ -84,7 +83,8 @@ internal sealed class ApolloApi(
         try
         {
             var text = Parameter(http, "notifications") ?? "[]";
-            return JsonSerializer.Deserialize(text, ApolloJson.Default.ApolloNotificationArray) is [_, ..] known
+            return
+                JsonSerializer.Deserialize(text, ApolloJson.Default.ApolloNotificationArray) is [_, ..] known
                 && Array.TrueForAll(known, static one => one?.NamespaceName is not null)
                 ? known
                 : throw new JsonException();
@@ -147,7 +147,11 @@ internal sealed class ApolloApi(
                 : NamedViews.Uncertain();
         }
 
-        if (!isNewest && Parameter(http, "releaseKey") is not (null or "-1") and var held && held != position.Point.Version)
+        if (
+            !isNewest
+            && Parameter(http, "releaseKey") is not (null or "-1") and var held
+            && held != position.Point.Version
+        )
         {
             throw StoreFailures.BehindClient();
         }
@@ -231,7 +235,9 @@ internal sealed class ApolloApi(
             PublishedNames.Application(Parameter(http, "appId") ?? ""),
             Parameter(http, "env") ?? options.Environment,
             [PublishedNames.Fold(document.Stem)],
-            from label in labels where label.Value is not null select KeyValuePair.Create(label.Name, label.Value),
+            from label in labels
+            where label.Value is not null
+            select KeyValuePair.Create(label.Name, label.Value),
             "request"
         );
         return new(

@@ -5,7 +5,7 @@ using Concord.Documents.Formats;
 
 namespace Concord.Api.Compatible.Apollo;
 
-/// <summary>A configuration of the application, or one that it imports, which Apollo calls a public namespace.</summary>
+/// <summary>A configuration of the application, or one that it imports as a public namespace.</summary>
 internal sealed record ApolloNamespace(ViewKey Key, DocumentName Document, InstanceIdentity Instance) : IViewName
 {
     public bool DependsOn(string application) => application == Key.Application;

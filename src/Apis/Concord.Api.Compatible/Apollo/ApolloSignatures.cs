@@ -48,7 +48,7 @@ internal sealed class ApolloSignatures(ConfigStore store, ConfigReader reader)
         );
     }
 
-    /// <summary>With a reference, a publisher could join a secret of its choice to a token that it cannot read.</summary>
+    /// <summary>With a reference, a publisher could join its own secret to a token that it cannot read.</summary>
     private static bool IsOneSecret(ResolvedSetting setting) =>
         setting.Mask is { } mask && SecretMask.AllIn(mask).FirstOrDefault() == mask;
 

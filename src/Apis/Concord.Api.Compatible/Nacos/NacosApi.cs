@@ -46,7 +46,8 @@ internal sealed class NacosApi(
         try
         {
             // Multipart forms are not read, because their files would go to the disk.
-            return request.ContentType?.StartsWith("application/x-www-form", StringComparison.OrdinalIgnoreCase) == true
+            return
+                request.ContentType?.StartsWith("application/x-www-form", StringComparison.OrdinalIgnoreCase) == true
                 && request.HasFormContentType
                 ? await request.ReadFormAsync(
                     new() { ValueCountLimit = 16, ValueLengthLimit = RequestCredentials.CharactersMax },
@@ -87,13 +88,19 @@ internal sealed class NacosApi(
 
         try
         {
-            var (state, isGood) = await callers.CheckPasswordAsync(user, password, request.Address, request.Cancellation);
+            var (state, isGood) = await callers.CheckPasswordAsync(
+                user,
+                password,
+                request.Address,
+                request.Cancellation
+            );
             return !isGood ? throw Refused(AuthRefusal.WrongPassword)
-                : !tokens.CanIssue ? throw AdapterErrors.Invalid(
-                    "This member has no key to sign tokens.",
-                    "password",
-                    "Use a token from 'concord token create' as the password."
-                )
+                : !tokens.CanIssue
+                    ? throw AdapterErrors.Invalid(
+                        "This member has no key to sign tokens.",
+                        "password",
+                        "Use a token from 'concord token create' as the password."
+                    )
                 : await tokens.IssueAsync(
                     await keys.RenewAsync(state, request.Cancellation),
                     user,

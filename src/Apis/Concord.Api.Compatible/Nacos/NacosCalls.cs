@@ -13,7 +13,12 @@ namespace Concord.Api.Compatible.Nacos;
 
 /// <summary>One call of an identified client.</summary>
 /// <param name="Answer">The handler adds its fields. They are sent with a refusal too.</param>
-internal sealed record NacosCall(NacosConnection Connection, RequestContext Context, NacosRequest Body, JsonObject Answer);
+internal sealed record NacosCall(
+    NacosConnection Connection,
+    RequestContext Context,
+    NacosRequest Body,
+    JsonObject Answer
+);
 
 /// <summary>Authenticates and dispatches calls. Errors are in the body, and the gRPC status is always OK.</summary>
 internal sealed class NacosCalls(

@@ -77,15 +77,23 @@ internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, Compat
     }
 
     [SuppressMessage("Security", "CA5351", Justification = "Nacos' clients detect changes by MD5.")]
-    private static string Md5(string content) => Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(content)));
+    private static string Md5(string content) =>
+        Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(content)));
 
     /// <summary>Clients read a data id without an extension as properties.</summary>
     private static string Render(NacosDataId name, ResolvedView view) =>
-        (name.Document.Extension.Length > 0 ? name.Document : name.Document with { Extension = "properties" }).Render(view);
+        (name.Document.Extension.Length > 0 ? name.Document : name.Document with { Extension = "properties" }).Render(
+            view
+        );
 
     /// <summary>The names exactly as the client has sent them, because they are the keys of its cache.</summary>
     private static JsonObject Echo(NacosListenContext key) =>
-        new() { ["dataId"] = key.DataId, ["group"] = key.Group, ["tenant"] = key.Tenant };
+        new()
+        {
+            ["dataId"] = key.DataId,
+            ["group"] = key.Group,
+            ["tenant"] = key.Tenant,
+        };
 
     /// <param name="isUndecided">The client has other content, which may be newer than this member's.</param>
     private async Task FollowAsync(

@@ -146,7 +146,10 @@ internal sealed class NacosConnection(
         {
             // Without "headers", the Rust client ignores the message.
             var body = create();
-            (body["requestId"], body["headers"]) = ((++_pushes).ToString(CultureInfo.InvariantCulture), new JsonObject());
+            (body["requestId"], body["headers"]) = (
+                (++_pushes).ToString(CultureInfo.InvariantCulture),
+                new JsonObject()
+            );
             await writer.WriteAsync(NacosPayloads.Of(type, body), _closing.Token);
         }
         finally

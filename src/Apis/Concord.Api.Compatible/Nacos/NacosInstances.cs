@@ -33,8 +33,12 @@ internal sealed class NacosInstances(AdapterRegistry registry, StreamServices se
                 _environments[(service.Service, registration.Id)] = service.Environment;
             }
 
-            var held = _environments.Where(one => one.Key.Service == service.Service && one.Value == service.Environment);
-            foreach (var id in held.Select(static one => one.Key.Id).Except(wanted.Select(static one => one.Id)).ToList())
+            var held = _environments.Where(one =>
+                one.Key.Service == service.Service && one.Value == service.Environment
+            );
+            foreach (
+                var id in held.Select(static one => one.Key.Id).Except(wanted.Select(static one => one.Id)).ToList()
+            )
             {
                 await RemoveAsync(holder, service.Service, id);
             }
@@ -71,7 +75,8 @@ internal sealed class NacosInstances(AdapterRegistry registry, StreamServices se
     {
         if (_holder is { Count: > 0 } holder)
         {
-            await Task.Delay(ReconnectTime, services.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(ReconnectTime, services.Time, stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!stopping.IsCancellationRequested && !services.Grace.IsOverloaded)
             {
                 await holder.LoseAsync("the connection of the instance broke", stopping);
@@ -105,7 +110,8 @@ internal sealed class NacosInstances(AdapterRegistry registry, StreamServices se
         {
             await holder.RemoveAsync(service, id, CancellationToken.None);
         }
-        catch (RegistryException e) when (e.Error.Code is RegistryErrorCode.UnknownInstance or RegistryErrorCode.Superseded)
+        catch (RegistryException e)
+            when (e.Error.Code is RegistryErrorCode.UnknownInstance or RegistryErrorCode.Superseded)
         {
             // An operator has removed it, or it belongs to a newer connection.
         }

@@ -33,13 +33,17 @@ internal sealed record NacosDataId(
     private readonly string _stem = PublishedNames.Fold(Document.Stem);
 
     public bool DependsOn(string application) =>
-        application == PublishedNames.Shared || (Group ?? _stem).StartsWith(application.Split('-')[0], StringComparison.Ordinal);
+        application == PublishedNames.Shared
+        || (Group ?? _stem).StartsWith(application.Split('-')[0], StringComparison.Ordinal);
 
     /// <summary>Spring also asks for each name without its extension, and must not get the settings twice.</summary>
     public ConfigQuery? Locate(ConfigSnapshot published) =>
-        (Group is null ? FindApplication(published) : KeyOf(PublishedNames.Application(Group), Environment, _stem)) is { } key
+        (Group is null ? FindApplication(published) : KeyOf(PublishedNames.Application(Group), Environment, _stem))
+            is { } key
         && published.HasView(key)
-        && (Group is not null || Document.Extension.Length > 0 || DocumentName.IsText(published.Select(new(key)).Layers))
+        && (
+            Group is not null || Document.Extension.Length > 0 || DocumentName.IsText(published.Select(new(key)).Layers)
+        )
             ? new(key, Instance) { IsTyped = Document.IsTyped }
             : null;
 
@@ -55,7 +59,10 @@ internal sealed record NacosDataId(
             }
 
             var profile = end < _stem.Length ? _stem[(end + 1)..] : null;
-            if (published.HasApplication(application) && (profile is null || published.HasEnvironment(application, profile)))
+            if (
+                published.HasApplication(application)
+                && (profile is null || published.HasEnvironment(application, profile))
+            )
             {
                 return KeyOf(application, profile ?? Environment, ConfigNames.DefaultName);
             }

@@ -38,7 +38,9 @@ internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, Com
         await QueryAsync(call);
         if (call.Body.Subscribe == true)
         {
-            connection.Subscribe(service, call.Context, (context, end) => FollowAsync(connection, service, context, end));
+            connection.Subscribe(service, call.Context, (context, end) =>
+                FollowAsync(connection, service, context, end)
+            );
         }
         else
         {
@@ -67,14 +69,22 @@ internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, Com
         {
             "registerInstance" => false,
             "deregisterInstance" => true,
-            _ => throw AdapterErrors.Invalid("The type is unknown.", "type", "Use registerInstance or deregisterInstance."),
+            _ => throw AdapterErrors.Invalid(
+                "The type is unknown.",
+                "type",
+                "Use registerInstance or deregisterInstance."
+            ),
         };
 
     private Task ReplaceAsync(NacosCall call, NacosInstance?[] instances)
     {
         var service = NacosService.Of(call.Body, options);
         call.Answer["type"] = call.Body.Type;
-        return call.Connection.Instances.ReplaceAsync(call, service, Array.ConvertAll(instances, service.RegistrationOf));
+        return call.Connection.Instances.ReplaceAsync(
+            call,
+            service,
+            Array.ConvertAll(instances, service.RegistrationOf)
+        );
     }
 
     /// <summary>As in Nacos, the first push repeats the answer. So no change between the two is lost.</summary>
@@ -85,7 +95,13 @@ internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, Com
         CancellationToken end
     )
     {
-        using var following = await InstancesSubscription.StartAsync(hub, registry.Store(context), QueryOf(service), 0, end);
+        using var following = await InstancesSubscription.StartAsync(
+            hub,
+            registry.Store(context),
+            QueryOf(service),
+            0,
+            end
+        );
         for (var sent = -1L; ; )
         {
             await following.NextAsync();
@@ -103,7 +119,9 @@ internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, Com
     }
 
     private static InstanceQuery QueryOf(NacosService service) =>
-        InstanceQuery.From(service.Service, "", [], "", "", [], healthy: false, "").In(service.Environment, "namespace");
+        InstanceQuery
+            .From(service.Service, "", [], "", "", [], healthy: false, "")
+            .In(service.Environment, "namespace");
 
     private RegistryReader ReaderOf(NacosCall call) => new(registry.Store(call.Context));
 }

@@ -96,9 +96,10 @@ internal sealed record NacosService(string Name, string Group, string Clusters, 
             ["instanceId"] = instance.Id,
             ["ip"] = endpoint.Host,
             ["port"] = endpoint.Port,
-            ["weight"] = source?.Weight is { } weight && double.IsFinite(weight)
-                ? weight
-                : (double)instance.Record.Weight / RegistryLimits.WeightDefault,
+            ["weight"] =
+                source?.Weight is { } weight && double.IsFinite(weight)
+                    ? weight
+                    : (double)instance.Record.Weight / RegistryLimits.WeightDefault,
             ["healthy"] = instance.State.IsHealthy(),
             ["enabled"] = true,
             ["ephemeral"] = !instance.Record.Persistent,

@@ -70,8 +70,8 @@ internal sealed class NacosStreams(
             var reading = ReadAsync(requests, connection);
             var keeping = KeepAliveAsync(connection, ending.Token);
             var first = await Task.WhenAny(reading, keeping, connection.Failure);
-            isClosedByClient = http.RequestAborted.IsCancellationRequested
-                || (first == reading && !ending.IsCancellationRequested);
+            isClosedByClient =
+                http.RequestAborted.IsCancellationRequested || (first == reading && !ending.IsCancellationRequested);
             await ending.CancelAsync();
             await Task.WhenAll(reading, keeping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await first;
@@ -95,7 +95,8 @@ internal sealed class NacosStreams(
     {
         try
         {
-            return first.Head?.Type == "ConnectionSetupRequest"
+            return
+                first.Head?.Type == "ConnectionSetupRequest"
                 && first.CalculateSize() <= NacosSetup.BytesMax
                 && JsonSerializer.Deserialize(first.Json(), NacosJson.Default.NacosSetup) is { } setup
                 ? setup

@@ -17,10 +17,14 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
     private const int NamesMax = 32;
 
     public static EndpointPolicy Policy { get; } =
-        EndpointPolicy.User with { Errors = SpringBootJson.Errors, Work = WorkClass.ConfigRead, IsReadOnly = true };
+        EndpointPolicy.User with
+        {
+            Errors = SpringBootJson.Errors,
+            Work = WorkClass.ConfigRead,
+            IsReadOnly = true,
+        };
 
-    public void Map(LazyRoutes routes) =>
-        routes.Add(Policy, group =>
+    public void Map(LazyRoutes routes) => routes.Add(Policy, group =>
         {
             group
                 .MapGet("/actuator/health", static http => http.RespondAsync(new JsonObject { ["status"] = "UP" }))
@@ -33,7 +37,7 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
             ? names
             : throw AdapterErrors.Invalid($"A list has more than {NamesMax} names.", "path", "Leave some out.");
 
-    /// <summary>Spring's binder drops other characters from a map's key, and ends the key of a group at a dot.</summary>
+    /// <summary>Spring's binder drops other characters from a map's key, and ends a group's key at a dot.</summary>
     private static bool NeedsBrackets(ConfigNode node) =>
         node.Name.Any(c => c == '.' ? node.Children.Count > 0 : !char.IsLetterOrDigit(c) && !"-_[]".Contains(c));
 
@@ -65,8 +69,11 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
             [var file] when IsFlat(file) => FlatAsync(http, file, ""),
             [var label, var file] when IsFlat(file) => FlatAsync(http, file, label),
             [not ("encrypt" or "actuator") and var name, var profiles] => EnvironmentAsync(http, name, profiles, null),
-            [var name, var profiles, var file] when http.Request.Query.ContainsKey("useDefaultLabel") =>
-                FileAsync(http, NameOf(http, name, profiles, ""), file),
+            [var name, var profiles, var file] when http.Request.Query.ContainsKey("useDefaultLabel") => FileAsync(
+                http,
+                NameOf(http, name, profiles, ""),
+                file
+            ),
             [var name, var profiles, var label] => EnvironmentAsync(http, name, profiles, label),
             [var name, var profiles, var label, var file] => FileAsync(http, NameOf(http, name, profiles, label), file),
             _ => throw AdapterErrors.Unsupported(
