@@ -145,6 +145,29 @@ public sealed class FlagChangeTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Off_says_when_an_overlay_or_a_rollout_keeps_the_flag_on()
+    {
+        await ChangeAsync(new() { Name = "f", Enabled = true }, "enabled");
+        await _centre.ReleaseAsync($"{Prod}@zone=eu", "f.enabled=true");
+        Assert.Equal(["'f' stays on in orders/prod/flags@zone=eu."], (await OffAsync()).Release!.Warnings);
+        Assert.Matches("stays on", (await Assert.ThrowsAsync<ConfigException>(OffAsync)).Message);
+
+        await ChangeAsync(new() { Name = "f", Enabled = true }, "enabled", draft: true);
+        var plan = Configuration.Model.RolloutPlan.Named("canary");
+        await _centre.Releases.PublishAsync([ConfigCentre.Target(Prod)], new("ann", "") { Rollout = plan }, Stop);
+        Assert.Matches("being rolled out", (await Assert.ThrowsAsync<ConfigException>(OffAsync)).Message);
+
+        Task<FlagOutcome> OffAsync() => ChangeAsync(new() { Name = "f" }, "enabled");
+    }
+
+    [Fact]
+    public async Task A_new_flag_for_an_empty_list_of_users_is_for_nobody()
+    {
+        var created = await ChangeAsync(new() { Name = "f", Enabled = true }, "enabled users");
+        Assert.Equal("nobody", FlagSummary.Of(created.Flag!).Audience);
+    }
+
+    [Fact]
     public async Task Ordinary_settings_named_flags_are_published_and_read_as_before()
     {
         var release = await _centre.ReleaseAsync(Prod, "beta=yes\ncache.enabled=on\ncache.size=3\ngcc=-O2");

@@ -118,10 +118,10 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
             );
         }
 
-        // The first users or groups limit a flag to them.
+        // The first users or groups limit a flag to them. An empty list must not give a new flag to everybody.
         if (fields.Contains("percent") || before is null)
         {
-            var implied = audience.Children.Any(HasContent) ? 0 : 100;
+            var implied = audience.Children.Any(list => present is null || HasContent(list)) ? 0 : 100;
             audience.Replace(
                 Number(
                     "DefaultRolloutPercentage",

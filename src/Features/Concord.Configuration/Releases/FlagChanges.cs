@@ -38,6 +38,7 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
     )
     {
         FlagOutcome? outcome = null;
+        string[] warnings = [];
         var message = string.IsNullOrWhiteSpace(request.Message) ? Describe(request) : request.Message;
         try
         {
@@ -51,9 +52,9 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
                 },
                 cancellation
             );
-            return outcome! with { Release = release };
+            return outcome! with { Release = release with { Warnings = [.. release.Warnings, .. warnings] } };
         }
-        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.NothingToPublish)
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.NothingToPublish && warnings.Length == 0)
         {
             return outcome!;
         }
@@ -75,11 +76,27 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
             var head = state.Head(spelled);
             var before = head is null ? null : state.Document(head);
             (var after, outcome) = Edit(state, spelled, before, request);
+
+            // Canaries may have another flag than the published one, even if that needs no change.
+            RolloutPolicy.RequireNoRollout(state, ViewLayers.Of(state, FlagSet.KeyOf(spelled)).Scopes);
+            var turnsOff = request.Fields.Contains("enabled") && !request.Flag.Enabled && !spelled.IsOverlay;
+            warnings = turnsOff ? [.. Overrides(state.With([new(spelled, after)]), spelled, request.Flag.Name)] : [];
             return after == before
-                ? throw NothingToPublish.Error("The flag is unchanged.", "")
+                ? throw NothingToPublish.Error(string.Join(' ', warnings), "Turn it off there too.")
                 : new(actor, ChangeKind.Publish, [new(spelled, head?.Release ?? 0, before, after)]);
         }
     }
+
+    /// <summary>Names the overlays and environments that keep a flag on although this document turns it off.</summary>
+    private static IEnumerable<string> Overrides(ConfigState state, ConfigPath path, string name) =>
+        from environment in path.Environment == ConfigNames.DefaultEnvironment
+            ? state.PublishedEnvironments(path.Application)
+            : [path.Environment]
+        let plain = FlagSet.KeyOf(path with { Environment = environment })
+        from labels in ViewLayers.Of(state, plain).Selectors.Distinct().Prepend(Labels.Empty)
+        let view = ResolvedView.Of(state, plain.With(labels))
+        where view.Access.IsGrantedTo(state.Rights) && FlagSet.Of(view).Find(name) is { IsEnabled: true }
+        select $"'{name}' stays on in {ReachedViews.NameOf(view.Key)}.";
 
     private async Task<FlagOutcome> DraftAsync(
         ConfigPath path,

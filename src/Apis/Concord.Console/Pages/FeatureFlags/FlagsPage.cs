@@ -100,11 +100,16 @@ internal static class FlagsPage
                     },
                     cancellationToken: visit.Aborted
                 );
+            var isOverridden = answer.Release?.Warnings.Any(static one => Filters.Has(one, "stays on in")) == true;
             var place = Link.Environment(visit.Route("app"), visit.Route("env"));
             await visit.GoTo(
                 answer.Draft is not null
                     ? $"{place}/changes"
-                    : Link.With($"{place}/flags", ("published", $"{answer.Release?.Release}"))
+                    : Link.With(
+                        $"{place}/flags",
+                        ("published", $"{answer.Release?.Release}"),
+                        ("overridden", isOverridden ? "1" : "")
+                    )
             );
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
