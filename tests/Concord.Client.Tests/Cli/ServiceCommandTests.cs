@@ -48,7 +48,9 @@ public sealed class ServiceCommandTests(RestServer server) : IClassFixture<RestS
             await RunAsync("service", "show", "cli-a")
         );
 
-        Said("cli-a/one is draining.", await RunAsync("service", "drain", "cli-a", "one", "--reason", "new drum"));
+        var drained = await RunAsync("service", "drain", "cli-a", "one", "--reason", "new drum");
+        Assert.Matches("^warning: one is the last healthy instance.* --off", drained.Error);
+        Said("cli-a/one is draining.", drained with { Error = "" });
         Said("cli-a/one is in maintenance.", await RunAsync("service", "maintenance", "cli-a", "one"));
         Said("cli-a/one was in maintenance already.", await RunAsync("service", "maintenance", "cli-a", "one"));
         Said("cli-a/one is in service.", await RunAsync("service", "maintenance", "cli-a", "one", "--off"));

@@ -129,7 +129,8 @@ public sealed class FlagServiceTests : IAsyncLifetime
         await _team.OkAsync("sam", "flag off orders/prod f --emergency errors");
 
         // The emergency has left the review of the other flag open.
-        await _team.OkAsync("amy", $"review approve {review}");
+        var shown = JsonElement.Parse(await _team.OkAsync("amy", $"review show {review} -o json"));
+        await _team.OkAsync("amy", $"review approve {review} --plan {shown.GetProperty("change").GetProperty("plan")}");
         await _team.OkAsync("pat", $"review publish {review}");
         Assert.Matches(@"f +off.*\ng +on", await _team.OkAsync("eve", "flag list orders/prod"));
         await _team.RefusedAsync("pat", "flag off orders/dev typo", "There is no flag");

@@ -70,7 +70,7 @@ internal static class OfrepRest
     )
     {
         var (flags, user, groups) = await ReadAsync(app, env, label, access, http);
-        var results = new List<OfrepResult>(flags.All.Count);
+        var results = new List<OfrepResult>();
         foreach (var flag in flags.All)
         {
             http.Context().Deadline.Check();

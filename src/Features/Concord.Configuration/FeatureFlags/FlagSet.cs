@@ -3,17 +3,18 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Protocol.V1;
 using Concord.Routing;
 using Microsoft.Extensions.Caching.Memory;
 
 namespace Concord.Configuration.FeatureFlags;
 
-/// <summary>The feature flags of a view. They are parsed once, and live as long as the view. Thread-safe.</summary>
+/// <summary>The feature flags of a view. Each is parsed at its first use, and lives as long as the view.</summary>
 public sealed class FlagSet
 {
     private static readonly ConditionalWeakTable<ResolvedView, FlagSet> Parsed = [];
 
-    private readonly SortedDictionary<string, Flag> _flags = new(KeyText.Identity);
+    private readonly SortedDictionary<string, Lazy<Flag>> _flags = new(KeyText.Identity);
     private readonly List<string> _ignored = [];
 
     private FlagSet() { }
@@ -28,7 +29,7 @@ public sealed class FlagSet
             if (names.TryGetValue(entry.Key, out var name) && tree.At(name) is { } node)
             {
                 var source = view.Layers.Layers[entry.Max(static one => one.Raw.Layer)].Head.Path;
-                _flags.Add(name, new(name, node.Copy(node.Name, Resolved), source, parameters));
+                _flags.Add(name, new(() => new Flag(name, node.Copy(node.Name, Resolved), source, parameters)));
             }
             else
             {
@@ -36,7 +37,9 @@ public sealed class FlagSet
             }
         }
 
-        HasSecrets = All.Any(static flag => flag.HasSecrets);
+        HasSecrets = view.Settings.Any(one =>
+            SecretMask.IsIn(one.Value) && _flags.ContainsKey(FlagDocuments.EntryOf(one.Key))
+        );
 
         ConfigValue Resolved(string key, ConfigValue raw) =>
             raw with
@@ -53,7 +56,7 @@ public sealed class FlagSet
     public bool HasSecrets { get; }
 
     /// <summary>In the order of their names.</summary>
-    public IReadOnlyCollection<Flag> All => _flags.Values;
+    public IEnumerable<Flag> All => _flags.Values.Select(static one => one.Value);
 
     /// <summary>The entries of the configuration that are not flags.</summary>
     public IReadOnlyList<string> Ignored => _ignored;
@@ -67,7 +70,7 @@ public sealed class FlagSet
     public static ViewKey KeyOf(ConfigPath path) =>
         new(path.Application, path.Environment, [FlagDocuments.Name], path.Selector);
 
-    public Flag? Find(string name) => _flags.GetValueOrDefault(name);
+    public Flag? Find(string name) => _flags.GetValueOrDefault(name)?.Value;
 
     public Flag Require(string name) =>
         Find(name)
