@@ -33,6 +33,13 @@ public sealed class DevToProdTests(ConsoleFixture console) : IClassFixture<Conso
         await page.GotoAsync("apps/orders");
         await page.GetByLabel("Only differences").CheckAsync();
         await Expect(page.Locator("td.key")).ToHaveTextAsync(["Support:Contact"]);
+
+        await page.GotoAsync("apps/orders/prod/flag?name=sale");
+        await page.GetByLabel("Enabled").CheckAsync();
+        await page.GetByLabel("Percentage of users").FillAsync("10");
+        await PressAsync(page, "Publish to prod");
+        await Expect(page.GetByRole(AriaRole.Switch)).ToBeCheckedAsync();
+        await Expect(page.Locator("tbody")).ToContainTextAsync("10 % of users");
     }
 
     private static Task PressAsync(IPage page, string name) =>
