@@ -61,6 +61,45 @@ public sealed class ApplyCommandTests : TeamTest
     }
 
     [Fact]
+    public async Task An_export_of_one_environment_hides_no_drift_of_another()
+    {
+        await ReleaseAsync("shop/prod", "a=1");
+        await RunAsync(Export);
+        await ReleaseAsync("shop/prod", "a=hotfix");
+        await ReleaseAsync("shop/dev", "a=1");
+        await RunAsync("role grant-config r read shop/dev");
+        await RunAsync(Export, user: "alice");
+        Write("shop/dev/application.properties", "a=2");
+
+        Assert.Matches("lack: shop/prod/application by [^,]*\n", await RunAsync(Apply, 3));
+    }
+
+    [Fact]
+    public async Task Files_are_compared_with_a_running_rollout()
+    {
+        await ReleaseAsync("shop/prod", "a=1");
+        await RunAsync(Export);
+        await RunAsync("config put shop/prod a=2");
+        await RunAsync("rollout start shop/prod -m x");
+
+        await RunAsync("plan DIR --exit-code", 7);
+        Assert.Matches("rollout abort 2", await RunAsync(Apply, 3));
+        Write(Prod, "a=2\n");
+        Assert.Matches("No changes", await RunAsync(Apply));
+    }
+
+    [Fact]
+    public async Task A_directory_may_be_larger_than_any_other_request()
+    {
+        for (var i = 0; i < 30; i++)
+        {
+            Write($"app{i}/prod/application.properties", new string('#', 500_000));
+        }
+
+        Assert.Matches("in several parts", await RunAsync("plan DIR", 2));
+    }
+
+    [Fact]
     public async Task Files_neither_undo_a_rotation_nor_set_or_mix_up_secrets()
     {
         await ReleaseAsync("shop/prod", "pw=old l:0=first l:1=second --secret");

@@ -1,6 +1,7 @@
 using Concord.Admission;
 using Concord.Api.Native.Configs.Rpc;
 using Concord.Api.Native.Rpc;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Concord.Api.Native.Configs;
 
@@ -8,7 +9,7 @@ namespace Concord.Api.Native.Configs;
 internal static class BulkSlice
 {
     /// <summary>A plan gets all files, also the unchanged ones. The memory budget may allow less.</summary>
-    internal const int RequestBytesMax = 64 << 20;
+    private const int RequestBytesMax = 64 << 20;
 
     public static void AddBulk(this IServiceCollection services) =>
         services
@@ -38,8 +39,9 @@ internal static class BulkSlice
                 },
             unknown: edit
         );
-        routes.AddGrpc<BulkConfigsService>(
-            "concord.v1.BulkConfigs",
+        routes.AddGrpc(
+            ["concord.v1.BulkConfigs"],
+            MapWithLargeBodies,
             method =>
                 method switch
                 {
@@ -49,5 +51,25 @@ internal static class BulkSlice
                 },
             unknown: edit
         );
+    }
+
+    /// <summary>The web server's limit for a body is lower than this service's limit for a message.</summary>
+    private static GrpcServiceEndpointConventionBuilder MapWithLargeBodies(IEndpointRouteBuilder routes)
+    {
+        var service = routes.MapGrpcService<BulkConfigsService>();
+        service.Add(static endpoint =>
+        {
+            var handle = endpoint.RequestDelegate!;
+            endpoint.RequestDelegate = http =>
+            {
+                if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+                {
+                    limit.MaxRequestBodySize = null;
+                }
+
+                return handle(http);
+            };
+        });
+        return service;
     }
 }

@@ -30,14 +30,21 @@ internal sealed class ApplyPlan
     /// <summary>Drafts of earlier files, whose change was taken back before its review ended.</summary>
     private readonly List<ConfigPath> _outdatedDrafts = [];
 
+    /// <summary>The configurations that are being rolled out, by application.</summary>
+    private readonly ILookup<string, ConfigPath> _staged;
+
+    /// <summary>Those that the files contradict. Their rollouts must end first.</summary>
+    private readonly Dictionary<ConfigPath, ApplyItem> _contradicted = [];
+
     public ApplyPlan(DraftBatch batch, ApplyRequest request, Actor actor, DateTimeOffset time)
     {
         (_batch, _state, _request, _actor, _time) = (batch, batch.State, request, actor, time);
+        _staged = _state.StagedPaths().Where(_state.Rights.MayRead).ToLookup(static path => path.Application);
         foreach (var application in request.Applications)
         {
             _state.Rights.RequireSome(application.Name, null);
             var stamp = ExportStamp.Read(_state, application.Stamp);
-            CompareDocuments(application, stamp.Release);
+            CompareDocuments(application, stamp);
             CompareSchema(application, stamp.SchemaTime);
         }
 
@@ -77,7 +84,7 @@ internal sealed class ApplyPlan
             .SelectMany(one => ConfigSchemas.Check(context.After, one.Key, one.Value!.Compile()).Violations)
             .Select(static one => $"The new schema is violated: {one}.");
         return new(
-            [.. documents, .. _schemaItems],
+            [.. documents, .. _contradicted.Values, .. _schemaItems],
             _drift,
             _unmanaged,
             [.. Unlisted().Concat(violations).Concat(_warnings).Take(ConfigLimits.ProblemsListed)]
@@ -99,7 +106,7 @@ internal sealed class ApplyPlan
 
         RolloutPolicy.RequireNoRollout(
             _state,
-            Change.Paths.Select(static one => new Scope(one.Application, one.Environment))
+            Change.Paths.Concat(_contradicted.Keys).Select(static one => new Scope(one.Application, one.Environment))
         );
         foreach (var change in Change.Documents)
         {
@@ -127,7 +134,7 @@ internal sealed class ApplyPlan
         : after is null ? KeyChangeKind.Removed
         : KeyChangeKind.Changed;
 
-    private void CompareDocuments(ApplicationFiles application, long exported)
+    private void CompareDocuments(ApplicationFiles application, ExportStamp stamp)
     {
         var paths = application.Files.Select(file => _state.Spelled(file.Path)).ToList();
         paths.ForEach(_state.Rights.RequireRead);
@@ -154,8 +161,16 @@ internal sealed class ApplyPlan
             }
         }
 
+        foreach (var path in _staged[application.Name])
+        {
+            if (desired.Remove(path, out var document) || _request.Prune)
+            {
+                CompareStaged(path, document);
+            }
+        }
+
         var changed = desired
-            .Where(one => Compare(one.Key, one.Value, exported))
+            .Where(one => Compare(one.Key, one.Value, stamp.ReleaseOf(one.Key)))
             .Select(static one => one.Key)
             .ToHashSet();
         _outdatedDrafts.AddRange(
@@ -203,6 +218,22 @@ internal sealed class ApplyPlan
         }
 
         return file;
+    }
+
+    /// <summary>The heads do not show a rollout, but it would go on although the files have taken it back.</summary>
+    private void CompareStaged(ConfigPath path, ConfigDocument? desired)
+    {
+        var release = _state.StagedIn(new(path.Application, path.Environment))!.Release;
+        var staged = _state.Document(path, release);
+        _warnings.Add($"Release {release} of {path} is still being rolled out.");
+        if (staged != desired)
+        {
+            _contradicted[path] = new(
+                path.Text,
+                KindOf(staged, desired),
+                [.. KeyDiff.Of(path, staged, desired).Select(SecretDiffs.Masked)]
+            );
+        }
     }
 
     /// <returns>True if the configuration changes.</returns>

@@ -31,7 +31,8 @@ public sealed record ConfigExport(
         foreach (var name in applications)
         {
             state.Rights.RequireSome(name, null);
-            var heads = state.AllHeads(name).Where(head => state.Rights.MayRead(head.Path)).ToList();
+            var all = state.AllHeads(name).ToList();
+            var heads = all.FindAll(head => state.Rights.MayRead(head.Path));
             var files = Retain(
                 heads
                     .Where(static head => !head.Removed)
@@ -43,7 +44,7 @@ public sealed record ConfigExport(
             {
                 bytes += BytesPerCharacter * (schema?.Content.Length ?? 0);
                 export.Heads.AddRange(heads);
-                export.Applications.Add(new(name, files, schema?.Content, ExportStamp.Of(state, heads, schema)));
+                export.Applications.Add(new(name, files, schema?.Content, ExportStamp.Of(state, all, schema)));
             }
 
             if (withDrafts)

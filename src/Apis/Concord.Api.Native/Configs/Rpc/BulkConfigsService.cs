@@ -4,18 +4,9 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Grpc.Core;
-using Microsoft.AspNetCore.Http.Metadata;
 
 namespace Concord.Api.Native.Configs.Rpc;
 
-/// <summary>Raises the web server's limit for a body, which applies before that of gRPC.</summary>
-[AttributeUsage(AttributeTargets.Class)]
-internal sealed class BulkRequestsAttribute : Attribute, IRequestSizeLimitMetadata
-{
-    public long? MaxRequestBodySize => 2L * BulkSlice.RequestBytesMax;
-}
-
-[BulkRequests]
 public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkConfigsBase
 {
     public override async Task<ExportConfigsResponse> ExportConfigs(
