@@ -45,6 +45,23 @@ public sealed class RedisAccessTests
         Assert.Equal("-ERR Protocol error: unauthenticated multibulk length\r\n", await client.ReadAsync());
     }
 
+    [Fact]
+    public async Task A_client_is_listed_with_its_user_once_it_may_read()
+    {
+        await using var server = await StartAsync();
+        var reads = server.Server.Services.GetRequiredService<Configuration.Delivery.ConfigHub>().Reads;
+        using var client = await ConnectAsync(server);
+        await client.AskAsync("HGETALL orders/prod");
+        Assert.Empty(reads.All());
+
+        await client.AskAsync("AUTH root root");
+        await client.AskAsync("CLIENT SETNAME billing");
+        await client.AskAsync("HGETALL orders/prod");
+
+        var status = Assert.Single(reads.All()).Status;
+        Assert.Equal(("billing", "root", 0), (status.Instance.Host, status.User, status.ReportedUnixMs));
+    }
+
     /// <summary>Each wrong password waits, and the connection keeps its place meanwhile.</summary>
     [Theory]
     [InlineData("")]

@@ -31,8 +31,18 @@ public sealed class RolloutControllerTests
         Assert.Equal(canaries, _canaries.Count);
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(7)]
+    public void An_instance_that_reports_is_chosen_first(int index)
+    {
+        _fleet[index] = _fleet[index] with { Reports = true };
+        Start("1");
+        Assert.True(_canaries.Contains(CanarySet.KeyOf(_rollout.Release, $"i{index}")));
+    }
+
     [Fact]
-    public void Without_an_instance_that_reports_it_pauses()
+    public void Without_an_instance_that_can_be_a_canary_it_pauses()
     {
         _fleet[0] = _fleet[0] with { Uptake = Uptake.Unreported };
         Start("instance:i0");

@@ -1,3 +1,4 @@
+using System.Net;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Protocol.V1;
@@ -12,6 +13,32 @@ namespace Concord.Tests.Rollouts;
 
 public sealed class RolloutRightsTests
 {
+    [Fact]
+    public async Task Only_the_user_of_a_stream_reports_for_it()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        var start = new CliStart { Endpoint = server.Url };
+        await start.RunAsync("config put shop/prod mode=old --user root:root".Split(' '));
+        await start.RunAsync("config publish shop/prod -m first --user root:root".Split(' '));
+        await server.GrantAsync(Permission.Read, ConfigurationRight.Published + "shop/prod/application");
+        using var http = new HttpClient();
+
+        using var stream = await SendAsync("root", HttpMethod.Get, "watch");
+        using var foreign = await SendAsync("alice", HttpMethod.Post, "report");
+        using var own = await SendAsync("root", HttpMethod.Post, "report");
+
+        Assert.Equal((HttpStatusCode.NotFound, HttpStatusCode.NoContent), (foreign.StatusCode, own.StatusCode));
+
+        async Task<HttpResponseMessage> SendAsync(string user, HttpMethod method, string route)
+        {
+            const string Report = """{"rejected":{"version":"a","release":1}}""";
+            using var request = new HttpRequestMessage(method, $"{server.Url}/v1/apps/shop/prod/effective/{route}?instance=a");
+            request.Headers.Authorization = new("Bearer", await server.TokenAsync(user, user));
+            request.Content = method == HttpMethod.Post ? new StringContent(Report, null, "application/json") : null;
+            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        }
+    }
+
     [Fact]
     public async Task A_reader_sees_a_rollout_but_cannot_change_it_or_learn_of_other_layers()
     {

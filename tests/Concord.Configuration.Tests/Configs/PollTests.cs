@@ -1,0 +1,120 @@
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Formats;
+using Concord.Tests.Client;
+
+namespace Concord.Tests.Configs;
+
+public sealed class PollTests : IAsyncLifetime
+{
+    private static readonly ConfigQuery Query = new(ConfigCentre.Key("shop", "prod"), InstanceIdentity.At("h", "test"));
+    private static readonly Poll First = new(ResumePoint.Nothing, TimeSpan.Zero);
+
+    private readonly ConfigCentre _centre = new();
+
+    private IEnumerable<InstanceStatus> Listed => _centre.Hub.Find(null, null).Select(static one => InstanceStatus.Of(one));
+
+    public async ValueTask InitializeAsync()
+    {
+        await _centre.ReleaseAsync("shop/prod", "a=1");
+        await _centre.StartHubAsync();
+    }
+
+    public ValueTask DisposeAsync() => _centre.DisposeAsync();
+
+    [Fact]
+    public async Task A_poller_is_listed_once_with_what_it_has_fetched_until_it_stays_away()
+    {
+        await _centre.Reader.PollAsync(Query, First, default);
+        await _centre.Reader.PollAsync(Query, First, default);
+        await _centre.ReleaseAsync("shop/prod", "a=2");
+        await _centre.RefreshAsync();
+        _centre.Time.Advance(First.Linger / 2);
+        Assert.Equal(1, Assert.Single(Listed).SentRelease);
+
+        _centre.Time.Advance(First.Linger);
+
+        Assert.Equal((0, 0), (_centre.Hub.ConnectionCount, _centre.Hub.ViewCount));
+    }
+
+    [Fact]
+    public async Task A_poller_that_disconnects_is_gone_at_once()
+    {
+        var view = await _centre.Reader.PollAsync(Query, First, default);
+        using var gone = new CancellationTokenSource();
+        var reader = _centre.Reader.For(new(_centre.Admission) { Cancellation = gone.Token });
+        var waiting = reader.WaitForChangeAsync(Query, new(view.Revision, view.Version), gone.Token);
+        await Wait.UntilAsync(() => _centre.Hub.Polls.All().Count == 0, "the poll waits");
+
+        await gone.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        Assert.Empty(Listed);
+    }
+
+    [Theory]
+    [InlineData("\"false\"", "false")]
+    [InlineData("[1]", """{"0":1}""")]
+    [InlineData("null", "{}")]
+    public async Task Another_type_is_a_change_for_a_typed_poller(string before, string after)
+    {
+        var typed = Query with { IsTyped = true };
+        await PublishAsync(before);
+        var first = await _centre.Reader.GetAsync(typed, default);
+        var waiting = _centre.Reader.WaitForChangeAsync(typed, new(first.Revision, first.TypedVersion), default);
+
+        await PublishAsync(after);
+
+        Assert.Equal((3, first.Version), ((await waiting).Release, (await waiting).Version));
+
+        async Task PublishAsync(string value)
+        {
+            await _centre.PutAsync("shop/prod", ConfigFormat.Json, $$"""{"a":{{value}} }""");
+            await _centre.PublishAsync("shop/prod");
+        }
+    }
+
+    [Fact]
+    public async Task A_repeated_rejection_counts_once_and_never_shows_a_secret()
+    {
+        await _centre.PutSecretAsync("shop/prod", "password", "correct-horse");
+        await _centre.PublishAsync("shop/prod");
+        var view = await _centre.Reader.GetAsync(Query, default);
+        var poll = First with { Report = new(null, new(view.Version, view.Release, false, "bad correct-horse", 1)) };
+        await _centre.Reader.PollAsync(Query, poll, default);
+        Assert.Equal("bad (secret)", Assert.Single(Listed).Reason);
+
+        await _centre.ReleaseAsync("shop/prod", "a=2");
+        await _centre.Reader.PollAsync(Query, poll, default);
+
+        Assert.Equal((SentSecrets.HiddenReason, 1), (Assert.Single(Listed).Reason, _centre.Hub.Pushes.Rejected));
+    }
+
+    [Fact]
+    public void A_reader_is_listed_while_one_of_its_connections_is_open()
+    {
+        var isOpen = true;
+        _centre.Reader.NoteRead(Query, "", "v", 1, () => isOpen);
+        _centre.Reader.NoteRead(Query, "", "w", 2, () => false);
+        _centre.Time.Advance(TimeSpan.FromMinutes(6));
+        Assert.Equal(2, Assert.Single(_centre.Hub.Reads.All()).Status.SentRelease);
+
+        isOpen = false;
+        _centre.Time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Empty(_centre.Hub.Reads.All());
+    }
+
+    [Fact]
+    public void Invented_names_cannot_fill_the_memory()
+    {
+        List<string> dropped = [];
+        var table = new Lingering<string>(_centre.Time, dropped.Add);
+        foreach (var name in (string[])["a", "b"])
+        {
+            table.Keep(new("", name, Query.Key), name, Concord.Admission.ProcessLimits.MemoryBytes / 20, First.Linger);
+        }
+
+        Assert.Equal(("a", "b"), (Assert.Single(table.All()), Assert.Single(dropped)));
+    }
+}

@@ -1,0 +1,116 @@
+using System.Net;
+using System.Net.ServerSentEvents;
+using System.Text.Json.Nodes;
+using Concord.Tests.Client;
+
+namespace Concord.Tests.Rollouts;
+
+/// <summary>As behind a load balancer, the requests of one subscriber reach different members.</summary>
+public sealed class HttpSubscriberTests : IAsyncLifetime
+{
+    private readonly HttpClient _http = new();
+    private RolloutCluster _cluster = null!;
+
+    public async ValueTask InitializeAsync() => _cluster = await RolloutCluster.StartAsync(members: 3, instances: 0);
+
+    public ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        return _cluster.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_stream_stops_a_rollout_with_a_report_to_another_member()
+    {
+        await using var unnamed = await WatchAsync(0, "");
+        await using var named = await WatchAsync(0, "instance=web&values=typed");
+        var old = Name(await NextAsync(named));
+        await PostAsync(1, "report?instance=web", $$"""{"applied":{ {{old}} } }""", HttpStatusCode.NoContent);
+        await UntilListedAsync("127.0.0.1 delivered 1, web applied 1");
+        await _cluster.RollAsync("bad", 0, "", "--steps 100");
+        var staged = await NextAsync(named);
+        Assert.Equal(("bad", true), ((string?)staged["settings"]!["mode"], (bool?)staged["staged"]));
+        await UntilListedAsync("127.0.0.1 delivered 1, web pending 2");
+
+        var rejection = $$"""{"rejected":{ {{Name(staged)}}, "reason":"no such mode{{new string('é', 3000)}}" } }""";
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => PostAsync(2, "report?instance=web", rejection, HttpStatusCode.NoContent)));
+
+        await _cluster.RunAsync(1, "no such mode", "rollout status 2 --wait");
+        Assert.Equal("old", (string?)(await NextAsync(named))["settings"]!["mode"]);
+        await PostAsync(1, "report?instance=other", rejection, HttpStatusCode.NotFound);
+        await PostAsync(1, "report?instance=web&name=other", rejection, HttpStatusCode.NotFound);
+    }
+
+    [Fact]
+    public async Task A_poller_that_cannot_report_is_a_canary_and_is_listed_once_as_delivered()
+    {
+        var old = await PostAsync(0, "poll?instance=job");
+        var unchanged = await PostAsync(1, $"poll?instance=job&from={old["id"]}&wait=1ms");
+        Assert.Equal(((string?)old["id"], null), ((string?)unchanged["id"], unchanged["settings"]));
+        var waiting = PostAsync(2, $"poll?instance=job&from={old["id"]}&wait=5m");
+
+        await _cluster.RollAsync("new", 0, "", "--steps 100 --bake 1s");
+
+        var staged = await waiting;
+        Assert.Equal(("new", true), ((string?)staged["settings"]!["mode"], (bool?)staged["staged"]));
+        var completion = PostAsync(0, $"poll?instance=job&from={staged["id"]}");
+        await UntilListedAsync("job delivered 2");
+        await _cluster.RunAsync(0, "\"delivered\": 1", "rollout status 2 --wait -o json");
+        Assert.Null((await completion)["staged"]);
+    }
+
+    [Fact]
+    public async Task An_error_names_its_field()
+    {
+        (string Target, string Body, string Field)[] cases =
+        [
+            ("poll?values=json", "", "values"),
+            ("poll?wait=soon", "", "wait"),
+            ("poll?from=x", "", "from"),
+            ("poll", """{"applied":{"version":"a","release":1}}""", "instance"),
+            ("poll?instance=a", """{"applied":{"release":1}}""", "applied"),
+            ("report?instance=a", """{"rejected":{"version":"a"}}""", "rejected"),
+            ("report?instance=a", "{}", "body"),
+        ];
+        foreach (var (target, body, field) in cases)
+        {
+            Assert.Equal(field, (string?)(await PostAsync(0, target, body, HttpStatusCode.BadRequest))["field"]);
+        }
+    }
+
+    private static string Name(JsonNode view) => $"\"version\":\"{view["version"]}\",\"release\":{view["release"]}";
+
+    private static async Task<JsonNode> NextAsync(IAsyncEnumerator<SseItem<string>> events)
+    {
+        Assert.True(await events.MoveNextAsync());
+        return JsonNode.Parse(events.Current.Data)!;
+    }
+
+    private Uri At(int member, string path) => new(new(_cluster.Servers.ClientUrl(member)), $"/v1/apps/shop/prod/{path}");
+
+    private async Task<IAsyncEnumerator<SseItem<string>>> WatchAsync(int member, string query) =>
+        SseParser.Create(await _http.GetStreamAsync(At(member, $"effective/watch?{query}")))
+            .EnumerateAsync()
+            .Where(static one => one.EventType != "heartbeat")
+            .GetAsyncEnumerator();
+
+    private async Task<JsonNode> PostAsync(int member, string target, string body = "", HttpStatusCode status = HttpStatusCode.OK)
+    {
+        using var content = new StringContent(body, null, "application/json");
+        using var response = await _http.PostAsync(At(member, $"effective/{target}"), content);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.StatusCode == status, $"{target}: {response.StatusCode} {text}");
+        return JsonNode.Parse(text.Length == 0 ? "{}" : text)!;
+    }
+
+    private Task UntilListedAsync(string expected) =>
+        Wait.UntilAsync(
+            async () =>
+            {
+                var listed = JsonNode.Parse(await _http.GetStringAsync(At(1, "instances")))!["instances"]!.AsArray();
+                var rows = listed.Select(static one => $"{one!["host"]} {one["state"]} {one["sentRelease"]}");
+                return string.Join(", ", rows.Order(StringComparer.Ordinal)) == expected;
+            },
+            expected
+        );
+}
