@@ -19,6 +19,7 @@ need() { command -v "$1" >/dev/null || fail "The release needs $1. On Debian: ap
 # What is missing is reported now, not after ten minutes.
 need dpkg-deb dpkg
 need python3 python3
+need npm npm
 for runtime in $runtimes; do
     case $runtime in
         linux-x64) machine=x86_64 ;;
@@ -49,6 +50,7 @@ contents() {
 
 say "Concord $version: packages and manifests"
 dotnet pack Concord.slnx -c Release -v quiet "-p:Version=$version" -o "$folder/packages"
+clients/pack "$folder/packages" >/dev/null
 cp deploy/kubernetes/*.yaml "$folder"
 sed -i "s/image: concord-server:.*/image: concord-server:$version/" "$folder"/*.yaml
 

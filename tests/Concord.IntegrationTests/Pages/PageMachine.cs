@@ -75,6 +75,7 @@ internal sealed class PageMachine : IDisposable
     private void LinkPrograms(bool isCheckout)
     {
         Directory.CreateSymbolicLink(_folder["checkout/samples"], Repository.PathOf("samples"));
+        Directory.CreateSymbolicLink(_folder["checkout/clients"], Repository.PathOf("clients"));
         foreach (var project in Directory.EnumerateDirectories(Built.Programs))
         {
             var links = Directory

@@ -1,0 +1,120 @@
+import { randomInt } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import http from "node:http";
+import https from "node:https";
+import { env } from "node:process";
+import { json } from "node:stream/consumers";
+import type { SecureContextOptions } from "node:tls";
+import { ConcordError, describe, UnavailableError } from "./errors.js";
+
+export interface TransportOptions {
+  /** URLs of members or of a load balancer. Default: CONCORD_ENDPOINTS, or localhost:2379. */
+  endpoints?: string | readonly string[];
+  /** Default: CONCORD_TOKEN, CONCORD_TOKEN_FILE, or CONCORD_USER with CONCORD_PASSWORD. */
+  token?: string | (() => string | Promise<string>);
+  /** Default: the files in CONCORD_CACERT, CONCORD_CERT and CONCORD_KEY. */
+  tls?: SecureContextOptions;
+  /** The time until the next endpoint is tried. Default: 5000. */
+  timeoutMs?: number;
+}
+
+export type Query = Record<string, string | number | readonly string[] | undefined>;
+
+interface Call {
+  query?: Query;
+  body?: object;
+  /** How many seconds the server may hold the request. */
+  wait?: number;
+  signal?: AbortSignal;
+}
+
+/** JSON requests with failover. Each has its own connection, because requests are seconds apart. */
+export class Transport {
+  readonly #endpoints: string[];
+  readonly #token: TransportOptions["token"];
+  readonly #tls: SecureContextOptions | undefined;
+  readonly #timeoutMs: number;
+  #preferred: number;
+
+  constructor({ endpoints, token, tls = tlsFromEnvironment(), timeoutMs = 5000 }: TransportOptions) {
+    const given = endpoints?.length ? endpoints : env.CONCORD_ENDPOINTS || "localhost:2379";
+    const texts = typeof given === "string" ? given.split(",") : given;
+    this.#endpoints = texts.map((text) => parseEndpoint(text.trim(), tls ? "https" : "http"));
+    this.#token = token;
+    this.#tls = tls;
+    this.#timeoutMs = timeoutMs;
+    this.#preferred = randomInt(texts.length); // Spreads a fleet over the members.
+  }
+
+  /** Tries each endpoint once. */
+  async request<T>(method: string, path: readonly string[], call: Call): Promise<T> {
+    const target = `/v1/${path.map(encodeURIComponent).join("/")}?${encode({ ...call.query, wait: call.wait })}`;
+    const headers = { "User-Agent": "concord-node", "Content-Type": "application/json", ...(await this.#signIn()) };
+    const failures: string[] = [];
+    for (const endpoint of [...this.#endpoints.slice(this.#preferred), ...this.#endpoints.slice(0, this.#preferred)]) {
+      try {
+        const answer = await read(await this.#send(endpoint + target, { method, headers }, call));
+        this.#preferred = this.#endpoints.indexOf(endpoint);
+        return answer as T;
+      } catch (error) {
+        if (error instanceof ConcordError || call.signal?.aborted) throw error;
+        failures.push(`${endpoint}: ${describe(error)}`);
+      }
+    }
+    throw new UnavailableError(`No Concord server answers. ${failures.join("; ")}`);
+  }
+
+  #send(url: string, head: http.RequestOptions, { body, wait = 0, signal }: Call): Promise<http.IncomingMessage> {
+    return new Promise((resolve, reject) => {
+      const options = { ...this.#tls, ...head, signal, agent: false, timeout: this.#timeoutMs };
+      const request = (url.startsWith("https:") ? https : http).request(url, options, resolve);
+      // This one applies once the connection is made.
+      request.setTimeout(this.#timeoutMs + wait * 1000, () => request.destroy(new Error("timed out")));
+      request.on("error", reject).end(body && JSON.stringify(body));
+    });
+  }
+
+  /** Runs for each request, because tokens are rotated. */
+  async #signIn(): Promise<{ Authorization?: string }> {
+    let token = typeof this.#token === "function" ? await this.#token() : this.#token || env.CONCORD_TOKEN;
+    if (!token && env.CONCORD_TOKEN_FILE) token = await readFile(env.CONCORD_TOKEN_FILE, "utf8");
+    if (token) return { Authorization: `Bearer ${token.trim()}` };
+    if (!env.CONCORD_USER) return {};
+    const pair = env.CONCORD_PASSWORD ? `${env.CONCORD_USER}:${env.CONCORD_PASSWORD}` : env.CONCORD_USER;
+    return { Authorization: `Basic ${Buffer.from(pair).toString("base64")}` };
+  }
+}
+
+/** Only a refusal by Concord is final. Anything else, such as the error page of a proxy, counts as an outage. */
+async function read(response: http.IncomingMessage): Promise<unknown> {
+  const status = response.statusCode ?? 0;
+  const answer = await json(response).catch((error: unknown) => {
+    throw error instanceof SyntaxError ? new Error(`HTTP ${status}, without JSON`) : error;
+  });
+  if (status === 200) return answer;
+  const { code, detail, remedy } = answer as { code: string; detail: string; remedy?: string };
+  if (remedy === undefined) throw new Error(`HTTP ${status}`);
+  const message = `${detail} ${remedy}`.trim();
+  throw status >= 500 || status === 408 || status === 429 ? new Error(message) : new ConcordError(message, code);
+}
+
+function encode(query: Query): string {
+  return Object.entries(query)
+    .flatMap(([name, values]) => [values ?? []].flat().map((value) => `${name}=${encodeURIComponent(value)}`))
+    .join("&");
+}
+
+function parseEndpoint(text: string, scheme: string): string {
+  const url = URL.parse(text.includes("://") ? text : `${scheme}://${text}`);
+  if (!url || !["http:", "https:"].includes(url.protocol) || url.username) {
+    throw new TypeError("Write each endpoint as http://HOST:PORT or https://HOST:PORT.");
+  }
+  return url.origin + url.pathname.replace(/\/$/, "");
+}
+
+function tlsFromEnvironment(): SecureContextOptions | undefined {
+  const files = [env.CONCORD_CACERT, env.CONCORD_CERT, env.CONCORD_KEY];
+  const [ca, cert, key] = files.map((file) => (file ? readFileSync(file) : undefined));
+  return ca || cert ? { ca, cert, key: key ?? cert } : undefined;
+}

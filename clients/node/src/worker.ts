@@ -1,0 +1,58 @@
+import { setTimeout } from "node:timers/promises";
+import { describe } from "./errors.js";
+import type { Transport } from "./transport.js";
+
+/** A frozen server is noticed after this many seconds, plus the timeout. */
+export const pollSeconds = 10;
+
+export interface Logger {
+  warn(message: string): void;
+}
+
+/** What everything that one client makes has in common. */
+export interface Context {
+  transport: Transport;
+  host: string;
+  logger: Logger;
+}
+
+/** Repeats a step until it is closed, with a backoff after failures. It keeps the process alive meanwhile. */
+export abstract class Worker {
+  readonly #closing = new AbortController();
+  protected readonly signal: AbortSignal = this.#closing.signal;
+
+  protected constructor(
+    protected readonly context: Context,
+    protected readonly name: string,
+  ) {}
+
+  /** Ends the background work. */
+  close(): Promise<void> {
+    this.#closing.abort();
+    return Promise.resolve();
+  }
+
+  protected abstract step(): Promise<void>;
+
+  protected warn(message: string): void {
+    this.context.logger.warn(`Concord: ${this.name}: ${message}`);
+  }
+
+  protected sleep(ms: number): Promise<void> {
+    return setTimeout(ms, undefined, { signal: this.signal });
+  }
+
+  protected async run(): Promise<void> {
+    let backoffMs = 0;
+    while (!this.signal.aborted) {
+      try {
+        await this.sleep((backoffMs * (1 + Math.random())) / 2);
+        await this.step();
+        backoffMs = 0;
+      } catch (error) {
+        if (!backoffMs && !this.signal.aborted) this.warn(`retrying in the background: ${describe(error)}`);
+        backoffMs = Math.min(2 * backoffMs || 200, 5000);
+      }
+    }
+  }
+}

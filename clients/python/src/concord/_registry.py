@@ -1,0 +1,110 @@
+import dataclasses
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ._errors import ConcordError, UnavailableError
+from ._transport import Transport
+from ._worker import POLL_SECONDS, Worker, log
+
+
+@dataclasses.dataclass(frozen=True)
+class Instance:
+    """An instance of a service. `url` is its first endpoint."""
+
+    id: str
+    url: str
+    zone: str | None
+    version: str | None
+    weight: int
+    tags: Sequence[str]
+    metadata: Mapping[str, str]
+
+
+class Discovery(Worker):
+    """The healthy instances of a service. `Client.discover` makes one."""
+
+    def __init__(self, transport: Transport, service: str, query: Mapping[str, object]) -> None:
+        super().__init__(f"instances of {service}")
+        self._transport = transport
+        self._path = ["services", service, "instances"]
+        self._query = {**query, "healthy": "true"}
+        self._warnings: set[str] = set()
+        self._read(0)
+        self._thread.start()
+
+    @property
+    def instances(self) -> Sequence[Instance]:
+        """While no server answers, it is the last list."""
+        return self._instances
+
+    def _step(self) -> None:
+        self._read(POLL_SECONDS)
+
+    def _read(self, wait: int) -> None:
+        answer = self._transport.request("GET", self._path, self._query, wait=wait, cancellation=self._closed)
+        self._instances = tuple(_instance(one) for one in answer["instances"] if one["endpoints"])
+        self._query.update(since=answer["revision"], view=answer["view"])
+        warnings = {service["warning"] for service in answer["services"] if service.get("warning")}
+        for warning in warnings - self._warnings:
+            log.warning("%s", warning)
+        self._warnings = warnings
+
+
+class Registration(Worker):
+    """Keeps an instance registered until it is closed. `Client.register` makes one."""
+
+    def __init__(self, transport: Transport, service: str, instance: str, body: Mapping[str, Any]) -> None:
+        super().__init__(f"registration {service}/{instance}")
+        self._transport, self._body = transport, body
+        self._path = ["services", service, "instances", instance]
+        self._generation = 0
+        self._pause = 0.0
+        try:
+            self._register()
+        except UnavailableError as error:
+            log.warning("%s: starting without it: %s", self._name, error)
+        self._thread.start()
+
+    def close(self) -> None:
+        """Deregisters the instance. If that fails, it expires."""
+        super().close()
+        generation, self._generation = self._generation, 0
+        if generation:
+            try:
+                self._transport.request("DELETE", self._path, {"generation": generation})
+            except ConcordError as error:
+                log.warning("%s: cannot deregister: %s", self._name, error)
+
+    def _register(self) -> None:
+        answer = self._transport.request("PUT", self._path, body=self._body)
+        self._generation, self._pause = answer["generation"], answer["ttlSeconds"] / 3
+
+    def _step(self) -> None:
+        pause, self._pause = self._pause, 0
+        if self._closed.wait(pause):
+            return
+        if not self._generation:
+            self._register()
+            return
+        try:
+            answer = self._transport.request("POST", [*self._path, "renew"], {"generation": self._generation})
+            self._pause = answer["ttlSeconds"] / 3
+        except ConcordError as error:
+            # A superseded instance does not take its id back while the newer process has it.
+            if error.code not in ("expired", "unknown_instance", "unknown_service"):
+                raise
+            self._generation = 0
+
+
+def _instance(entry: Any) -> Instance:
+    endpoint = entry["endpoints"][0]
+    host = f"[{endpoint['host'].strip('[]')}]" if ":" in endpoint["host"] else endpoint["host"]
+    return Instance(
+        id=entry["id"],
+        url=f"{endpoint['scheme']}://{host}:{endpoint['port']}",
+        zone=entry.get("zone"),
+        version=entry.get("version"),
+        weight=entry["weight"],
+        tags=entry["tags"],
+        metadata=entry["metadata"],
+    )

@@ -1,0 +1,125 @@
+import contextlib
+import copy
+import dataclasses
+import os
+import uuid
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Generic, TypeVar
+
+from ._cache import CacheFile, Snapshot
+from ._errors import ConcordError, RejectedError, UnavailableError
+from ._transport import Transport
+from ._worker import POLL_SECONDS, Worker, log
+
+Settings = dict[str, Any]
+T = TypeVar("T")
+
+_REASON_MAX = 2000  # The server keeps no more.
+
+
+class View:
+    def __init__(self, scope: str, names: Sequence[str], labels: Mapping[str, str] | None) -> None:
+        parts = scope.split("/")
+        if len(parts) != 2 or not all(parts):
+            raise ValueError(f"{scope!r} is not APPLICATION/ENVIRONMENT, such as 'orders/prod'.")
+        pairs = sorted(f"{name}={value}" for name, value in (labels or {}).items())
+        self.scope = scope
+        self.path = ["apps", *parts, "effective"]
+        self.query: dict[str, object] = {"name": names, "label": pairs}
+        self.key = f"{scope}/{'+'.join(names)}@{','.join(pairs)}"
+
+
+class Subscription(Worker, Generic[T]):
+    """The current settings of a service. `Client.subscribe` makes one."""
+
+    _value: T
+    _applied: Snapshot | None = None
+    _rejected: dict[str, object] | None = None
+    _on_change: Callable[[T], object] | None = None
+
+    def __init__(
+        self,
+        transport: Transport,
+        view: View,
+        host: str,
+        validate: Callable[[Settings], T],
+        on_change: Callable[[T], object] | None,
+        cache: CacheFile | None,
+    ) -> None:
+        super().__init__(view.scope)
+        self._transport, self._validate, self._cache = transport, validate, cache
+        self._path = [*view.path, "poll"]
+        self._query = {**view.query, "values": "typed", "instance": uuid.uuid4().hex, "host": host, "pid": os.getpid()}
+        self._start()
+        self._on_change = on_change
+        self._thread.start()
+
+    @property
+    def value(self) -> T:
+        """What the validator made of the newest valid settings. Read it once for a consistent set."""
+        return self._value
+
+    @property
+    def release(self) -> int:
+        """The release that `value` comes from."""
+        return self._applied.release if self._applied else 0
+
+    def _start(self) -> None:
+        cached = self._cache.load() if self._cache else None
+        # A member that is behind the file must not answer with older settings.
+        self._position = str(cached.revision if cached else 0)
+        try:
+            self._take(self._poll(0))
+        except (UnavailableError, RejectedError) as error:
+            if cached is None:
+                if self._rejected:
+                    with contextlib.suppress(ConcordError):  # The rejection is the error that matters.
+                        self._poll(0)
+                raise
+            self._apply(cached)
+            if not self._rejected:
+                self._position = f"{cached.revision}-{cached.version}"
+            log.warning("%s: starting with the last known good release %d: %s", self._name, cached.release, error)
+
+    def _step(self) -> None:
+        try:
+            self._take(self._poll(POLL_SECONDS))
+        except RejectedError as error:
+            log.warning("%s Keeping release %d; 'concord config instances' shows why.", error, self.release)
+
+    def _poll(self, wait: int) -> Any:
+        """Each poll has the whole report, because it may reach another member."""
+        applied = self._applied and {"version": self._applied.version, "release": self._applied.release}
+        report = {"applied": applied, "rejected": self._rejected}
+        query = {**self._query, "from": self._position}
+        return self._transport.request("POST", self._path, query, report, wait=wait, cancellation=self._closed)
+
+    def _take(self, answer: Any) -> None:
+        self._position = answer["id"]
+        if self._applied and self._applied.version == answer["version"]:
+            self._applied = dataclasses.replace(self._applied, release=answer["release"], revision=answer["revision"])
+        elif "settings" not in answer:
+            return
+        else:
+            for problem in answer["problems"]:
+                log.warning("%s: %s", self._name, problem)
+            try:
+                self._apply(Snapshot.of(answer))
+            except RejectedError as error:
+                reason = (str(error.__cause__) or repr(error.__cause__))[:_REASON_MAX]
+                self._rejected = {"version": answer["version"], "release": answer["release"], "reason": reason}
+                raise
+        self._rejected = None
+        # A staged release may still be taken back.
+        if self._cache and self._applied and not answer.get("staged"):
+            self._cache.save(self._applied)
+
+    def _apply(self, snapshot: Snapshot) -> None:
+        try:
+            value = self._validate(copy.deepcopy(snapshot.settings))
+            if self._on_change:
+                self._on_change(value)
+        except Exception as error:
+            # The message is logged, and the cause may quote a secret.
+            raise RejectedError(f"Release {snapshot.release} of {self._name} was rejected.", "rejected") from error
+        self._value, self._applied = value, snapshot

@@ -1,0 +1,146 @@
+"""JSON requests with failover between endpoints."""
+
+import base64
+import contextlib
+import http.client
+import json
+import os
+import random
+import socket
+import ssl
+import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+from urllib.parse import SplitResult, quote, urlencode, urlsplit
+
+from ._errors import ConcordError, UnavailableError
+
+Token = str | Callable[[], str]
+
+
+class Cancellation(threading.Event):
+    """An event that also interrupts a request, so that a long poll ends at once."""
+
+    _socket: socket.socket | None = None
+
+    def set(self) -> None:
+        super().set()
+        if current := self._socket:
+            with contextlib.suppress(OSError):  # The request has just ended by itself.
+                current.shutdown(socket.SHUT_RDWR)
+
+    @contextlib.contextmanager
+    def interrupting(self, current: socket.socket) -> Iterator[None]:
+        self._socket = current
+        try:
+            if self.is_set():
+                raise ConnectionAbortedError("cancelled")
+            yield
+        finally:
+            self._socket = None
+
+
+class Transport:
+    """Thread-safe. Each request has its own connection, because requests are seconds apart."""
+
+    def __init__(
+        self, endpoints: str | Sequence[str] | None, token: Token | None, tls: ssl.SSLContext | None, timeout: float
+    ) -> None:
+        endpoints = endpoints or os.environ.get("CONCORD_ENDPOINTS") or "localhost:2379"
+        texts = endpoints.split(",") if isinstance(endpoints, str) else endpoints
+        self._tls = tls or _tls_from_environment()
+        self._endpoints = [_endpoint(text.strip(), "https" if self._tls else "http") for text in texts]
+        self._token = token
+        self._timeout = timeout
+        self._preferred = random.randrange(len(self._endpoints))  # Spreads a fleet over the members.
+
+    def request(
+        self,
+        method: str,
+        path: Sequence[str],
+        query: Mapping[str, object] | None = None,
+        body: object = None,
+        *,
+        wait: int | None = None,
+        cancellation: Cancellation | None = None,
+    ) -> Any:
+        """Tries each endpoint once. `wait` is how many seconds the server may hold the request."""
+        parameters = {name: value for name, value in {**(query or {}), "wait": wait}.items() if value is not None}
+        target = f"/v1/{'/'.join(quote(part, safe='') for part in path)}?{urlencode(parameters, doseq=True)}"
+        headers = {"User-Agent": "concord-python", "Content-Type": "application/json", **self._authorization()}
+        content = None if body is None else json.dumps(body).encode()
+        cancellation = cancellation or Cancellation()
+        failures = []
+        first = self._preferred
+        for offset in range(len(self._endpoints)):
+            index = (first + offset) % len(self._endpoints)
+            endpoint = self._endpoints[index]
+            try:
+                with contextlib.closing(self._connect(endpoint)) as link, cancellation.interrupting(link.sock):
+                    link.sock.settimeout(self._timeout + (wait or 0))
+                    link.request(method, endpoint.path.rstrip("/") + target, content, headers)
+                    answer = _read(link.getresponse())
+            except (OSError, http.client.HTTPException, UnavailableError) as error:
+                failures.append(f"{endpoint.geturl()}: {error}")
+                if cancellation.is_set():
+                    break
+            else:
+                self._preferred = index
+                return answer
+        raise UnavailableError(f"No Concord server answers. {'; '.join(failures)}", "unavailable")
+
+    def _connect(self, endpoint: SplitResult) -> http.client.HTTPConnection:
+        link = (
+            http.client.HTTPSConnection(endpoint.netloc, timeout=self._timeout, context=self._tls)
+            if endpoint.scheme == "https"
+            else http.client.HTTPConnection(endpoint.netloc, timeout=self._timeout)
+        )
+        link.connect()
+        return link
+
+    def _authorization(self) -> dict[str, str]:
+        """Runs for each request, because tokens are rotated."""
+        token = self._token() if callable(self._token) else self._token or os.environ.get("CONCORD_TOKEN")
+        if not token and (file := os.environ.get("CONCORD_TOKEN_FILE")):
+            token = Path(file).read_text(encoding="utf-8-sig")
+        if token:
+            if not token.strip().isprintable():  # The error of http.client would quote it.
+                raise ValueError("The token has a line break or a control character.")
+            return {"Authorization": f"Bearer {token.strip()}"}
+        if user := os.environ.get("CONCORD_USER"):
+            pair = f"{user}:{password}" if (password := os.environ.get("CONCORD_PASSWORD")) else user
+            return {"Authorization": f"Basic {base64.b64encode(pair.encode()).decode()}"}
+        return {}
+
+
+def _read(response: http.client.HTTPResponse) -> Any:
+    """Anything but JSON from Concord, such as the error page of a proxy, counts as an outage."""
+    status = f"HTTP {response.status} {response.reason}"
+    try:
+        answer = json.loads(response.read())
+    except ValueError:
+        raise UnavailableError(f"{status}, without JSON") from None
+    if response.status == 200:
+        return answer
+    if not isinstance(answer, dict) or "remedy" not in answer:
+        raise UnavailableError(status)
+    kind = UnavailableError if response.status >= 500 or response.status in (408, 429) else ConcordError
+    raise kind(f"{answer.get('detail', status)} {answer['remedy']}".strip(), answer["code"])
+
+
+def _endpoint(text: str, scheme: str) -> SplitResult:
+    url = urlsplit(text if "://" in text else f"{scheme}://{text}")
+    if url.scheme not in ("http", "https") or not url.hostname or url.username or url.port == 0:
+        raise ValueError("Write each endpoint as http://HOST:PORT or https://HOST:PORT.")
+    return url
+
+
+def _tls_from_environment() -> ssl.SSLContext | None:
+    authority, certificate = os.environ.get("CONCORD_CACERT"), os.environ.get("CONCORD_CERT")
+    if not authority and not certificate:
+        return None
+    context = ssl.create_default_context(cafile=authority or None)
+    if certificate:
+        context.load_cert_chain(certificate, os.environ.get("CONCORD_KEY"))
+    return context

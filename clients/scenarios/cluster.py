@@ -1,0 +1,87 @@
+"""Three members with TLS, access control and secrets, and a load balancer for them. Everything is on loopback."""
+
+import contextlib
+import itertools
+import os
+import select
+import socket
+import socketserver
+import subprocess
+import threading
+import time
+from pathlib import Path
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+BUILD = os.environ.get("BUILD", "release")
+SERVER = REPOSITORY / "artifacts/bin/Concord.Server" / BUILD / "concord-server"
+CLI = REPOSITORY / "artifacts/bin/Concord.Cli" / BUILD / "concord"
+CLEAN_ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("CONCORD_")}
+
+
+def until(read, expected):
+    deadline = time.monotonic() + 90
+    while (actual := read()) != expected:
+        assert time.monotonic() < deadline, f"{actual!r} did not become {expected!r}"
+        time.sleep(0.05)
+
+
+class Cluster(contextlib.ExitStack):
+    def start(self, folder):
+        with contextlib.ExitStack() as held:
+            ports = [held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(6)]
+        self.ports, self.certificate = ports[:3], str(folder / "server.crt")
+        urls = [f"https://127.0.0.1:{port}" for port in self.ports]
+        peers = [f"http://127.0.0.1:{port}" for port in ports[3:]]
+        self._environment = {**CLEAN_ENVIRONMENT, "CONCORD_ENDPOINTS": urls[0], "CONCORD_CACERT": self.certificate}
+        openssl = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=test
+            -addext subjectAltName=IP:127.0.0.1 -keyout server.key -out server.crt"""
+        subprocess.run(openssl.split(), cwd=folder, check=True, capture_output=True)
+        (folder / "master.key").touch(0o600)
+        (folder / "master.key").write_text(self.run("secrets keygen"))
+        members = ",".join(f"n{i}={peer}" for i, peer in enumerate(peers))
+        log = self.enter_context((folder / "servers.log").open("a"))
+        for i, (url, peer) in enumerate(zip(urls, peers, strict=True)):
+            flags = f"""--name n{i} --data-dir n{i} --initial-cluster {members} --secrets-key-file master.key
+                --listen-client-urls {url} --advertise-client-urls {url} --cert-file server.crt --key-file server.key
+                --listen-peer-urls {peer} --initial-advertise-peer-urls {peer}"""
+            server = subprocess.Popen(
+                [SERVER, *flags.split()], cwd=folder, env=CLEAN_ENVIRONMENT, stdout=log, stderr=log
+            )
+            self.callback(self.enter_context(server).kill)
+        until(lambda: (text := Path(log.name).read_text()).count("Serving clients on") >= 3 or text, True)
+        self.run("auth enable --root-password -", "secret")
+        self._environment |= {"CONCORD_USER": "root", "CONCORD_PASSWORD": "secret"}
+        self.token = self.run("token create scenarios --role root --expires 1h").strip()
+
+    def run(self, command, stdin="", exit_code=0):
+        """Returns the output of a `concord` command, with its errors if it is expected to fail."""
+        done = subprocess.run(
+            [CLI, *command.split()], input=stdin, env=self._environment, capture_output=True, text=True, timeout=150
+        )
+        assert done.returncode == exit_code, f"concord {command}: {done.stdout}{done.stderr}"
+        return done.stdout + (done.stderr if exit_code else "")
+
+
+class Balancer(socketserver.ThreadingTCPServer):
+    """Gives each connection to the next member. While it is down, it closes all connections."""
+
+    daemon_threads = True
+
+    def __init__(self, ports):
+        super().__init__(("127.0.0.1", 0), None)
+        self.url = f"https://127.0.0.1:{self.server_address[1]}"
+        self.is_up = True
+        self._ports = itertools.cycle(ports)
+        threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
+
+    def finish_request(self, client, _):
+        with contextlib.suppress(ConnectionError), socket.create_connection(("127.0.0.1", next(self._ports))) as member:
+            while self.is_up:
+                for source in select.select([client, member], [], [], 0.05)[0]:
+                    if not (data := source.recv(65536)):
+                        return
+                    (member if source is client else client).sendall(data)
+
+    def server_close(self):
+        self.shutdown()
+        super().server_close()

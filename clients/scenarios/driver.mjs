@@ -1,0 +1,43 @@
+// Runs the commands of the scenarios with the Node client: one JSON line in, one out.
+import { createInterface } from "node:readline";
+import { Client, ConcordError } from "concord-client";
+import { z } from "zod";
+
+const Shop = z.looseObject({ size: z.int().positive() });
+const client = new Client({ host: "node" });
+const opened = {};
+const changes = [];
+
+async function onChange({ size, password }) {
+  if (size === 13) throw new Error(`cannot connect with ${password}`);
+  changes.push(size);
+}
+
+const commands = {
+  get: (scope, labels) => client.get(scope, { labels }),
+  async subscribe(scope) {
+    opened.shop = await client.subscribe(scope, { validate: Shop.parse, onChange, cacheFile: process.argv[2] });
+  },
+  size: () => opened.shop.value.size,
+  changes: () => changes,
+  async register(service, environment) {
+    opened[environment] = await client.register(service, "http://[::1]:81", { environment, ttlSeconds: 6 });
+  },
+  async discover(service, environment) {
+    opened.found = await client.discover(service, { environment });
+  },
+  instances: () => opened.found.instances.map(({ id, url }) => `${id} ${url}`).sort(),
+  close: (name) => opened[name].close(),
+};
+
+for await (const line of createInterface(process.stdin)) {
+  const [name, ...parameters] = JSON.parse(line);
+  try {
+    console.log(JSON.stringify((await commands[name](...parameters)) ?? null));
+  } catch (error) {
+    if (!(error instanceof ConcordError)) throw error;
+    console.error(error.message);
+    console.log(JSON.stringify({ error: error.code }));
+  }
+}
+await Promise.all(Object.values(opened).map((one) => one.close()));

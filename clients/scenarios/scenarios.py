@@ -1,0 +1,206 @@
+"""What both clients must do. Each scenario runs them side by side, installed from their packages.
+
+python3 clients/scenarios/scenarios.py [-k WORD]     after a build of the server and the command line
+"""
+
+import json
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import uuid
+from pathlib import Path
+
+from cluster import CLEAN_ENVIRONMENT, REPOSITORY, Balancer, Cluster, until
+
+DRIVERS = {"node": ["node", "driver.mjs"], "python": [sys.executable, "driver.py"]}
+
+
+class Clients:
+    """One process for each language."""
+
+    def __init__(self, folder, caches, environment):
+        options = {"cwd": folder, "env": environment, "stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+        self._processes = {name: subprocess.Popen([*run, caches[name]], **options) for name, run in DRIVERS.items()}
+
+    def ask(self, *command):
+        for process in self._processes.values():
+            print(json.dumps(command), file=process.stdin, flush=True)
+        return {name: json.loads(process.stdout.readline()) for name, process in self._processes.items()}
+
+    def do(self, *command, gives=None):
+        assert (answers := self.ask(*command)) == both(gives), f"{command}: {answers} is not {gives}"
+
+    def until(self, command, expected):
+        until(lambda: self.ask(command), both(expected))
+
+    def stop(self):
+        """Nothing may keep a process alive after it has closed everything."""
+        while self._processes:
+            with self._processes.popitem()[1] as process:
+                try:
+                    process.communicate(timeout=60)
+                finally:
+                    process.kill()
+            assert process.returncode == 0
+
+
+def both(value):
+    return dict.fromkeys(DRIVERS, value)
+
+
+class Scenarios(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        environment = {**CLEAN_ENVIRONMENT, "PYTHON": sys.executable}
+        subprocess.run([REPOSITORY / "clients/install", cls.folder], env=environment, check=True)
+        for _, driver in DRIVERS.values():
+            shutil.copy(Path(__file__).with_name(driver), cls.folder)
+        cls.cluster = cls.enterClassContext(Cluster())
+        cls.cluster.start(cls.folder)
+
+    def setUp(self):
+        self.app = f"shop-{uuid.uuid4().hex[:8]}"
+        self.scope = f"{self.app}/prod"
+        self.caches = {name: self.folder / self.app / f"{name}.json" for name in DRIVERS}
+        self.balancer = self.enterContext(Balancer(self.cluster.ports))
+
+    def start(self, **variables):
+        usual = {"ENDPOINTS": self.balancer.url, "CACERT": self.cluster.certificate, "TOKEN": self.cluster.token}
+        environment = CLEAN_ENVIRONMENT | {f"CONCORD_{name}": value for name, value in (usual | variables).items()}
+        clients = Clients(self.folder, self.caches, environment)
+        self.addCleanup(clients.stop)
+        return clients
+
+    def subscribe(self, **variables):
+        clients = self.start(**variables)
+        clients.do("subscribe", self.scope)
+        return clients
+
+    def put(self, settings, overlay=""):
+        command = f"config put {self.scope}{overlay} --file - --format json --force"
+        self.cluster.run(command + (" --secret-key password" if "password" in settings else ""), json.dumps(settings))
+
+    def publish(self, **settings):
+        self.put(settings)
+        self.cluster.run(f"config publish {self.scope} -m test")
+
+    def listed(self, field):
+        instances = json.loads(self.cluster.run(f"config instances {self.scope} -o json"))["instances"]
+        return [one[field] for one in sorted(instances, key=lambda one: one["host"])]
+
+    def cached(self):
+        return {name: json.loads(file.read_text())["settings"]["size"] for name, file in self.caches.items()}
+
+    def test_one_call_gets_typed_settings_with_a_token_and_a_trusted_certificate(self):
+        settings = {"on": False, "text": "false", "none": None, "db": {"ports": [1, 2.5], "name": 'é😀"\n'}, "list": []}
+        self.put({"on": True}, "@zone=a")
+        self.publish(**settings)
+        token = self.folder / "token"
+        token.write_text("wrong")
+        clients = self.start(TOKEN="", TOKEN_FILE=str(token))
+        clients.do("get", self.scope, {}, gives={"error": "unauthenticated"})
+
+        token.write_text(f"\ufeff{self.cluster.token}\r\n")
+
+        clients.do("get", self.scope, {}, gives=settings)
+        clients.do("get", self.scope, {"zone": "a"}, gives=settings | {"on": True})
+        clients.do("subscribe", "missing/prod", gives={"error": "unknown_application"})
+        self.start(TOKEN="", USER="root", PASSWORD="secret").do("get", self.scope, {}, gives=settings)
+        self.start(CACERT="").do("get", self.scope, {}, gives={"error": "unavailable"})
+
+    def test_releases_are_validated_and_reported_without_their_secrets(self):
+        self.publish(size=1)
+        clients = self.subscribe()
+        self.publish(size="2")
+        until(lambda: self.listed("state"), ["rejected"] * 2)
+        clients.do("size", gives=1)
+
+        self.publish(size=2)
+        until(lambda: self.listed("state"), ["applied"] * 2)
+
+        self.publish(size=13, password="correct-horse")
+        until(lambda: self.listed("reason"), ["cannot connect with (secret)"] * 2)
+        clients.do("size", gives=2)
+        clients.do("changes", gives=[2])
+
+    def test_a_rollout_reaches_its_canary_and_is_cached_only_when_it_completes(self):
+        self.publish(size=1)
+        clients = self.subscribe()
+        self.put({"size": 0})
+        output = self.cluster.run(f"rollout start {self.scope} -m bad --steps 50 --wait", exit_code=1)
+        self.assertIn("1 of 1 canary rejected", output)
+
+        self.put({"size": 2})
+        self.cluster.run(f"rollout start {self.scope} -m good --steps instance:node")
+        until(lambda: clients.ask("size"), {"node": 2, "python": 1})
+        self.cluster.run(f"rollout promote {self.scope}")
+        clients.until("size", 2)
+        until(lambda: self.listed("state"), ["applied"] * 2)
+        self.assertEqual(self.cached(), both(1))
+
+        self.cluster.run(f"rollout promote {self.scope}")
+        until(self.cached, both(2))
+        clients.do("changes", gives=[2])
+
+    def test_a_service_starts_from_its_private_file_and_fails_over(self):
+        self.publish(size=1, password="correct-horse")
+        self.subscribe().stop()
+        self.assertEqual([file.stat().st_mode & 0o777 for file in self.caches.values()], [0o600] * 2)
+        self.start(TOKEN="wrong").do("subscribe", self.scope, gives={"error": "unauthenticated"})
+        other = self.enterContext(Balancer(self.cluster.ports))
+        self.balancer.is_up = other.is_up = False
+        self.publish(size=2)
+
+        clients = self.start(ENDPOINTS=f"{self.balancer.url},{other.url}")
+        clients.do("subscribe", f"{self.app}/dev", gives={"error": "unavailable"})
+        clients.do("subscribe", self.scope)
+        clients.do("size", gives=1)
+
+        other.is_up = True
+        clients.until("size", 2)
+        self.balancer.is_up, other.is_up = True, False
+        self.publish(size=3)
+        clients.until("size", 3)
+
+    def test_a_start_with_an_invalid_release_needs_a_whole_file(self):
+        self.publish(size=1)
+        self.subscribe().stop()
+        self.publish(size=0)
+        clients = self.subscribe()
+        clients.do("size", gives=1)
+        clients.do("close", "shop")
+
+        whole = self.caches["node"].read_bytes()
+        for damaged in (whole[:-9], whole.replace(b"settings", b"other"), b"", b"null", b"[]", b"\xff\x00"):
+            for file in self.caches.values():
+                file.write_bytes(damaged)
+            clients.do("subscribe", self.scope, gives={"error": "rejected"})
+
+    def test_instances_find_each_other_and_come_back_after_an_outage(self):
+        found = ["node-81 http://[::1]:81", "python-81 http://[::1]:81"]
+        callers, services = self.start(ENDPOINTS=f"127.0.0.1:{self.cluster.ports[0]}"), self.start()
+        callers.do("discover", self.app, "prod")
+        callers.do("instances", gives=[])
+        services.do("register", "not a name", "prod", gives={"error": "invalid_name"})
+        self.balancer.is_up = False
+        services.do("register", self.app, "prod")
+        self.balancer.is_up = True
+        callers.until("instances", found)
+
+        self.balancer.is_up = False
+        for name in DRIVERS:
+            self.cluster.run(f"service deregister {self.app} {name}-81")
+        callers.until("instances", [])
+        self.balancer.is_up = True
+        callers.until("instances", found)
+
+        services.do("close", "prod")
+        services.do("discover", self.app, "prod")
+        services.do("instances", gives=[])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,87 @@
+#!/usr/bin/env bash
+# Starts a server and a fleet of .NET, Node, Python and nginx. All get one release, and each stops a rollout.
+# It needs npm, nginx, curl, and a Python with pip, setuptools and pydantic 2. It fails if something ends unexpectedly.
+#   PYTHON=…        that Python; the default is python3
+#   BUILD=release   use what is built already
+set -euo pipefail
+sample=$(cd "$(dirname "$0")" && pwd)
+repository=$sample/../..
+work=$(mktemp -d)
+PATH=$PATH:/usr/sbin
+
+# The settings of your own cluster must not reach the demonstration.
+unset "${!CONCORD_@}" ASPNETCORE_ENVIRONMENT DOTNET_ENVIRONMENT
+
+finish() {
+    for process in $(jobs -p | tac); do kill "$process" 2>/dev/null && wait "$process" || true; done
+    rm -rf "$work"
+}
+trap finish EXIT
+
+# await TEXT COMMAND…
+await() {
+    for _ in {1..400}; do
+        if [[ $("${@:2}" 2>&1) == *"$1"* ]]; then return; fi
+        sleep 0.2
+    done
+    echo "'${*:2}' did not show: $1" >&2
+    tail ./*.log >&2
+    return 1
+}
+
+# roll TITLE EXPECTED SETTING…
+roll() {
+    printf '\n== %s\n$ concord config put shop/prod %s\n' "$1" "${*:3}"
+    concord config put shop/prod "${@:3}" >/dev/null
+    echo '$ concord rollout start shop/prod --steps 100 --bake 1s --wait'
+    concord rollout start shop/prod -m "$1" --steps 100 --bake 1s --wait 2>&1 | tee rollout || true
+    grep -qF "$2" rollout || { echo "Expected: $2" >&2; return 1; }
+}
+
+for project in src/Concord.Server src/Concord.Cli samples/Canary; do
+    if [ -z "${BUILD:-}" ]; then
+        echo "Building $project …"
+        dotnet build "$repository/$project" -c Release -v quiet --nologo >"$work/build" || { cat "$work/build"; exit 1; }
+    fi
+    PATH=$repository/artifacts/bin/${project#*/}/${BUILD:-release}:$PATH
+done
+
+echo "Installing the clients, and starting a server and four services …"
+"$repository/clients/install" "$work"
+cp "$sample"/{web.mjs,worker.py,nginx.template} "$work"
+cd "$work"
+concord-server --data-dir data --listen-client-urls http://127.0.0.1:0 >server.log 2>&1 &
+await 'Serving clients on' cat server.log
+CONCORD_ENDPOINTS=$(grep 'Serving clients on' server.log | grep -o 'http://127.0.0.1:[0-9]*' | sed -n 1p)
+export CONCORD_ENDPOINTS
+page=$CONCORD_ENDPOINTS/console/apps/shop/prod/instances
+concord config put shop/prod Pool:Size=10 theme=light batch=50 upload=1m >/dev/null
+concord config publish shop/prod -m 'First settings' >/dev/null
+
+Canary --name dotnet --urls http://127.0.0.1:0 --Concord:Cache:Directory "$work/dotnet" >dotnet.log 2>&1 &
+node web.mjs >node.log 2>&1 &
+"${PYTHON:-python3}" worker.py >python.log 2>&1 &
+render=(concord render shop/prod --template nginx.template --to nginx.conf --cache-dir render)
+"${render[@]}" --once >render.log 2>&1
+nginx -p . -e stderr -c nginx.conf -g 'daemon off;' >nginx.log 2>&1 &
+await 'up to 1m' curl -s --unix-socket nginx.sock localhost
+# shellcheck disable=SC2016 # the check expands it
+"${render[@]}" --check 'nginx -p . -e stderr -t -c "$CONCORD_FILE"' --reload "kill -HUP $!" >render.log 2>&1 &
+await 'all 4 instances up to date' curl -s "$page"
+echo "Watch it live at $page"
+
+roll 'One release reaches all four' 'is completed' Pool:Size=20 theme=dark batch=100 upload=8m
+await 'is dark' cat node.log
+await 'of 100' cat python.log
+await 'up to 8m' curl -s --unix-socket nginx.sock localhost
+
+roll '.NET rejects a release' 'must be from 1 to 500' Pool:Size=0
+roll 'Node rejects a release' 'theme: Invalid option' theme=pink
+roll 'Python rejects a release' 'validation error' batch=0
+roll 'nginx rejects a release' 'client_max_body_size' upload=huge
+
+printf '\n== All four have the good release\n'
+await 'all 4 instances up to date' curl -s "$page"
+concord config get shop/prod
+concord config instances shop/prod
+if [ -t 0 ]; then read -rp "The fleet is at $page. Press Enter to stop everything. "; fi
