@@ -49,7 +49,7 @@ internal static class RolloutWait
             _ when rollout.Steps[rollout.Passed].Started is null => null,
             { Instances: { Delivered: > 0 } counts } =>
                 $"{counts.Applied} applied, {counts.Delivered} delivered, gates pass, "
-                + $"baked {RolloutReport.Baked(rollout)}",
+                    + $"baked {RolloutReport.Baked(rollout)}",
             _ => $"{rollout.Instances.Applied} applied, gates pass, baked {RolloutReport.Baked(rollout)}",
         };
 }

@@ -70,7 +70,10 @@ internal static class RolloutsMapping
         new(name, TimeOf(step.StartedUnixMs), step.Canaries, step.Fleet);
 
     private static RolloutInstances ToRecord(V1.RolloutStatus.Types.Instances counts) =>
-        new(counts.Applied, counts.Pending, counts.Rejected, counts.Disconnected, counts.Stable) { Delivered = counts.Delivered };
+        new(counts.Applied, counts.Pending, counts.Rejected, counts.Disconnected, counts.Stable)
+        {
+            Delivered = counts.Delivered,
+        };
 
     private static GateProgress ToRecord(V1.RolloutStatus.Types.Gate gate) =>
         new(

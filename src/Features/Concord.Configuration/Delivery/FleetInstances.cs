@@ -91,7 +91,8 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             var wanted =
                 application is null || environment is null ? environment : state.Spelled(application, environment);
             var visible = others
-                .Instances.Concat(hub.Reads.All()).Where(one =>
+                .Instances.Concat(hub.Reads.All())
+                .Where(one =>
                     IsOf(one.Status.View, application, wanted)
                     && state.Rights.MayReadSome(one.Status.View.Application, one.Status.View.Environment)
                 )
@@ -127,7 +128,12 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     {
         var silent = (await OthersAsync()).Silent;
         var views = new Lazy<ILookup<string, (ViewKey View, Labels Labels)>>(() =>
-            Merge(hub.Find(null, null).Select(static one => ConnectedInstance.Of(one, "", null)).Concat(hub.Reads.All()).Concat(_last!.Instances))
+            Merge(
+                    hub.Find(null, null)
+                        .Select(static one => ConnectedInstance.Of(one, "", null))
+                        .Concat(hub.Reads.All())
+                        .Concat(_last!.Instances)
+                )
                 .Select(static one => (one.Status.View, one.Labels))
                 .ToLookup(static one => one.View.Application)
         );

@@ -24,7 +24,8 @@ internal sealed class PollConnection : WatchConnection
     }
 
     /// <summary>Null if the hub has closed the connection. A poll that lingers must not keep an old view.</summary>
-    public WatchEvent.Full? TakeAnswer() => Interlocked.Exchange(ref _newest, null) is { } last && _hasEnded ? last : null;
+    public WatchEvent.Full? TakeAnswer() =>
+        Interlocked.Exchange(ref _newest, null) is { } last && _hasEnded ? last : null;
 
     protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {

@@ -58,7 +58,12 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
                         "instance",
                         "Report as the user of the stream, with its instance and names. A poll carries its report."
                     )
-                    : new ConfigError(ConfigErrorCode.NoLeader, $"{missing} at the members that answer.", "", "Try again.")
+                    : new ConfigError(
+                        ConfigErrorCode.NoLeader,
+                        $"{missing} at the members that answer.",
+                        "",
+                        "Try again."
+                    )
             );
         }
     }
@@ -90,7 +95,8 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
     private static bool TakesReports(ViewSubscription one) =>
         one is { Query.Instance: not null, Connection: not (PollConnection or { CarriesReports: true }) };
 
-    private static string NameOf(ViewKey view) => $"{view.Application}/{view.Environment}/{string.Join('+', view.Names)}";
+    private static string NameOf(ViewKey view) =>
+        $"{view.Application}/{view.Environment}/{string.Join('+', view.Names)}";
 
     private async Task SendAllAsync(Func<bool> othersUnderstand)
     {

@@ -218,7 +218,11 @@ internal sealed class ViewGroups(
         }
 
         var (before, after) = (from.Published.View, to.Published.View);
-        changed(part.FindAll(one => before.IsStaged != after.IsStaged || one.Query.VersionOf(before) != one.Query.VersionOf(after)));
+        changed(
+            part.FindAll(one =>
+                before.IsStaged != after.IsStaged || one.Query.VersionOf(before) != one.Query.VersionOf(after)
+            )
+        );
         _ = RefreshIfOutdatedAsync(to);
     }
 

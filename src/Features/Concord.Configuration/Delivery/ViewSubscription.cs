@@ -120,8 +120,14 @@ public sealed class ViewSubscription(
         // Clients of text protocols know only the short version.
         ApplyReport AsSent(ApplyReport one) =>
             one.Version == ResolvedView.TextOf(sent)
-                ? one with { Version = sent }
-                : one with { Reason = one.Reason.Length == 0 ? "" : SentSecrets.HiddenReason };
+                ? one with
+                {
+                    Version = sent,
+                }
+                : one with
+                {
+                    Reason = one.Reason.Length == 0 ? "" : SentSecrets.HiddenReason,
+                };
     }
 
     /// <summary>The event to send now, or null. Called by the one writer of the connection.</summary>

@@ -64,7 +64,9 @@ public sealed class ViewRenderer
     /// <summary>Hashes the version and the shape. Texts are left out, because they may be secrets.</summary>
     internal static string TypedVersion(ResolvedView view)
     {
-        var shapes = view.Settings.Select(static one => KindOf(one) == ScalarKind.Text ? new(one.Key, "", one.Raw with { Kind = ScalarKind.Text }) : one);
+        var shapes = view.Settings.Select(static one =>
+            KindOf(one) == ScalarKind.Text ? new(one.Key, "", one.Raw with { Kind = ScalarKind.Text }) : one
+        );
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer))
         {

@@ -58,7 +58,8 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
     {
         var operations = await OperationsAsync();
         var required =
-            from id in (string[])["GetEffective", "WatchEffective", "PollEffective", "ReportEffective", "ListServiceInstances"]
+            from id in (string[])
+                ["GetEffective", "WatchEffective", "PollEffective", "ReportEffective", "ListServiceInstances"]
             from parameter in ParametersOf(operations[id])
             where parameter.GetProperty("in").GetString() == "query" && parameter.TryGetProperty("required", out _)
             select $"{id} {parameter.GetProperty("name")}";

@@ -22,7 +22,9 @@ internal sealed class SseConnection(PipeWriter output, RequestMemory? call, Canc
             _ => _version,
         };
         return WriteAsync(
-            next is WatchEvent.Heartbeat heartbeat ? WatchEventText.Heartbeat(heartbeat, _version) : IsTyped ? next.Typed : next.ServerSent,
+            next is WatchEvent.Heartbeat heartbeat ? WatchEventText.Heartbeat(heartbeat, _version)
+                : IsTyped ? next.Typed
+                : next.ServerSent,
             isLast: next is WatchEvent.Refusal
         );
     }

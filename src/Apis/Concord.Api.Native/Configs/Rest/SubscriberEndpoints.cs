@@ -55,7 +55,12 @@ internal static class SubscriberEndpoints
     public static ConfigException Invalid(string message, string field, string remedy) =>
         new(new ConfigError(ConfigErrorCode.InvalidRequest, message, field, remedy));
 
-    private static async Task WatchAsync([AsParameters] SubscriberRequest request, ConfigHub hub, ConfigAccess access, LeaderMonitor leader)
+    private static async Task WatchAsync(
+        [AsParameters] SubscriberRequest request,
+        ConfigHub hub,
+        ConfigAccess access,
+        LeaderMonitor leader
+    )
     {
         var (http, query, known, leaderLost) = (request.Http, request.Query(), request.Known(), leader.Lost);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, leaderLost);
@@ -63,7 +68,10 @@ internal static class SubscriberEndpoints
             http.Response.BodyWriter,
             http.Features.Get<RequestMemory>(),
             http.RequestAborted
-        ) { IsTyped = query.IsTyped };
+        )
+        {
+            IsTyped = query.IsTyped,
+        };
         http.Response.ContentType = "text/event-stream";
         http.Response.Headers.CacheControl = "no-store";
         http.Response.Headers["X-Accel-Buffering"] = "no";
@@ -105,15 +113,25 @@ internal static class SubscriberEndpoints
     )
     {
         var view = ConfigRequests.View(app, env, name, null, null);
-        var report = await ReadReportAsync(http, time) ?? throw Invalid("The report is empty.", "body", "Send 'applied', 'rejected' or both.");
+        var report = await ReadReportAsync(http, time)
+            ?? throw Invalid("The report is empty.", "body", "Send 'applied', 'rejected' or both.");
         await relay.ReportAsync(access.Store(http), view, InstanceIdentity.From(instance, "", 0, "").Id, report);
         return TypedResults.NoContent();
     }
 
-    private static async Task PollAsync([AsParameters] SubscriberRequest request, string? wait, ConfigAccess access, LeaderMonitor leader, TimeProvider time)
+    private static async Task PollAsync(
+        [AsParameters] SubscriberRequest request,
+        string? wait,
+        ConfigAccess access,
+        LeaderMonitor leader,
+        TimeProvider time
+    )
     {
         var (http, query, leaderLost) = (request.Http, request.Query(), leader.Lost);
-        var poll = new Poll(request.Known(), RegistryRest.Wait(wait ?? DefaultWait)) { Report = await ReadReportAsync(http, time) };
+        var poll = new Poll(request.Known(), RegistryRest.Wait(wait ?? DefaultWait))
+        {
+            Report = await ReadReportAsync(http, time),
+        };
         if (poll.Report is not null && query.Instance is null)
         {
             throw Invalid("A report needs the name of its instance.", "instance", "Add ?instance=NAME.");
@@ -121,7 +139,10 @@ internal static class SubscriberEndpoints
 
         // Services must be able to start during an outage, so only a poll that waits is ended.
         var waits = poll.Wait > TimeSpan.Zero && poll.Known.Version.Length > 0;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, waits ? leaderLost : default);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            http.RequestAborted,
+            waits ? leaderLost : default
+        );
         try
         {
             await AnswerAsync(http, query, poll, await access.Reader(http).PollEventAsync(query, poll, ending.Token));
@@ -129,7 +150,12 @@ internal static class SubscriberEndpoints
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
         {
             throw new ConfigException(
-                new ConfigError(ConfigErrorCode.NoLeader, "This member has no leader, so it may miss releases.", "", "Keep your settings, and poll another member.")
+                new ConfigError(
+                    ConfigErrorCode.NoLeader,
+                    "This member has no leader, so it may miss releases.",
+                    "",
+                    "Keep your settings, and poll another member."
+                )
             );
         }
     }
@@ -142,7 +168,13 @@ internal static class SubscriberEndpoints
         http.Response.Headers.CacheControl = "no-store";
         if (id.Version == poll.Known.Version)
         {
-            var unchanged = new PollBody($"{id}", ResolvedView.TextOf(id.Version), view.Release, view.Revision, view.IsStaged ? true : null);
+            var unchanged = new PollBody(
+                $"{id}",
+                ResolvedView.TextOf(id.Version),
+                view.Release,
+                view.Revision,
+                view.IsStaged ? true : null
+            );
             return http.Response.WriteAsJsonAsync(unchanged, RestJson.Default.PollBody, null, http.RequestAborted);
         }
 
@@ -157,5 +189,7 @@ internal static class SubscriberEndpoints
     }
 
     private static async Task<InstanceReport?> ReadReportAsync(HttpContext http, TimeProvider time) =>
-        (await RestRequests.JsonAsync(http.Request, RestJson.Default.ReportBody, http.RequestAborted, new())).ToModel(time);
+        (await RestRequests.JsonAsync(http.Request, RestJson.Default.ReportBody, http.RequestAborted, new())).ToModel(
+            time
+        );
 }

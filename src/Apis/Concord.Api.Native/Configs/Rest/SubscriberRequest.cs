@@ -48,7 +48,11 @@ internal sealed class SubscriberRequest
             {
                 null or "" or "text" => false,
                 "typed" => true,
-                _ => throw SubscriberEndpoints.Invalid($"'{ConfigNames.Shorten(Values)}' is not a kind of values.", "values", "Write text or typed."),
+                _ => throw SubscriberEndpoints.Invalid(
+                    $"'{ConfigNames.Shorten(Values)}' is not a kind of values.",
+                    "values",
+                    "Write text or typed."
+                ),
             },
         };
 
@@ -68,7 +72,9 @@ internal sealed class SubscriberRequest
         return ResumePoint.TryParse(From, out var point)
             ? point
             : throw SubscriberEndpoints.Invalid(
-                long.TryParse(From, out _) ? $"{From} is not a revision." : $"'{ConfigNames.Shorten(From)}' is not a value for 'from'.",
+                long.TryParse(From, out _)
+                    ? $"{From} is not a revision."
+                    : $"'{ConfigNames.Shorten(From)}' is not a value for 'from'.",
                 "from",
                 "Give the id of the last event, or leave it out."
             );
@@ -78,7 +84,16 @@ internal sealed class SubscriberRequest
         Instance switch
         {
             null or "" => null,
-            { Length: > ConfigLimits.AuthorCharacters } => throw SubscriberEndpoints.Invalid("The name of the instance is too long.", "instance", $"Use at most {ConfigLimits.AuthorCharacters} characters."),
-            _ => InstanceIdentity.From(Instance, Host is { Length: > 0 } ? Host : Instance, Pid ?? 0, Http.Request.Headers.UserAgent.FirstOrDefault() ?? "http"),
+            { Length: > ConfigLimits.AuthorCharacters } => throw SubscriberEndpoints.Invalid(
+                "The name of the instance is too long.",
+                "instance",
+                $"Use at most {ConfigLimits.AuthorCharacters} characters."
+            ),
+            _ => InstanceIdentity.From(
+                Instance,
+                Host is { Length: > 0 } ? Host : Instance,
+                Pid ?? 0,
+                Http.Request.Headers.UserAgent.FirstOrDefault() ?? "http"
+            ),
         };
 }

@@ -189,7 +189,9 @@ internal sealed class GrpcWatchConnection(
         );
 
     private static InstanceIdentity? Identity(Instance? instance) =>
-        instance is null ? null : InstanceIdentity.From(instance.Id, instance.Host, instance.ProcessId, instance.Client);
+        instance is null
+            ? null
+            : InstanceIdentity.From(instance.Id, instance.Host, instance.ProcessId, instance.Client);
 
     private static string Cut(string text, int charactersMax) =>
         text.Length <= charactersMax ? text : text[..charactersMax];
