@@ -101,7 +101,7 @@ class Scenarios(unittest.TestCase):
         token = self.folder / "token"
         token.write_text("wrong")
         clients = self.start(TOKEN="", TOKEN_FILE=str(token))
-        clients.do("get", self.scope, {}, gives={"error": "unauthenticated"})
+        clients.do("get", self.scope, {}, gives={"error": "invalid_token"})
 
         token.write_text(f"\ufeff{self.cluster.token}\r\n")
 
@@ -149,7 +149,7 @@ class Scenarios(unittest.TestCase):
         self.publish(size=1, password="correct-horse")
         self.subscribe().stop()
         self.assertEqual([file.stat().st_mode & 0o777 for file in self.caches.values()], [0o600] * 2)
-        self.start(TOKEN="wrong").do("subscribe", self.scope, gives={"error": "unauthenticated"})
+        self.start(TOKEN="wrong").do("subscribe", self.scope, gives={"error": "invalid_token"})
         other = self.enterContext(Balancer(self.cluster.ports))
         self.balancer.is_up = other.is_up = False
         self.publish(size=2)

@@ -63,7 +63,7 @@ node web.mjs >node.log 2>&1 &
 "${PYTHON:-python3}" worker.py >python.log 2>&1 &
 render=(concord render shop/prod --template nginx.template --to nginx.conf --cache-dir render)
 "${render[@]}" --once >render.log 2>&1
-nginx -p . -e stderr -c nginx.conf -g 'daemon off;' >nginx.log 2>&1 &
+nginx -p . -e stderr -c "$work/nginx.conf" -g 'daemon off;' >nginx.log 2>&1 &
 await 'up to 1m' curl -s --unix-socket nginx.sock localhost
 # shellcheck disable=SC2016 # the check expands it
 "${render[@]}" --check 'nginx -p . -e stderr -t -c "$CONCORD_FILE"' --reload "kill -HUP $!" >render.log 2>&1 &

@@ -35,7 +35,7 @@ export abstract class Worker {
   protected abstract step(): Promise<void>;
 
   protected warn(message: string): void {
-    this.context.logger.warn(`Concord: ${this.name}: ${message}`);
+    this.context.logger.warn(`Concord (${this.name}): ${message}`);
   }
 
   protected sleep(ms: number): Promise<void> {
