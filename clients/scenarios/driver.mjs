@@ -4,7 +4,7 @@ import { Client, ConcordError } from "concord-client";
 import { z } from "zod";
 
 const Shop = z.looseObject({ size: z.int().positive() });
-const client = new Client({ host: "node" });
+const client = new Client({ host: "node", timeoutMs: 60_000 });
 const opened = {};
 const changes = [];
 

@@ -37,7 +37,7 @@ def run(command):
             opened.pop(name).close()
 
 
-client = concord.Client(host="python")
+client = concord.Client(host="python", timeout=60)
 opened, changes = {}, []
 for line in sys.stdin:
     try:

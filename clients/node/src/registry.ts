@@ -130,11 +130,12 @@ export class Registration extends Worker {
 
   protected async step(): Promise<void> {
     await this.sleep(this.#pauseMs);
+    // After a frozen member, there must be time left for another one.
+    const call = { query: { generation: this.#generation }, timeoutMs: this.#pauseMs };
     this.#pauseMs = 0;
     if (!this.#generation) return this.#register();
     try {
-      const query = { generation: this.#generation };
-      const lease = await this.context.transport.request<Lease>("POST", [...this.#path, "renew"], { query });
+      const lease = await this.context.transport.request<Lease>("POST", [...this.#path, "renew"], call);
       this.#pauseMs = (lease.ttlSeconds * 1000) / 3;
     } catch (error) {
       // A superseded instance does not take its id back while the newer process has it.

@@ -15,7 +15,7 @@ export interface TransportOptions {
   token?: string | (() => string | Promise<string>);
   /** Default: the files in CONCORD_CACERT, CONCORD_CERT and CONCORD_KEY. */
   tls?: SecureContextOptions;
-  /** The time until the next endpoint is tried. Default: 5000. */
+  /** The time until the next endpoint is tried. Default: 10000; a member without a quorum needs 7 s for a read. */
   timeoutMs?: number;
 }
 
@@ -26,6 +26,7 @@ interface Call {
   body?: object;
   /** How many seconds the server may hold the request. */
   wait?: number;
+  timeoutMs?: number;
   signal?: AbortSignal;
 }
 
@@ -37,7 +38,7 @@ export class Transport {
   readonly #timeoutMs: number;
   #preferred: number;
 
-  constructor({ endpoints, token, tls = tlsFromEnvironment(), timeoutMs = 5000 }: TransportOptions) {
+  constructor({ endpoints, token, tls = tlsFromEnvironment(), timeoutMs = 10_000 }: TransportOptions) {
     const given = endpoints?.length ? endpoints : env.CONCORD_ENDPOINTS || "localhost:2379";
     const texts = typeof given === "string" ? given.split(",") : given;
     this.#endpoints = texts.map((text) => parseEndpoint(text.trim(), tls ? "https" : "http"));
@@ -47,30 +48,33 @@ export class Transport {
     this.#preferred = randomInt(texts.length); // Spreads a fleet over the members.
   }
 
-  /** Tries each endpoint once. */
+  /** Tries each endpoint. A single one gets two tries, because it may be a load balancer. */
   async request<T>(method: string, path: readonly string[], call: Call): Promise<T> {
     const target = `/v1/${path.map(encodeURIComponent).join("/")}?${encode({ ...call.query, wait: call.wait })}`;
     const headers = { "User-Agent": "concord-node", "Content-Type": "application/json", ...(await this.#signIn()) };
-    const failures: string[] = [];
-    for (const endpoint of [...this.#endpoints.slice(this.#preferred), ...this.#endpoints.slice(0, this.#preferred)]) {
+    const failures = new Set<string>();
+    const order = [...this.#endpoints.slice(this.#preferred), ...this.#endpoints.slice(0, this.#preferred)];
+    for (const endpoint of order.length > 1 ? order : [...order, ...order]) {
       try {
         const answer = await read(await this.#send(endpoint + target, { method, headers }, call));
         this.#preferred = this.#endpoints.indexOf(endpoint);
         return answer as T;
       } catch (error) {
         if (error instanceof ConcordError || call.signal?.aborted) throw error;
-        failures.push(`${endpoint}: ${describe(error)}`);
+        failures.add(`${endpoint}: ${describe(error)}`);
       }
     }
-    throw new UnavailableError(`No Concord server answers. ${failures.join("; ")}`);
+    throw new UnavailableError(`No Concord server answers. ${[...failures].join("; ")}`);
   }
 
-  #send(url: string, head: http.RequestOptions, { body, wait = 0, signal }: Call): Promise<http.IncomingMessage> {
+  #send(url: string, head: http.RequestOptions, call: Call): Promise<http.IncomingMessage> {
+    const { body, wait = 0, signal } = call;
+    const timeout = call.timeoutMs || this.#timeoutMs;
     return new Promise((resolve, reject) => {
-      const options = { ...this.#tls, ...head, signal, agent: false, timeout: this.#timeoutMs };
+      const options = { ...this.#tls, ...head, signal, agent: false, timeout };
       const request = (url.startsWith("https:") ? https : http).request(url, options, resolve);
       // This one applies once the connection is made.
-      request.setTimeout(this.#timeoutMs + wait * 1000, () => request.destroy(new Error("timed out")));
+      request.setTimeout(timeout + wait * 1000, () => request.destroy(new Error("timed out")));
       request.on("error", reject).end(body && JSON.stringify(body));
     });
   }

@@ -29,7 +29,11 @@ internal sealed class RolloutCluster(TestCluster servers, Uri[] urls) : IAsyncDi
         );
         await cluster.RunAsync(0, "", "config put shop/prod mode=old");
         await cluster.RunAsync(0, "", "config publish shop/prod -m first");
-        await cluster.Fleet.AddAsync(instances);
+        if (instances > 0)
+        {
+            await cluster.Fleet.AddAsync(instances);
+        }
+
         return cluster;
     }
 

@@ -87,7 +87,9 @@ class Registration(Worker):
             self._register()
             return
         try:
-            answer = self._transport.request("POST", [*self._path, "renew"], {"generation": self._generation})
+            # After a frozen member, there must be time left for another one.
+            query = {"generation": self._generation}
+            answer = self._transport.request("POST", [*self._path, "renew"], query, timeout=pause)
             self._pause = answer["ttlSeconds"] / 3
         except ConcordError as error:
             # A superseded instance does not take its id back while the newer process has it.

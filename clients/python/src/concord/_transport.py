@@ -63,38 +63,41 @@ class Transport:
         body: object = None,
         *,
         wait: int | None = None,
+        timeout: float | None = None,
         cancellation: Cancellation | None = None,
     ) -> Any:
-        """Tries each endpoint once. `wait` is how many seconds the server may hold the request."""
+        """Tries each endpoint. `wait` is how many seconds the server may hold the request."""
         parameters = {name: value for name, value in {**(query or {}), "wait": wait}.items() if value is not None}
         target = f"/v1/{'/'.join(quote(part, safe='') for part in path)}?{urlencode(parameters, doseq=True)}"
         headers = {"User-Agent": "concord-python", "Content-Type": "application/json", **self._authorization()}
         content = None if body is None else json.dumps(body).encode()
         cancellation = cancellation or Cancellation()
-        failures = []
+        timeout = timeout or self._timeout
+        failures = {}
         first = self._preferred
-        for offset in range(len(self._endpoints)):
+        # A single endpoint may be a load balancer, which has other members.
+        for offset in range(max(len(self._endpoints), 2)):
             index = (first + offset) % len(self._endpoints)
             endpoint = self._endpoints[index]
             try:
-                with contextlib.closing(self._connect(endpoint)) as link, cancellation.interrupting(link.sock):
-                    link.sock.settimeout(self._timeout + (wait or 0))
+                with contextlib.closing(self._connect(endpoint, timeout)) as link, cancellation.interrupting(link.sock):
+                    link.sock.settimeout(timeout + (wait or 0))
                     link.request(method, endpoint.path.rstrip("/") + target, content, headers)
                     answer = _read(link.getresponse())
             except (OSError, http.client.HTTPException, UnavailableError) as error:
-                failures.append(f"{endpoint.geturl()}: {error}")
+                failures[index] = f"{endpoint.geturl()}: {error}"
                 if cancellation.is_set():
                     break
             else:
                 self._preferred = index
                 return answer
-        raise UnavailableError(f"No Concord server answers. {'; '.join(failures)}", "unavailable")
+        raise UnavailableError(f"No Concord server answers. {'; '.join(failures.values())}", "unavailable")
 
-    def _connect(self, endpoint: SplitResult) -> http.client.HTTPConnection:
+    def _connect(self, endpoint: SplitResult, timeout: float) -> http.client.HTTPConnection:
         link = (
-            http.client.HTTPSConnection(endpoint.netloc, timeout=self._timeout, context=self._tls)
+            http.client.HTTPSConnection(endpoint.netloc, timeout=timeout, context=self._tls)
             if endpoint.scheme == "https"
-            else http.client.HTTPConnection(endpoint.netloc, timeout=self._timeout)
+            else http.client.HTTPConnection(endpoint.netloc, timeout=timeout)
         )
         link.connect()
         return link
