@@ -116,6 +116,7 @@ class Scenarios(unittest.TestCase):
         clients = self.subscribe()
         self.publish(size="2")
         until(lambda: self.listed("state"), ["rejected"] * 2)
+        self.assertEqual([reason[:6] for reason in self.listed("reason")], ["size: "] * 2)
         clients.do("size", gives=1)
 
         self.publish(size=2)

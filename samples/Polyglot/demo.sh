@@ -58,6 +58,8 @@ page=$CONCORD_ENDPOINTS/console/apps/shop/prod/instances
 concord config put shop/prod Pool:Size=10 theme=light batch=50 upload=1m >/dev/null
 concord config publish shop/prod -m 'First settings' >/dev/null
 
+await shop curl -s "$CONCORD_ENDPOINTS/v1/apps"
+
 Canary --name dotnet --urls http://127.0.0.1:0 --Concord:Cache:Directory "$work/dotnet" >dotnet.log 2>&1 &
 node web.mjs >node.log 2>&1 &
 "${PYTHON:-python3}" worker.py >python.log 2>&1 &
@@ -77,7 +79,7 @@ await 'up to 8m' curl -s --unix-socket nginx.sock localhost
 
 roll '.NET rejects a release' 'must be from 1 to 500' Pool:Size=0
 roll 'Node rejects a release' 'theme: Invalid option' theme=pink
-roll 'Python rejects a release' 'validation error' batch=0
+roll 'Python rejects a release' 'batch: Input should be' batch=0
 roll 'nginx rejects a release' 'client_max_body_size' upload=huge
 
 printf '\n== All four have the good release\n'

@@ -57,9 +57,10 @@ export class Subscription<T> extends Worker {
   constructor(context: Context, scope: string, options: SubscribeOptions<T>) {
     super(context, scope);
     const view = viewOf(scope, options);
+    const instance = `${context.host}-${process.pid}-${randomUUID().slice(0, 8)}`;
     this.#options = options;
     this.#path = [...view.path, "poll"];
-    this.#query = { ...view.query, values: "typed", instance: randomUUID(), host: context.host, pid: process.pid };
+    this.#query = { ...view.query, values: "typed", instance, host: context.host, pid: process.pid };
     if (options.cacheFile) this.#cache = new CacheFile(resolve(options.cacheFile), view.key, (text) => this.warn(text));
   }
 

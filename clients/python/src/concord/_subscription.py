@@ -49,7 +49,8 @@ class Subscription(Worker, Generic[T]):
         super().__init__(view.scope)
         self._transport, self._validate, self._cache = transport, validate, cache
         self._path = [*view.path, "poll"]
-        self._query = {**view.query, "values": "typed", "instance": uuid.uuid4().hex, "host": host, "pid": os.getpid()}
+        instance = f"{host}-{os.getpid()}-{uuid.uuid4().hex[:8]}"
+        self._query = {**view.query, "values": "typed", "instance": instance, "host": host, "pid": os.getpid()}
         self._start()
         self._on_change = on_change
         self._thread.start()
@@ -106,7 +107,7 @@ class Subscription(Worker, Generic[T]):
             try:
                 self._apply(Snapshot.of(answer))
             except RejectedError as error:
-                reason = (str(error.__cause__) or repr(error.__cause__))[:_REASON_MAX]
+                reason = _describe(error.__cause__)[:_REASON_MAX]
                 self._rejected = {"version": answer["version"], "release": answer["release"], "reason": reason}
                 raise
         self._rejected = None
@@ -123,3 +124,10 @@ class Subscription(Worker, Generic[T]):
             # The message is logged, and the cause may quote a secret.
             raise RejectedError(f"Release {snapshot.release} of {self._name} was rejected.", "rejected") from error
         self._value, self._applied = value, snapshot
+
+
+def _describe(error: Any) -> str:
+    """One line for people. The text of a pydantic error has several, and quotes the settings."""
+    if type(error).__module__.startswith("pydantic") and hasattr(error, "errors"):
+        return "; ".join(f"{':'.join(map(str, one['loc'])) or 'settings'}: {one['msg']}" for one in error.errors())
+    return str(error) or repr(error)
