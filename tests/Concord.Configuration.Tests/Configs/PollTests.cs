@@ -12,7 +12,8 @@ public sealed class PollTests : IAsyncLifetime
 
     private readonly ConfigCentre _centre = new();
 
-    private IEnumerable<InstanceStatus> Listed => _centre.Hub.Find(null, null).Select(static one => InstanceStatus.Of(one));
+    private IEnumerable<InstanceStatus> Listed =>
+        _centre.Hub.Find(null, null).Select(static one => InstanceStatus.Of(one));
 
     public async ValueTask InitializeAsync()
     {

@@ -33,7 +33,11 @@ public sealed class HttpSubscriberTests : IAsyncLifetime
         await UntilListedAsync("127.0.0.1 delivered 1, web pending 2");
 
         var rejection = $$"""{"rejected":{ {{Name(staged)}}, "reason":"no such mode{{new string('é', 3000)}}" } }""";
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => PostAsync(2, "report?instance=web", rejection, HttpStatusCode.NoContent)));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 20)
+                .Select(_ => PostAsync(2, "report?instance=web", rejection, HttpStatusCode.NoContent))
+        );
 
         await _cluster.RunAsync(1, "no such mode", "rollout status 2 --wait");
         Assert.Equal("old", (string?)(await NextAsync(named))["settings"]!["mode"]);
@@ -86,15 +90,22 @@ public sealed class HttpSubscriberTests : IAsyncLifetime
         return JsonNode.Parse(events.Current.Data)!;
     }
 
-    private Uri At(int member, string path) => new(new(_cluster.Servers.ClientUrl(member)), $"/v1/apps/shop/prod/{path}");
+    private Uri At(int member, string path) =>
+        new(new(_cluster.Servers.ClientUrl(member)), $"/v1/apps/shop/prod/{path}");
 
     private async Task<IAsyncEnumerator<SseItem<string>>> WatchAsync(int member, string query) =>
-        SseParser.Create(await _http.GetStreamAsync(At(member, $"effective/watch?{query}")))
+        SseParser
+            .Create(await _http.GetStreamAsync(At(member, $"effective/watch?{query}")))
             .EnumerateAsync()
             .Where(static one => one.EventType != "heartbeat")
             .GetAsyncEnumerator();
 
-    private async Task<JsonNode> PostAsync(int member, string target, string body = "", HttpStatusCode status = HttpStatusCode.OK)
+    private async Task<JsonNode> PostAsync(
+        int member,
+        string target,
+        string body = "",
+        HttpStatusCode status = HttpStatusCode.OK
+    )
     {
         using var content = new StringContent(body, null, "application/json");
         using var response = await _http.PostAsync(At(member, $"effective/{target}"), content);

@@ -32,7 +32,10 @@ public sealed class RolloutRightsTests
         async Task<HttpResponseMessage> SendAsync(string user, HttpMethod method, string route)
         {
             const string Report = """{"rejected":{"version":"a","release":1}}""";
-            using var request = new HttpRequestMessage(method, $"{server.Url}/v1/apps/shop/prod/effective/{route}?instance=a");
+            using var request = new HttpRequestMessage(
+                method,
+                $"{server.Url}/v1/apps/shop/prod/effective/{route}?instance=a"
+            );
             request.Headers.Authorization = new("Bearer", await server.TokenAsync(user, user));
             request.Content = method == HttpMethod.Post ? new StringContent(Report, null, "application/json") : null;
             return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
