@@ -14,7 +14,7 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         Assert.SkipWhen(Folder.Length == 0, "Pictures are made when CONCORD_PICTURES names the folder for them.");
         using var http = new HttpClient { BaseAddress = new(console.Address) };
         await Company.MoveInAsync(http);
-        var page = await console.Chromium.OpenAsync(console.Address, 1120);
+        var page = await console.Chromium.OpenAsync(console.Address, 1240);
         await using var first = await Shop.OpenAsync(console.Address);
         await using var second = await Shop.OpenAsync(console.Address);
         await page.GotoAsync("apps/orders/dev/key?key=Pricing:Discount");
@@ -22,7 +22,7 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         await page.Locator("#author").FillAsync("ann");
         await page.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
         await page.Locator("#message").FillAsync("Autumn sale");
-        await ShootAsync(page, "changes", 980);
+        await ShootAsync(page, "changes", 1040);
         await page.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
         await Expect(page.Locator("#instances")).ToContainTextAsync("all 2 instances up to date");
         await page.GotoAsync("apps/orders/dev");
@@ -40,7 +40,7 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
 
     private static async Task ShootAsync(IPage page, string name, int height)
     {
-        await page.SetViewportSizeAsync(1120, height);
+        await page.SetViewportSizeAsync(1240, height);
         await page.EvaluateAsync("document.activeElement?.blur()");
         await page.ScreenshotAsync(new() { Path = Path.Combine(Folder, name + ".png") });
     }

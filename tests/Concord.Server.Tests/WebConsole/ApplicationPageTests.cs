@@ -69,6 +69,7 @@ public sealed class ApplicationPageTests(RestServer server) : IClassFixture<Rest
         const string Revert = "apps/hosts/prod/revert";
         await server.ReleaseAsync("hosts/prod", "yaml", "l: [a, b, c]\nn: 1\n");
         await EditAsync("hosts", """{"set": {"l": "[b,c]", "n": "2"}}""");
+        Assert.Equal(["l:0", "n"], Texts(await _visitor.OpenAsync("apps/hosts/prod"), "tr:has(.drafted) .key"));
         var stale = await _visitor.OpenAsync("apps/hosts/prod/changes");
         Assert.Equal(["a", "1"], Texts(stale, "del"));
         Assert.Equal(["Publish 2 changes"], Texts(stale, ".publish .primary"));

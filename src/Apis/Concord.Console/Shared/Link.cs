@@ -8,7 +8,7 @@ internal static class Link
 {
     public static string Application(string name) => $"apps/{Part(name)}";
 
-    /// <summary>A page that acts on an application. Below <c>apps/</c>, its name could be that of an environment.</summary>
+    /// <summary>A page that acts on an application. Below <c>apps/</c>, it could hide an environment.</summary>
     public static string Scope(string page, string application, string environment = "") =>
         With(page, ("app", application), ("env", environment));
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Concord.Configuration.Encryption;
 using Concord.Server.Hosting;
 using Concord.Settings;
 
@@ -27,6 +28,7 @@ public sealed class RestServer : IAsyncLifetime
         {
             ListenClientUrls = [new("http://127.0.0.1:0")],
             LogLevel = Microsoft.Extensions.Logging.LogLevel.Critical,
+            Secrets = new() { Key = LocalMasterKey.Generate() },
         };
         _server = await ConcordServer.StartAsync(options);
         Http = new() { BaseAddress = Url };
