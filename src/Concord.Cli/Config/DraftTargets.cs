@@ -21,7 +21,7 @@ internal sealed class DraftTargets
         {
             if (result.GetResult(_named) is { Tokens.Count: > 0 } == result.GetValue(_all))
             {
-                result.AddError("give either APP/ENV[/NAME] or --all");
+                result.AddError(result.GetValue(_all) ? "--all takes no targets" : "APP/ENV[/NAME] is missing");
             }
         });
     }

@@ -159,7 +159,6 @@ internal sealed class ExportCommand : CliCommand
         try
         {
             Directory.CreateDirectory(directory);
-            await WarnOfOtherOriginAsync(call, directory, published[0].Path, stop);
             foreach (var one in published)
             {
                 var file = Path.Combine(directory, FileNameOf(one));
@@ -167,6 +166,8 @@ internal sealed class ExportCommand : CliCommand
                 await ExportMark.WriteAsync(file, one.Document, stop);
                 saved.Add(Describe(one, content: null, file));
             }
+
+            await WarnOfOtherOriginAsync(call, directory, published[0].Path, stop);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -199,7 +200,7 @@ internal sealed class ExportCommand : CliCommand
             PublishReport.Warn(
                 call,
                 [
-                    $"'{directory}' has an export of {earlier}, and {origin} overwrites files of the same names. "
+                    $"'{directory}' had an export of {earlier}; {origin} has overwritten files of the same names. "
                         + $"'concord config export {path.Application} --to DIR' keeps environments apart.",
                 ]
             );

@@ -188,7 +188,7 @@ public sealed class ApplyCommandTests : TeamTest
     }
 
     [Fact]
-    public async Task An_export_warns_before_it_overwrites_another_environment()
+    public async Task An_export_warns_if_it_overwrites_another_environment()
     {
         await ReleaseAsync("shop/dev", "a=1");
         await ReleaseAsync("shop/prod", "a=2");

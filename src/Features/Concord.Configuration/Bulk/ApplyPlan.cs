@@ -6,6 +6,8 @@ using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
+using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Bulk;
 
@@ -25,7 +27,7 @@ internal sealed class ApplyPlan
     private readonly List<string> _warnings = [];
 
     /// <summary>New <see cref="AppliedVersions"/> outside the release.</summary>
-    private readonly List<Operation> _matched = [];
+    private readonly List<(Operation Write, IReadOnlyList<RequiredRight> Rights)> _matched = [];
 
     /// <summary>Drafts of earlier files, whose change was taken back before its review ended.</summary>
     private readonly List<ConfigPath> _outdatedDrafts = [];
@@ -124,7 +126,7 @@ internal sealed class ApplyPlan
         }
 
         _outdatedDrafts.ForEach(path => _batch.Write(path, null));
-        _batch.Add(new([], _matched, []));
+        _matched.ForEach(one => _batch.Add(new([], [one.Write], []), one.Rights));
 
         static string NameOf(Drift drift) => $"{drift.Path} by {ConfigNames.Shorten(drift.Author)}";
     }
@@ -245,7 +247,7 @@ internal sealed class ApplyPlan
         {
             if (applied < release && _state.Rights.MayEdit(path))
             {
-                _matched.Add(AppliedVersions.Put(path.Text, release));
+                _matched.Add((AppliedVersions.Put(path.Text, release), ConfigRights.ToEdit(path)));
             }
 
             return false;
@@ -291,10 +293,15 @@ internal sealed class ApplyPlan
             if (
                 stored is not null
                 && applied != stored.TimeUnixMs
-                && _state.Rights.Has(Protocol.V1.ConfigurationRight.Owner, application.Name, "*")
+                && _state.Rights.Has(ConfigurationRight.Owner, application.Name, "*")
             )
             {
-                _matched.Add(AppliedVersions.Put(path, stored.TimeUnixMs));
+                _matched.Add(
+                    (
+                        AppliedVersions.Put(path, stored.TimeUnixMs),
+                        [_state.Rights.ToUse(ConfigurationRight.Owner, application.Name, "*")]
+                    )
+                );
             }
 
             return;
@@ -314,7 +321,7 @@ internal sealed class ApplyPlan
         var schema = application.ToSchema(_actor.Author, _time);
         _schemas.Add(application.Name, schema);
         _schemaItems.Add(new(path, KindOf(stored, schema), []));
-        _matched.Add(AppliedVersions.Put(path, schema?.TimeUnixMs ?? 0));
+        _matched.Add((AppliedVersions.Put(path, schema?.TimeUnixMs ?? 0), []));
     }
 
     /// <summary>An application without files may belong to another repository, so it is not pruned.</summary>

@@ -30,7 +30,7 @@ internal static class ConfigLists
         ConfigStore store,
         ConfigState state,
         Page page,
-        bool withDeleted
+        bool withDeleted = false
     )
     {
         var (names, next) = page.Of(store.Retain(state.VisibleApplications(page.After), BytesOf), static name => name);

@@ -64,7 +64,15 @@ public static class SettingsCopy
                 .OrderBy(static one => one.Key, KeyText.PlaceOrder)
                 .Chunk(ConfigLimits.KeysPerEdit)
                 .Aggregate(Without(start, name, removed, checkpoint), (document, part) =>
-                    CopiedValues.Edit(document, source, name, part, [], [], checkpoint)
+                    CopiedValues.Edit(
+                        WithDottedKeys(document, name, part.Select(static one => one.Key), checkpoint),
+                        source,
+                        name,
+                        part,
+                        [],
+                        [],
+                        checkpoint
+                    )
                 );
 
         // This keeps the layout of a list.
@@ -122,6 +130,29 @@ public static class SettingsCopy
             Outermost(keys, FlatSettings.Of(document.Parse(name)).Select(static one => one.Key).Except(keys)),
             checkpoint
         );
+
+    /// <summary>Adds the missing top-level keys with dots, because the editors would make groups of them.</summary>
+    private static ConfigDocument WithDottedKeys(
+        ConfigDocument document,
+        string name,
+        IEnumerable<string> keys,
+        Action? checkpoint
+    )
+    {
+        var tree = document.Parse(name);
+        var missing = keys.Where(key =>
+                CopiedValues.HasKinds(document) && KeyText.Normalise(key) != key && !tree.TryGet(key, out _)
+            )
+            .ToDictionary(static _ => $"key{Guid.NewGuid():N}");
+        return missing.Aggregate(DocumentEditor.Edit(document, name, missing, [], checkpoint), static (marked, one) =>
+            marked with
+            {
+                Content = marked
+                    .Content.Replace($"\"{one.Key}\"", one.Key, StringComparison.Ordinal)
+                    .Replace(one.Key, QuotedText.Of(one.Value), StringComparison.Ordinal),
+            }
+        );
+    }
 
     private static ConfigDocument Without(
         ConfigDocument document,
