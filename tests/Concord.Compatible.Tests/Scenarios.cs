@@ -48,7 +48,8 @@ internal static class Scenarios
     /// <summary>Skips the lines before it.</summary>
     public static async Task UntilPrintsAsync(this OutsideProgram program, string line)
     {
-        while (await program.ReadLineAsync() is var next && next != line)
+        using var limit = new CancellationTokenSource(3 * Wait.Bound);
+        while (await program.ReadLineAsync().WaitAsync(limit.Token) is var next && next != line)
         {
             TestContext.Current.TestOutputHelper?.WriteLine(next);
         }

@@ -80,7 +80,7 @@ internal sealed partial record EnvironmentVariables(bool IsUpper, string Prefix,
         var joined = key.Replace(":", IsUpper ? "_" : "__", StringComparison.Ordinal);
         var name = string.Concat(
             (Prefix + (IsUpper ? joined.ToUpperInvariant() : joined)).Select(one =>
-                char.IsAsciiLetterOrDigit(one) || (keepsPunctuation && one is '.' or '-') ? one : '_'
+                char.IsAsciiLetterOrDigit(one) || (keepsPunctuation && one is '.' or '-' or > '\x7f') ? one : '_'
             )
         );
         return name.Length == 0 || char.IsAsciiDigit(name[0]) ? $"_{name}" : name;

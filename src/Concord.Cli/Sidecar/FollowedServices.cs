@@ -10,6 +10,8 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
     /// <summary>A deployment changes many instances at once. They share one reload.</summary>
     private static readonly TimeSpan ReloadIntervalMin = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
+
     private readonly ConcurrentDictionary<string, IReadOnlyList<ServiceInstance>> _instances = [];
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
 
@@ -18,14 +20,14 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
         foreach (var name in names.Except(_instances.Keys))
         {
             var found = await context.Call.Client.Registry.ListInstancesAsync(FilterOf(name), stop);
-            _instances.TryAdd(name, found.Instances);
+            _instances.TryAdd(name, InstancesOf(found));
         }
 
         return _instances;
     }
 
     /// <summary>Runs until it is stopped, or until the servers refuse a service.</summary>
-    public async Task FollowAsync(Func<CancellationToken, Task> changed, CancellationToken stop)
+    public async Task FollowAsync(Func<CancellationToken, Task<bool>> changed, CancellationToken stop)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task[] tasks = [NotifyAsync(changed, ending.Token), .. names.Select(name => WatchAsync(name, ending.Token))];
@@ -34,11 +36,17 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
         await Task.WhenAll(tasks);
     }
 
-    private async Task NotifyAsync(Func<CancellationToken, Task> changed, CancellationToken stop)
+    private async Task NotifyAsync(Func<CancellationToken, Task<bool>> changed, CancellationToken stop)
     {
         while (await _changes.Reader.ReadAsync(stop))
         {
-            await changed(stop);
+            if (!await changed(stop))
+            {
+                // The file may name instances that are gone, and no further change need come.
+                _changes.Writer.TryWrite(true);
+                await Task.Delay(RetryPause, context.Time, stop);
+            }
+
             await Task.Delay(ReloadIntervalMin, context.Time, stop);
         }
     }
@@ -49,10 +57,20 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
         {
             if (((next as ServiceWatchEvent.Full)?.View ?? (next as ServiceWatchEvent.Changed)?.View) is { } view)
             {
-                _instances[name] = view.Instances;
+                _instances[name] = InstancesOf(view);
                 _changes.Writer.TryWrite(true);
             }
         }
+    }
+
+    private IReadOnlyList<ServiceInstance> InstancesOf(ServiceView view)
+    {
+        if (view.Services is [{ Warning: { Length: > 0 } warning }])
+        {
+            context.Log.Warn(warning);
+        }
+
+        return view.Instances;
     }
 
     private InstanceFilter FilterOf(string name) =>

@@ -31,6 +31,16 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
                 return false;
             }
 
+            if (
+                isPrivate
+                && old is not null
+                && !OperatingSystem.IsWindows()
+                && File.GetUnixFileMode(target).HasFlag(UnixFileMode.OtherRead)
+            )
+            {
+                context.Log.Warn($"The settings have secrets, and every user may read {Path}. To end that: chmod o-r.");
+            }
+
             await ReplaceAsync(target, content, old, isPrivate, stop);
             return _isVerified = true;
         }

@@ -114,10 +114,11 @@ internal sealed class SettingsFollower : IAsyncDisposable
         _subscription.StartReporting();
     }
 
-    /// <summary>Applies the settings again, because another input has changed.</summary>
-    public async Task ReapplyAsync(CancellationToken stop)
+    /// <summary>Applies the settings again, because another input has changed. False if that fails.</summary>
+    public async Task<bool> ReapplyAsync(CancellationToken stop)
     {
-        if (_applied is not null && await TryApplyAsync(() => _applied, stop) is { } fault)
+        var fault = _applied is null ? null : await TryApplyAsync(() => _applied, stop);
+        if (fault is not null)
         {
             _context.Log.Warn(fault);
         }
@@ -134,6 +135,8 @@ internal sealed class SettingsFollower : IAsyncDisposable
         {
             _subscription.Reconsider();
         }
+
+        return fault is null;
     }
 
     public async ValueTask DisposeAsync()

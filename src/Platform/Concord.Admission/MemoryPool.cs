@@ -24,6 +24,10 @@ public sealed record MemoryPool(string Name, long Limit)
     public static MemoryPool Subscriptions { get; } =
         new("subscriptions", ResourceLimits.SubscriptionBytes(ProcessLimits.MemoryBytes)) { ShareRatio = 31 };
 
+    /// <summary>Nacos opens a stream before it signs in. Such streams get only a part of the subscriptions.</summary>
+    public static MemoryPool AnonymousStreams { get; } =
+        new("anonymous_streams", Subscriptions.Limit / 4) { ShareRatio = Subscriptions.ShareRatio };
+
     /// <summary>Open requests with their messages, lists, watches and followed views.</summary>
     public static MemoryPool Requests { get; } = new("requests", ResourceLimits.CallBytes(ProcessLimits.MemoryBytes));
 

@@ -44,6 +44,7 @@ public sealed class ApolloTests
         (await GetAsync($"{Configs}application?releaseKey={own.Json.GetProperty("releaseKey")}")).Is(304);
         (await GetAsync($"{Configs}application.yml")).Is(200, """{"content":"list:\n  - true\n"}""");
         (await GetAsync("/env/prod/configfiles/orders/east/application")).Is(200, "list[0]=2");
+        (await GetAsync($"/dotnet{Configs}application")).Is(200, """{"list:0":"true"}""");
         (await GetAsync("/configs/orders/default/application")).Is(404, "/env/NAME");
         (await GetAsync("/env/prod/services/config")).Is(200, $"{host.Url("apollo")}env/prod/\"");
         (await GetAsync("/notifications/v2?appId=orders&notifications=[null]")).Is(400, "namespaceName");

@@ -1,8 +1,10 @@
 using System.Text.Json;
+using Concord.Admission;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Redis;
 using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Compatible;
 
@@ -38,7 +40,6 @@ public sealed class NacosTests
 
         await host.Cluster.StopAsync(2);
         await host.Cluster.LeaderAsync();
-        await host.PublishAsync("orders/prod", """{"v":3}""");
         await Wait.UntilAsync(
             async () =>
                 await host.UntilPrintsAsync("service show orders -o json", "passing") is var now
@@ -46,7 +47,13 @@ public sealed class NacosTests
             "it registers again"
         );
         await host.CliAsync("service", "register", "orders", "--id", "native", "--address", "http://127.0.0.1:82");
-        await client.UntilPrintsAsync("v: 3 at 81,82");
+        await client.UntilPrintsAsync("v: 1 at 81,82");
+        if (Tier.IsLong)
+        {
+            // This client repeats its configuration listeners only once a minute.
+            await host.PublishAsync("orders/prod", """{"v":3}""");
+            await client.UntilPrintsAsync("v: 3 at 81,82");
+        }
 
         static long Generation(string json) =>
             JsonElement.Parse(json).GetProperty("instances")[0].GetProperty("generation").GetInt64();
@@ -92,6 +99,8 @@ public sealed class NacosTests
             0,
             "\"[1, 2]\""
         );
+        await client.CallAsync(Query, new { dataId = "my-app-dev.yml", tenant = "prod" }, 0, "v: 2");
+        await client.CallAsync(Query, new { dataId = "my-app-prod.yml", tenant = "shop" }, 0, "v: 2");
         await client.CallAsync(Query, new { dataId = "my-app" }, 300, "ConfigQueryResponse");
         await client.CallAsync(Query, new { dataId = "my-app-mysql.yaml" }, 300);
         await client.CallAsync(Query, new { dataId = 5 }, 400, "dataId");
@@ -120,7 +129,12 @@ public sealed class NacosTests
         );
         client.Token = $"{JsonElement.Parse(await login.Content.ReadAsStringAsync(stop)).GetProperty("accessToken")}";
 
+        var anonymous = host.Server()
+            .Services.GetRequiredService<AdmissionControl>()
+            .Budget(MemoryPool.AnonymousStreams);
+        Assert.NotEqual(0, anonymous.Used);
         await client.CallAsync(Query, other, 403);
+        Assert.Equal(0, anonymous.Used);
         await client.CallAsync("InstanceRequest", Instance(81), 403);
         await client.CallAsync("SubscribeServiceRequest", new { serviceName = "orders", subscribe = true }, 403);
         var listen = new { listen = true, configListenContexts = new[] { other, own } };

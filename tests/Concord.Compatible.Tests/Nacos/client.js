@@ -47,6 +47,7 @@ async function client() {
   await configs.addListener("orders.yaml", group, (_, { content }) => show({ content }));
   await naming.subscribe("orders", group, null, (_, hosts) => show({ hosts }));
   await naming.registerInstance("orders", group, { ip: "127.0.0.1", port: 81 });
+  setInterval(show, 10_000);
 }
 
 (!isMainThread ? client : ports.length > 0 ? outside : inside)();

@@ -32,10 +32,13 @@ public sealed class SpringTests
         await host.PublishAsync("orders/prod@zone=eu", """{"v":"eu"}""");
         await host.PublishAsync("orders/prod/limits", """{"max":5}""");
         await host.PublishAsync("gateway-app/dev", """{"v":"edge"}""");
+        await host.PublishAsync("orders/kafka", """{"k":1}""");
         (string Request, int Status, string Part)[] cases =
         [
             ("GET /orders/default", 200, """{"map[/a]":1,"n":"1.10","p":"${PORT:1}","v":"default"}"""),
             ("GET /ORDERS/production,mysql/main", 200, "\"v\":\"prod\""),
+            ("GET /orders/prod,kafka", 200, """{"k":1}},{"name":"orders-prod,kafka (prod)","source":{"map"""),
+            ("GET /orders-prod,kafka.yml", 400, "Several profiles"),
             ("GET /orders/prod/2", 200, "\"v\":\"old\""),
             ("GET /orders/prod/zone=eu", 200, "\"v\":\"eu\""),
             ("GET /orders/prod/99", 404, "no release 99"),
@@ -62,6 +65,7 @@ public sealed class SpringTests
     {
         await using var host = await AdapterHost.StartAsync(secure: true, configure: Scenarios.WithSecrets);
         await host.PublishAsync("orders/default", """{"v":1}""");
+        await host.PublishAsync("orders/no-profile", """{"v":3}""");
         await host.PublishAsync("orders/test", """{"v":2}""");
         await host.PublishSecretAsync("orders/prod", "password", "correct-horse");
         await host.AllowAsync("read");

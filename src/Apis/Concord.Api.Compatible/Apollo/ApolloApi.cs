@@ -21,6 +21,10 @@ internal sealed class ApolloApi(
     TimeProvider time
 ) : IAdapter
 {
+    /// <summary>A prefix for Apollo's .NET client, which takes keys as they come and needs colons.</summary>
+    private const string DotNet = "/dotnet";
+
+    private const string Env = "/env/{env}";
     private const string Names = "{appId}/{cluster}/{namespace}";
 
     /// <summary>The memory of the wait for one namespace.</summary>
@@ -40,7 +44,7 @@ internal sealed class ApolloApi(
 
     public void Map(LazyRoutes routes) => routes.Add(Policy, root =>
         {
-            foreach (var group in (IEndpointRouteBuilder[])[root, root.MapGroup("/env/{env}")])
+            foreach (var group in (IEndpointRouteBuilder[])[root, root.MapGroup(Env), root.MapGroup(DotNet + Env)])
             {
                 group.MapGet("/services/config", LocateAsync).WithMetadata(SpringBootJson.Open);
                 group.MapGet($"/configs/{Names}", ConfigAsync);
@@ -64,12 +68,12 @@ internal sealed class ApolloApi(
     /// <summary>Answers with the address that was asked, so clients stay behind their load balancer.</summary>
     private static Task LocateAsync(HttpContext http)
     {
-        var prefix = http.PathPart("env") is { Length: > 0 } name ? $"env/{Uri.EscapeDataString(name)}/" : "";
+        var prefix = http.Request.Path.ToString().TrimEnd('/')[..^"services/config".Length];
         var service = new JsonObject
         {
             ["appName"] = "APOLLO-CONFIGSERVICE",
             ["instanceId"] = http.Request.Host.ToString(),
-            ["homepageUrl"] = $"{http.Request.Scheme}://{http.Request.Host}/{prefix}",
+            ["homepageUrl"] = $"{http.Request.Scheme}://{http.Request.Host}{prefix}",
         };
         return http.RespondAsync(new JsonArray(service));
     }
@@ -244,7 +248,10 @@ internal sealed class ApolloApi(
             key,
             document.Extension.Length > 0 ? document : document with { Extension = "properties" },
             InstanceIdentity.At(Parameter(http, "ip") ?? http.CallerAddress(), "apollo")
-        );
+        )
+        {
+            HasNativeKeys = http.Request.Path.StartsWithSegments(DotNet, StringComparison.OrdinalIgnoreCase),
+        };
     }
 }
 

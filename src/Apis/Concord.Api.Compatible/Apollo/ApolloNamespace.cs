@@ -8,6 +8,8 @@ namespace Concord.Api.Compatible.Apollo;
 /// <summary>A configuration of the application, or one that it imports as a public namespace.</summary>
 internal sealed record ApolloNamespace(ViewKey Key, DocumentName Document, InstanceIdentity Instance) : IViewName
 {
+    public required bool HasNativeKeys { get; init; }
+
     public bool DependsOn(string application) => application == Key.Application;
 
     public ConfigQuery? Locate(ConfigSnapshot published)
@@ -30,7 +32,10 @@ internal sealed record ApolloNamespace(ViewKey Key, DocumentName Document, Insta
             ? new(
                 from one in JavaKeys.Of(view)
                 where Shows(view.Layers.Layers[one.Setting.Raw.Layer])
-                select KeyValuePair.Create<string, JsonNode?>(one.Name, one.Setting.Value)
+                select KeyValuePair.Create<string, JsonNode?>(
+                    HasNativeKeys ? one.Setting.Key : one.Name,
+                    one.Setting.Value
+                )
             )
             : new() { ["content"] = Render(view) };
 

@@ -131,5 +131,8 @@ internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, Compat
                 DocumentName.Parse(key.DataId),
                 call.Connection.Labels,
                 call.Connection.Instance
-            );
+            )
+            {
+                NamesNamespace = key.Tenant is not (null or "" or "public"),
+            };
 }

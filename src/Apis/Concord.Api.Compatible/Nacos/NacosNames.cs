@@ -32,6 +32,9 @@ internal sealed record NacosDataId(
 {
     private readonly string _stem = PublishedNames.Fold(Document.Stem);
 
+    /// <summary>The client has chosen a namespace other than the public one.</summary>
+    public required bool NamesNamespace { get; init; }
+
     public bool DependsOn(string application) =>
         application == PublishedNames.Shared
         || (Group ?? _stem).StartsWith(application.Split('-')[0], StringComparison.Ordinal);
@@ -58,17 +61,27 @@ internal sealed record NacosDataId(
                 application = PublishedNames.Shared;
             }
 
-            var profile = end < _stem.Length ? _stem[(end + 1)..] : null;
             if (
                 published.HasApplication(application)
-                && (profile is null || published.HasEnvironment(application, profile))
+                && (end == _stem.Length ? Environment : EnvironmentOf(published, application, _stem[(end + 1)..]))
+                    is { } environment
             )
             {
-                return KeyOf(application, profile ?? Environment, ConfigNames.DefaultName);
+                return KeyOf(application, environment, ConfigNames.DefaultName);
             }
         }
 
         return null;
+    }
+
+    /// <summary>Many teams keep <c>orders-dev.yml</c> in every namespace, so the namespace wins.</summary>
+    private string? EnvironmentOf(ConfigSnapshot published, string application, string profile)
+    {
+        var exists = published.HasEnvironment(application, profile);
+        var hasNamespace = NamesNamespace && published.HasEnvironment(application, Environment);
+        return hasNamespace && (exists || profile is "dev" or "test" or "prod") ? Environment
+            : exists ? profile
+            : null;
     }
 
     private ViewKey KeyOf(string application, string environment, string name) =>

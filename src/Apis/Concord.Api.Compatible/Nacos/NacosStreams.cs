@@ -30,6 +30,9 @@ internal sealed class NacosStreams(
     /// <summary>An idle client sends a health check this often.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(5);
 
+    /// <summary>After a reconnection, the Rust client may make no call for a minute.</summary>
+    private static readonly TimeSpan SignInTimeMax = TimeSpan.FromMinutes(2);
+
     public override async Task requestBiStream(
         IAsyncStreamReader<Payload> requestStream,
         IServerStreamWriter<Payload> responseStream,
@@ -40,9 +43,15 @@ internal sealed class NacosStreams(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, leader.Lost);
         await using var instances = new NacosInstances(registry, services);
         using var requests = new RequestStream<Payload>(http, requestStream, ending.Token);
+        using var anonymous = admission.Budget(MemoryPool.AnonymousStreams).Open(http.Context().Address);
         var isClosedByClient = false;
         try
         {
+            if (services.Store.View().Auth.IsEnabled && !anonymous.TryGrow(MemoryBudget.BytesPerCall))
+            {
+                throw new AdapterException(ApiError.OutOfMemory);
+            }
+
             // The Rust client makes no call before it has the headers of its stream.
             await context.WriteResponseHeadersAsync([]);
             ending.CancelAfter(2 * Tick);
@@ -58,6 +67,7 @@ internal sealed class NacosStreams(
                 Instance = IdentityOf(http, opening.Head, setup),
                 Labels = LabelsOf(setup),
                 Instances = instances,
+                Anonymous = anonymous,
             };
             connection.Attach(http);
             if (setup.AbilityTable is not null)
@@ -138,7 +148,12 @@ internal sealed class NacosStreams(
     private async Task KeepAliveAsync(NacosConnection connection, CancellationToken end)
     {
         using var timer = new PeriodicTimer(Tick, services.Time);
-        while (await timer.WaitForNextTickAsync(end) && connection.Silence < 4 * Tick)
+        var signInBy = services.Now + SignInTimeMax;
+        while (
+            await timer.WaitForNextTickAsync(end)
+            && connection.Silence < 4 * Tick
+            && (connection.Anonymous.Bytes == 0 || services.Now < signInBy)
+        )
         {
             if (connection.Silence >= 2 * Tick)
             {

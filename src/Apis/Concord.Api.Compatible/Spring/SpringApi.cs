@@ -6,6 +6,7 @@ using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Http;
+using Concord.Kernel;
 using Concord.Settings;
 
 namespace Concord.Api.Compatible.Spring;
@@ -52,10 +53,14 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
             _ => setting.Value,
         };
 
-    private static JsonObject SourceOf(ResolvedView view) =>
+    /// <param name="withDefaults">Only for the lowest profile. In a higher one, they would hide those below.</param>
+    private static JsonObject SourceOf(ResolvedView view, bool withDefaults) =>
         new(
             JavaKeys
                 .Of(view, needsBrackets: NeedsBrackets)
+                .Where(one =>
+                    withDefaults || view.Layers.Layers[one.Setting.Raw.Layer].Head.Path.Environment != "default"
+                )
                 .Select(static one => KeyValuePair.Create<string, JsonNode?>(one.Name, ValueOf(one.Setting)))
         );
 
@@ -89,11 +94,16 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
         {
             // The first source wins, so the shared settings of an unknown name must not come before real ones.
             var name = NameOf(http, application, profiles, label ?? "");
-            if (await ReadAsync(http, name) is { } found)
+            var below = sources.Count;
+            foreach (var (rank, found) in (await ReadAsync(http, name)).Index())
             {
                 // Spring Boot finds the precedence of a source by the profile in its name.
-                var source = new JsonObject { ["name"] = $"{application}-{profiles}", ["source"] = SourceOf(found) };
-                sources.Insert(found.Key.Application == name.Application ? 0 : sources.Count, source);
+                var source = new JsonObject
+                {
+                    ["name"] = $"{application}-{profiles} ({found.Key.Environment})",
+                    ["source"] = SourceOf(found, withDefaults: rank == 0),
+                };
+                sources.Insert(found.Key.Application == name.Application ? 0 : below, source);
                 release = Math.Max(release, found.Release);
             }
         }
@@ -126,29 +136,47 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
 
     private async Task DocumentAsync(HttpContext http, SpringName name, DocumentName document)
     {
-        var view = await ReadAsync(http, name)
-            ?? throw AdapterErrors.NotFound("Nothing is published under this name.", "See 'concord config list'.");
+        var view = await ReadAsync(http, name) switch
+        {
+            [] => throw AdapterErrors.NotFound("Nothing is published under this name.", "See 'concord config list'."),
+            [var only] => only,
+            _ => throw AdapterErrors.Invalid("Several profiles are environments.", "path", "Name one of them."),
+        };
         await http.RespondAsync(Encoding.UTF8.GetBytes(document.Render(view)), document.ContentType);
     }
 
-    private async Task<ResolvedView?> ReadAsync(HttpContext http, SpringName name)
+    /// <summary>The view of each profile that is an environment, lowest first.</summary>
+    private async Task<List<ResolvedView>> ReadAsync(HttpContext http, SpringName name)
     {
-        var request = http.Context();
+        var (request, stack) = (http.Context(), new List<ResolvedView>());
         request.ReleasePermit();
         var isNewest = await views.TryCatchUpAsync(request.Cancellation);
-        var (position, view) = await views.ReadAsync(request, name, static (_, view) => view);
-        if (!isNewest && position.Query?.Key.Application != name.Application)
+        try
         {
-            throw NamedViews.Uncertain();
+            while ((await views.ReadAsync(request, name with { Rank = stack.Count }, Note)).Encoded is { } view)
+            {
+                stack.Add(view);
+            }
+        }
+        catch (RequestException e) when (e.Error.Kind == ErrorKind.PermissionDenied && name.Profiles is ["default"])
+        {
+            // Spring Boot asks for this profile first, also with rights that cover only its real one.
+            return await ReadAsync(http, name with { Profiles = [] });
         }
 
-        if (position.Query is not { } query || view is not { Layers.Layers.Count: > 0 })
-        {
-            return null;
-        }
+        return isNewest || stack.FirstOrDefault()?.Key.Application == name.Application
+            ? stack.FindAll(static view => view.Layers.Layers.Count > 0)
+            : throw NamedViews.Uncertain();
 
-        reader.For(request).NoteRead(query, view);
-        return view;
+        ResolvedView Note(ConfigQuery query, ResolvedView view)
+        {
+            if (view.Layers.Layers.Count > 0)
+            {
+                reader.For(request).NoteRead(query, view);
+            }
+
+            return view;
+        }
     }
 
     private SpringName NameOf(HttpContext http, string application, string profiles, string label) =>

@@ -20,6 +20,9 @@ internal sealed record SpringName(
 
     public string Configuration { get; init; } = ConfigNames.DefaultName;
 
+    /// <summary>Which of the profiles that are environments is meant, from the lowest.</summary>
+    public int Rank { get; init; }
+
     public bool DependsOn(string application) => application == Application;
 
     public ConfigQuery? Locate(ConfigSnapshot published)
@@ -30,10 +33,16 @@ internal sealed record SpringName(
         }
 
         // A migration stores a combination of profiles as an environment such as prod.mysql.
-        var environment = Profiles
+        var combined = string.Join('.', Profiles);
+        var environments = (published.HasEnvironment(application, combined) ? [combined] : Profiles)
             .Select(static profile => profile == "default" ? NoProfile : profile)
-            .Append(string.Join('.', Profiles))
-            .LastOrDefault(name => published.HasEnvironment(application, name), Fallback);
+            .Where(name => published.HasEnvironment(application, name))
+            .DefaultIfEmpty(Fallback);
+        if (environments.ElementAtOrDefault(Rank) is not { } environment)
+        {
+            return null;
+        }
+
         var key = ViewKey.From(application, environment, [Configuration], Label.Overlays, "path", Label.Release);
         return Configuration == ConfigNames.DefaultName || published.HasView(key) ? new(key, Instance) : null;
     }
