@@ -3,7 +3,7 @@ using Concord.Tests.Mirrors;
 
 namespace Concord.Tests.Compatible;
 
-/// <summary>Real clients of Consul, Eureka and DNS. Where they call an instance, it is a member of the cluster.</summary>
+/// <summary>Real clients of Consul, Eureka and DNS. The instances that they call are members.</summary>
 [SystemTest]
 public sealed class DiscoveryClientTests(SecuredCluster cluster) : SecuredClusterTests(cluster, "consul")
 {

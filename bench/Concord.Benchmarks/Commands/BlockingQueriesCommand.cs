@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Concord.Benchmarks.Fleet;
 using Concord.Benchmarks.Measure;
 
@@ -7,7 +8,6 @@ namespace Concord.Benchmarks.Commands;
 internal static class BlockingQueriesCommand
 {
     private const string Folder = "config/fleet,prod";
-    private const int WarmUpChanges = 3;
 
     /// <summary>The clients ask again in this time, which belongs to the cost of a change.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(0.3);
@@ -22,6 +22,7 @@ internal static class BlockingQueriesCommand
         var queries = new Option<int>("--queries") { DefaultValueFactory = _ => 1000 };
         var settings = new Option<int>("--settings") { Description = "10 to 500.", DefaultValueFactory = _ => 500 };
         var changes = new Option<int>("--changes") { DefaultValueFactory = _ => 5 };
+        var warmUp = new Option<int>("--warm-up") { Description = "Seconds.", DefaultValueFactory = _ => 10 };
         var command = new Command(
             "blocking-queries",
             "Prints the server's processor time, in milliseconds, for one change that ends Consul's blocking queries."
@@ -33,6 +34,7 @@ internal static class BlockingQueriesCommand
             queries,
             settings,
             changes,
+            warmUp,
         };
         command.SetAction(
             async (arguments, cancellation) =>
@@ -45,7 +47,12 @@ internal static class BlockingQueriesCommand
                 var publisher = arguments.GetValue(concord) is { } url ? new ConcordInstance(TargetOf(url)) : fleet[0];
                 await publisher.PublishAsync(new(FleetSettings.First.Take(arguments.GetValue(settings))), cancellation);
                 var failure = Task.WhenAny(fleet.Select(one => one.RunAsync(cancellation))).Unwrap();
-                var before = await ChangeAsync(WarmUpChanges);
+                for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalSeconds < arguments.GetValue(warmUp); )
+                {
+                    await ChangeAsync(1);
+                }
+
+                var before = await ChangeAsync(1);
                 var after = await ChangeAsync(arguments.GetValue(changes));
                 Console.WriteLine($"{(after - before).TotalMilliseconds / arguments.GetValue(changes):f0}");
 

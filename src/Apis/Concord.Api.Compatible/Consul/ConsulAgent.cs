@@ -4,7 +4,7 @@ using Concord.Registry.Model;
 
 namespace Concord.Api.Compatible.Consul;
 
-/// <summary>The calls that a service makes to the agent of its host. The caller's address stands for that host.</summary>
+/// <summary>The calls of a service to the agent of its host. The caller's address stands for that host.</summary>
 internal sealed class ConsulAgent(AdapterRegistry registry, ConsulIds ids)
 {
     /// <summary>Half the limit of a reason, because a prefix may be added.</summary>

@@ -31,7 +31,7 @@ internal sealed class ConsulSettings(
 
     private static readonly TimeSpan ShortenedWait = TimeSpan.FromSeconds(5);
 
-    /// <summary>A subscriber stays listed while Spring waits for its other folders: seven with three profiles.</summary>
+    /// <summary>A subscriber stays listed while Spring waits for the other folders of three profiles.</summary>
     private static readonly TimeSpan SpringLinger = 8 * ShortenedWait;
 
     /// <summary>Nobody can subscribe to a view that does not exist, so it is looked up this often.</summary>

@@ -12,7 +12,7 @@ internal sealed class EurekaChanges(RegistryStore store, TimeProvider time) : Ba
     /// <summary>As in Eureka. Clients fetch every 30 seconds.</summary>
     public static readonly TimeSpan Retention = TimeSpan.FromMinutes(3);
 
-    /// <summary>A client may get an instance from one member, and ask this one only after the instance has gone.</summary>
+    /// <summary>A client may get an instance from one member, and ask this one only after it has gone.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
