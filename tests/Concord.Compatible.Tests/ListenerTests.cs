@@ -35,7 +35,7 @@ public sealed class ListenerTests(SecuredCluster cluster)
     public async Task Foreign_web_pages_are_refused_by_every_API()
     {
         var host = await cluster.Host;
-        foreach (var api in (string[])["consul", "eureka"])
+        foreach (var api in (string[])["spring", "eureka", "consul", "nacos", "apollo"])
         {
             (await host.SendAsync(api, "GET /", headers: ("Origin", "http://other.test"))).Is(403, "--cors");
         }

@@ -9,6 +9,9 @@ internal static class AdapterRequests
     /// <summary>Many times the largest registration.</summary>
     private const int BodyBytesMax = 256 << 10;
 
+    /// <summary>The web server's own buffers have 4 KiB, and each costs a lock and a pinned segment to send.</summary>
+    private const int BufferBytes = 64 << 10;
+
     /// <summary>The whole IP address of the caller, also behind a trusted proxy.</summary>
     public static string CallerAddress(this HttpContext http) =>
         http.Connection.RemoteIpAddress is { } address
@@ -49,6 +52,14 @@ internal static class AdapterRequests
         http.Response.ContentLength = body.Length;
         http.Response.Headers.CacheControl = "no-store";
         await http.Response.StartAsync(http.RequestAborted);
-        await http.Response.BodyWriter.WriteAsync(body, http.RequestAborted);
+        var output = http.Response.BodyWriter;
+        for (var at = 0; at < body.Length; at += BufferBytes)
+        {
+            var length = Math.Min(BufferBytes, body.Length - at);
+            body.Span.Slice(at, length).CopyTo(output.GetSpan(length));
+            output.Advance(length);
+        }
+
+        await output.FlushAsync(http.RequestAborted);
     }
 }

@@ -24,6 +24,28 @@ public sealed class ConsulKeyTests(SecuredCluster cluster) : SecuredClusterTests
     }
 
     [Fact]
+    public async Task A_service_gets_the_shared_settings_until_it_has_its_own()
+    {
+        const string Get = "GET /v1/kv/config/gateway/?recurse";
+        await using var host = await AdapterHost.StartAsync();
+        await host.PublishAsync("shared/default", """{"limit": 1}""");
+        Assert.Equal("limit=1", Settings(await host.SendAsync("consul", Get)));
+
+        await host.PublishAsync("gateway-app/default", """{"limit": 2}""");
+        Assert.Equal("limit=2", Settings(await host.SendAsync("consul", Get)));
+    }
+
+    [Fact]
+    public async Task A_list_of_megabytes_arrives_whole()
+    {
+        var value = string.Join(',', Enumerable.Range(0, 120_000));
+        await Host.CliAsync("kv", "put", "large/list/a", value);
+        await Host.CliAsync("kv", "put", "large/list/b", value);
+
+        Assert.Equal($"a={value} b={value}", Settings(await SendAsync("GET /v1/kv/large/?recurse")));
+    }
+
+    [Fact]
     public async Task Only_a_release_changes_the_index_and_ends_a_query()
     {
         const string Get = "GET /v1/kv/config/blocked,prod/?recurse";

@@ -25,6 +25,7 @@ public sealed class ConsulServiceTests(SecuredCluster cluster) : SecuredClusterT
             404,
             "--trusted-proxies"
         );
+        (await SendAsync("PUT /v1/agent/check/fail/service:spring-8080", from: "127.0.0.2")).Is(404);
         Assert.Equal("127.0.0.3", await NodesAsync("spring"));
     }
 
@@ -37,10 +38,10 @@ public sealed class ConsulServiceTests(SecuredCluster cluster) : SecuredClusterT
         await Wait.UntilAsync(
             async () =>
             {
-                (await SendAsync("PUT /v1/agent/check/pass/service:silent", from: "127.0.0.9")).Is(200);
+                (await SendAsync("PUT /v1/agent/check/pass/service:silent")).Is(200);
                 return await NodesAsync("silent?passing") == "127.0.0.1";
             },
-            "a heartbeat through another proxy counts"
+            "a heartbeat counts"
         );
     }
 

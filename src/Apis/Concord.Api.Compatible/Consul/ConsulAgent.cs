@@ -34,9 +34,8 @@ internal sealed class ConsulAgent(AdapterRegistry registry, ConsulIds ids)
         await registry.RegisterAsync(http.Context(), next);
     }
 
-    /// <summary>Never looks at other nodes: a repeated call would remove a replica that has the same id.</summary>
     public async Task DeregisterAsync(HttpContext http) =>
-        await registry.DeregisterAsync(http.Context(), (await FindAsync(http, anywhere: false)).Instance);
+        await registry.DeregisterAsync(http.Context(), (await FindAsync(http)).Instance);
 
     public async Task MaintainAsync(HttpContext http)
     {
@@ -97,8 +96,8 @@ internal sealed class ConsulAgent(AdapterRegistry registry, ConsulIds ids)
         );
     }
 
-    private async Task<ConsulInstance> FindAsync(HttpContext http, bool anywhere = true) =>
-        await ids.FindAsync(registry.Store(http.Context()), http.CallerAddress(), http.PathPart("id"), anywhere)
+    private async Task<ConsulInstance> FindAsync(HttpContext http) =>
+        await ids.FindAsync(registry.Store(http.Context()), http.CallerAddress(), http.PathPart("id"))
         ?? throw AdapterErrors.NotFound(
             $"Unknown service ID or check ID \"{ConfigNames.Shorten(http.PathPart("id"))}\" "
                 + $"for the address {http.CallerAddress()}.",

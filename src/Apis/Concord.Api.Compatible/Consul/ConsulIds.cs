@@ -15,23 +15,15 @@ internal sealed class ConsulIds
     private volatile Index _index = Index.Of(0, []);
 
     /// <summary>The instance on the node that has this service id or check id. Null if there is none.</summary>
-    /// <param name="anywhere">
-    /// If the node has none, the only instance of another node counts too. A load balancer has several addresses.
-    /// </param>
-    public async Task<ConsulInstance?> FindAsync(RegistryStore caller, string node, string id, bool anywhere)
+    /// <remarks>Other nodes never count, because their replicas may have the same id.</remarks>
+    public async Task<ConsulInstance?> FindAsync(RegistryStore caller, string node, string id)
     {
         var cancellation = caller.Context!.Cancellation;
         await caller.ReadAsync(cancellation);
-        if (OnNode(_index) is { } known)
-        {
-            return known;
-        }
-
-        var index = await RefreshAsync(caller, cancellation);
-        return OnNode(index) ?? (anywhere && Read(caller, index.ById[id]).Take(2).ToList() is [var only] ? only : null);
+        return OnNode(_index) ?? OnNode(await RefreshAsync(caller, cancellation));
 
         ConsulInstance? OnNode(Index hints) =>
-            Read(caller, hints.ById[id].Where(one => one.Node == node))
+            Read(caller, hints.ByNode[node].Where(one => one.ServiceId == id || one.CheckId == id))
                 .Where(one => one.Service.ID == id || one.CheckId == id)
                 .MaxBy(static one => one.Instance.Record.Generation);
     }
@@ -65,28 +57,19 @@ internal sealed class ConsulIds
                 : _index = Index.Of(state.Revision, state.InstancesFor(All));
     }
 
-    private sealed record Entry(string Service, string Id, string Node, string[] ConsulIds);
+    private sealed record Entry(string Service, string Id, string ServiceId, string CheckId);
 
-    private sealed record Index(long Revision, ILookup<string, Entry> ById, ILookup<string, Entry> ByNode)
+    private sealed record Index(long Revision, ILookup<string, Entry> ByNode)
     {
-        public static Index Of(long revision, IEnumerable<RegistryInstance> instances)
-        {
-            var entries = ConsulInstance
-                .AllOf(instances.Where(static one => one.Record.Source?.Api == ConsulSource.Api))
-                .Select(static one => new Entry(
-                    one.Instance.Service,
-                    one.Instance.Id,
-                    one.Source.Node,
-                    [one.Service.ID, one.CheckId]
-                ))
-                .ToList();
-            return new(
+        public static Index Of(long revision, IEnumerable<RegistryInstance> instances) =>
+            new(
                 revision,
-                entries
-                    .SelectMany(static one => one.ConsulIds.Distinct(), static (entry, id) => (entry, id))
-                    .ToLookup(static one => one.id, static one => one.entry),
-                entries.ToLookup(static one => one.Node)
+                ConsulInstance
+                    .AllOf(instances.Where(static one => one.Record.Source?.Api == ConsulSource.Api))
+                    .ToLookup(
+                        static one => one.Source.Node,
+                        static one => new Entry(one.Instance.Service, one.Instance.Id, one.Service.ID, one.CheckId)
+                    )
             );
-        }
     }
 }

@@ -72,24 +72,19 @@ internal sealed class ConsulSettings(
         var request = asked.Http.Context();
         var names = folder.Split(',', 2);
         var hasProfile = names is [_, not ConfigNames.DefaultEnvironment];
-        var query = new ConfigQuery(
-            ViewKey.From(names[0], hasProfile ? names[1] : options.Environment, [], [], "key"),
-            InstanceIdentity.At(asked.Http.CallerAddress(), "consul")
-        )
-        {
-            IsTyped = _document is ConfigFormat.Json or ConfigFormat.Yaml,
-        };
+        var application = PublishedNames.Application(names[0]);
+        var query = QueryOf(application);
         var reader = configs.For(request);
         var wait = asked.Wait == SpringWait ? ShortenedWait : asked.Wait;
         var (began, seen) = (store.Time.GetTimestamp(), store.View.Revision);
-        var view = await FindAsync();
+        var view = await FindAsync(application);
         while (view is null && asked.Index == ConsulQuery.FirstIndex && Left() is { Ticks: > 0 } left)
         {
             await Task.Delay(left < MissingInterval ? left : MissingInterval, store.Time, request.Cancellation);
             if (seen != store.View.Revision)
             {
                 seen = store.View.Revision;
-                view = await FindAsync();
+                view = await FindAsync(application);
             }
         }
 
@@ -115,30 +110,36 @@ internal sealed class ConsulSettings(
         TimeSpan Left() =>
             lifetime.ApplicationStopping.IsCancellationRequested ? default : wait - store.Time.GetElapsedTime(began);
 
-        async Task<ResolvedView?> FindAsync()
+        ConfigQuery QueryOf(string name) =>
+            new(
+                ViewKey.From(name, hasProfile ? PublishedNames.Fold(names[1]) : options.Environment, [], [], "key"),
+                InstanceIdentity.At(asked.Http.CallerAddress(), "consul")
+            )
+            {
+                IsTyped = _document is ConfigFormat.Json or ConfigFormat.Yaml,
+            };
+
+        async Task<ResolvedView?> FindAsync(string name)
         {
+            query = name == query.Key.Application ? query : QueryOf(name);
             try
             {
                 var found = names[0] == SharedFolder ? null : await reader.GetAsync(query, request.Cancellation);
-                return found is not null && hasProfile && !IsEnvironment(found, reader, request) ? null : found;
+                return found is not null && hasProfile && !IsEnvironment(found, request) ? null : found;
             }
             catch (ConfigException e) when (e.Error.Kind == ErrorKind.NotFound)
             {
-                return null;
+                // A service without settings of its own still gets those that Spring has for all applications.
+                var published = configs.At(store.View, request.Deadline);
+                return !published.HasApplication(name) && published.HasApplication(PublishedNames.Shared)
+                    ? await FindAsync(PublishedNames.Shared)
+                    : null;
             }
         }
     }
 
     /// <summary>Any other profile must have no keys, or its defaults would override those of an earlier one.</summary>
-    private bool IsEnvironment(ResolvedView view, ConfigReader reader, RequestContext request)
-    {
-        if (view.Layers.Layers.Any(static one => one.Head.Path.Environment != ConfigNames.DefaultEnvironment))
-        {
-            return true;
-        }
-
-        var snapshot = reader.At(store.View, request.Deadline);
-        var environment = snapshot.Spelled(view.Key.Application, view.Key.Environment);
-        return snapshot.Published(view.Key.Application).Any(path => path.Environment == environment);
-    }
+    private bool IsEnvironment(ResolvedView view, RequestContext request) =>
+        view.Layers.Layers.Any(static one => one.Head.Path.Environment != ConfigNames.DefaultEnvironment)
+        || configs.At(store.View, request.Deadline).HasEnvironment(view.Key.Application, view.Key.Environment);
 }
