@@ -22,6 +22,10 @@ public static partial class DocumentBytes
     /// </summary>
     public const int EncodedMax = (4 * TextMax) + 4;
 
+    /// <summary>The start of a note for <see cref="FallsBackToLatin1"/>. An example of naming one must follow.</summary>
+    public const string Latin1Note =
+        "It is not UTF-8, so it is read as ISO 8859-1. If its letters are garbled, name its encoding:";
+
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <param name="format">The word for the document's format, such as <c>xml</c>.</param>
@@ -45,6 +49,10 @@ public static partial class DocumentBytes
             )
             : text;
     }
+
+    /// <summary>True if only Java's custom decides the encoding. That is a guess, which GBK text passes too.</summary>
+    public static bool FallsBackToLatin1(ReadOnlySpan<byte> bytes, string format) =>
+        format == "properties" && Marked(bytes) is null && Invalid(bytes) >= 0;
 
     private static string DecodeAsWritten(ReadOnlySpan<byte> bytes, string format, string? declared)
     {

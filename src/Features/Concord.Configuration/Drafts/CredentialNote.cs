@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
@@ -6,7 +5,7 @@ using Concord.Protocol.V1;
 namespace Concord.Configuration.Drafts;
 
 /// <summary>Tells a writer about plain values that look like credentials, by their key or by their text.</summary>
-internal static partial class CredentialNote
+internal static class CredentialNote
 {
     private const int KeysShown = 5;
 
@@ -29,23 +28,5 @@ internal static partial class CredentialNote
     }
 
     internal static bool IsCredential(string key, string value) =>
-        value is not ("" or ['$', '{', ..] or ['$', '$', '{', ..])
-        && !bool.TryParse(value, out _)
-        && !SecretMask.IsIn(value)
-        && !value.Contains("ref{", StringComparison.Ordinal)
-        && (CredentialKey().IsMatch(key) || CredentialText().IsMatch(value));
-
-    [GeneratedRegex(
-        @"(?:passw(?:or)?d|pwd|passphrase|secret|token|(?:api|access|private|secret|signing)[-_:]?key)\z",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
-    )]
-    private static partial Regex CredentialKey();
-
-    /// <summary>Connection strings, URLs with a password, PEM keys, and the tokens of AWS, GitHub and Slack.</summary>
-    [GeneratedRegex(
-        @"(?i:password|pwd|accountkey|sharedaccesskey)=(?!\$+\{)[^;&\s]|://[^/:@\s]*:(?!\$+\{)[^/@\s]+@"
-            + @"|PRIVATE KEY-----|\A(?:AKIA[A-Z0-9]{16}|gh[pos]_\w{30}|xox[bp]-)",
-        RegexOptions.CultureInvariant
-    )]
-    private static partial Regex CredentialText();
+        !SecretMask.IsIn(value) && Credentials.LooksLikeOne(key, value);
 }

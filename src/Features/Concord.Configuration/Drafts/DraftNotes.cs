@@ -47,19 +47,12 @@ internal static class DraftNotes
         notes.AddRange(CredentialNote.Of(path, tree, keys));
         notes.AddRange(DottedKeys.Notes(tree, keys, state.Checkpoint));
         notes.AddRange(BracketList.Notes(tree, keys));
-        if (IsConfigMap(tree))
-        {
-            notes.Add(
-                "This is a ConfigMap of Kubernetes: services would get its 'apiVersion' and 'data:…' as keys. "
-                    + "'concord config import FILE APP/ENV' extracts the settings from its data."
-            );
-        }
-
+        notes.AddRange(keys.Count == 0 ? ForeignExports.Notes(document, tree) : []);
         if (document.Format == ConfigFormat.Properties && HasSpringDocuments(document.Text))
         {
             notes.Add(
                 "Spring begins a new document at a line '#---', but here it is a comment. Services get the settings "
-                    + "of all profiles. Divide the file, and put each part into its environment."
+                    + "of all profiles. 'concord migrate --from spring PATH' puts each part into its environment."
             );
         }
 
@@ -119,10 +112,4 @@ internal static class DraftNotes
             ? state.Imports(head).Except(Imports.Parse(document, path.Application)).ToList()
             : [];
     }
-
-    private static bool IsConfigMap(ConfigNode tree) =>
-        tree.TryGet("apiVersion", out _)
-        && tree.TryGet("kind", out var kind)
-        && kind.Value?.Text == "ConfigMap"
-        && tree.TryGet("data", out _);
 }

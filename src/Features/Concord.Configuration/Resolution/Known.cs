@@ -173,7 +173,7 @@ internal static class Known
         {
             var own = new ConfigPath(key.Application, environment, name, Labels.Empty);
             RequireRightToAsk(state.Rights, own);
-            if (!published.Exists(path => path.Name == name))
+            if (!published.Exists(path => path.Name == name) && !ViewLayers.Of(state, key).IsServedByImports(name))
             {
                 var names = published.Where(state.Rights.MayRead).Select(static path => path.Name).ToHashSet();
                 var isWithdrawn = heads.Exists(head => head.Path.Name == name);

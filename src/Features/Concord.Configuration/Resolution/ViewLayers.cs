@@ -76,11 +76,15 @@ public sealed class ViewLayers
         layers.AddImports(state);
         foreach (var name in key.Names)
         {
-            layers.IsComplete &= layers.Add(state, key.Application, name, LayerKind.Default);
+            layers.IsComplete &=
+                layers.Add(state, key.Application, name, LayerKind.Default) || layers.IsServedByImports(name);
         }
 
         return layers;
     }
+
+    /// <summary>A service that has only shared settings needs no empty document of its own.</summary>
+    internal bool IsServedByImports(string name) => name == ConfigNames.DefaultName && _imports.Count > 0;
 
     private void AddImports(ConfigState state)
     {

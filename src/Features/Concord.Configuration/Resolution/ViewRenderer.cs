@@ -182,7 +182,7 @@ public sealed class ViewRenderer
                 break;
             case ScalarKind.Number or ScalarKind.Boolean:
                 // A raw value would not be indented. An element is indented, and it keeps the spelling of the number.
-                using (var literal = JsonDocument.Parse(setting.Value))
+                using (var literal = JsonDocument.Parse(JsonNumber.From(setting.Value) ?? setting.Value))
                 {
                     literal.RootElement.WriteTo(json);
                 }
@@ -350,6 +350,6 @@ public sealed class ViewRenderer
     public static ScalarKind KindOf(ResolvedSetting setting)
     {
         var kind = setting.Raw.Text == setting.Value ? setting.Raw.Kind : ScalarKind.Text;
-        return kind == ScalarKind.Number && !JsonNumber.IsMatch(setting.Value) ? ScalarKind.Text : kind;
+        return kind == ScalarKind.Number && JsonNumber.From(setting.Value) is null ? ScalarKind.Text : kind;
     }
 }

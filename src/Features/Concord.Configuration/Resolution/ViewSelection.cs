@@ -41,9 +41,9 @@ public sealed class ViewSelection
 
     public SourceVersion Version { get; }
 
-    /// <summary>False if there are only imported layers, or none.</summary>
+    /// <summary>False if there are no layers, or only imports beside configurations that do not exist.</summary>
     public bool HasOwnLayers =>
-        Layers.Layers.Any(layer =>
+        Key.Names.Any(Layers.IsServedByImports) || Layers.Layers.Any(layer =>
             layer.Head.Path.Application == Key.Application && Key.Names.Contains(layer.Head.Path.Name)
         );
 

@@ -42,7 +42,7 @@ internal readonly ref struct JsonReader
                 var (line, column) = positions.At(reader.TokenStartIndex);
                 throw DocumentTree.Malformed(
                     "The top of the document must be an object.",
-                    "Put the settings between { and }.",
+                    "Put the settings between { and }. To keep a list as it is, use the format 'text'.",
                     line,
                     column
                 );

@@ -347,7 +347,7 @@ internal sealed class YamlReader
         {
             "" or "~" or "null" or "Null" or "NULL" => ScalarKind.Null,
             "true" or "True" or "TRUE" or "false" or "False" or "FALSE" => ScalarKind.Boolean,
-            _ => JsonNumber.IsMatch(plain) ? ScalarKind.Number : ScalarKind.Text,
+            _ => JsonNumber.From(plain) is null ? ScalarKind.Text : ScalarKind.Number,
         };
 
     /// <summary>

@@ -87,7 +87,7 @@ public sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] d
             if (key is not null && (node.Value is not null || node.IsEmpty))
             {
                 var value = node.Value ?? node.Emptiness();
-                // Numbers such as 0x1F are rendered as texts.
+                // Numbers such as 0x1F are copied as texts.
                 var kind =
                     value.Kind == ScalarKind.Number && !JsonNumber.IsMatch(value.Text) ? ScalarKind.Text : value.Kind;
                 var shape = _hasKinds || kind == ScalarKind.EmptyList ? groups + kind : groups;

@@ -30,6 +30,7 @@ internal static class TypedValues
 
     private static string? Literal(string text, ScalarKind kind, HashSet<string> types)
     {
+        text = kind == ScalarKind.Number ? JsonNumber.From(text) ?? text : text;
         return kind switch
         {
             ScalarKind.Null => "null",

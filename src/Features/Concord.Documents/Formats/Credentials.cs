@@ -1,0 +1,27 @@
+using System.Text.RegularExpressions;
+
+namespace Concord.Documents.Formats;
+
+/// <summary>Recognises passwords, tokens and private keys, by their key or by their text.</summary>
+public static partial class Credentials
+{
+    public static bool LooksLikeOne(string key, string value) =>
+        value is not ("" or ['$', '{', ..] or ['$', '$', '{', ..])
+        && !bool.TryParse(value, out _)
+        && !value.Contains("ref{", StringComparison.Ordinal)
+        && (CredentialKey().IsMatch(key) || CredentialText().IsMatch(value));
+
+    [GeneratedRegex(
+        @"(?:passw(?:or)?d|pwd|passphrase|secret|token|(?:api|access|private|secret|signing)[-_:]?key)\z",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+    )]
+    private static partial Regex CredentialKey();
+
+    /// <summary>Connection strings, URLs with a password, PEM keys, and the tokens of AWS, GitHub and Slack.</summary>
+    [GeneratedRegex(
+        @"(?i:password|pwd|accountkey|sharedaccesskey)=(?!\$+\{)[^;&\s]|://[^/:@\s]*:(?!\$+\{)[^/@\s]+@"
+            + @"|PRIVATE KEY-----|\A(?:AKIA[A-Z0-9]{16}|gh[pos]_\w{30}|xox[bp]-)",
+        RegexOptions.CultureInvariant
+    )]
+    private static partial Regex CredentialText();
+}

@@ -1,0 +1,42 @@
+using System.Text.Unicode;
+using Concord.Migration.Model;
+using Concord.Routing;
+
+namespace Concord.Migration.Input;
+
+/// <summary>A file of an export. It is read only if a reader wants it.</summary>
+/// <param name="Path">Relative to the export, with '/' between its parts.</param>
+public sealed record ExportFile(string Path, Func<byte[]> Read)
+{
+    /// <summary>The encoding to use if the file is not UTF-8.</summary>
+    public string? Encoding { get; init; }
+
+    internal string Name => Path[(Path.LastIndexOf('/') + 1)..];
+
+    internal string Folder => Path[..Math.Max(0, Path.LastIndexOf('/'))];
+
+    internal string[] Folders => Path.Split('/')[..^1];
+
+    internal string Stem => System.IO.Path.GetFileNameWithoutExtension(Name);
+
+    /// <summary>In lower case, without the dot.</summary>
+    internal string Extension => System.IO.Path.GetExtension(Name).TrimStart('.').ToLowerInvariant();
+
+    internal string Text(SourceSet set)
+    {
+        var bytes = Read();
+        if (Encoding is null && DocumentBytes.FallsBackToLatin1(bytes, Extension))
+        {
+            set.Note(Path, $"{DocumentBytes.Latin1Note} --encoding gbk");
+        }
+
+        try
+        {
+            return DocumentBytes.Decode(bytes, Extension, Utf8.IsValid(bytes) ? null : Encoding);
+        }
+        catch (DocumentEncodingException e)
+        {
+            throw new MigrationException($"{Path} {e.Message}", $"{e.Remedy}: --encoding {e.Example}", e);
+        }
+    }
+}

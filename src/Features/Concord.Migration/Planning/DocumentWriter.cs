@@ -1,0 +1,112 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Concord.Documents.Editing;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+
+namespace Concord.Migration.Planning;
+
+/// <summary>Writes the settings of a layer: as its original file, as an edit of that, or else as new YAML.</summary>
+internal static partial class DocumentWriter
+{
+    public static ConfigDocument Write(SourceView view, List<Setting> settings, out bool losesComments)
+    {
+        var tree = TreeOf(settings);
+        var originals = view.Own.Select(static one => one.Original).OfType<ConfigDocument>().ToList();
+
+        // Only values are encrypted, so a secret file must not keep its comments.
+        var isSecret = view.Own.Any(static one => one is { IsText: false, Original: not null, Settings: [{ IsSecret: true }, ..] });
+        var original = isSecret ? null : originals.MaxBy(static one => one.Content.Length);
+        var adapted = original is null ? null : Adapt(original with { KeepsReferences = true }, view.Path.Name, tree);
+        losesComments = originals.Exists(one => HasComments(one) && (adapted is null || one != original));
+        try
+        {
+            var document = adapted ?? new(ConfigFormat.Yaml, YamlWriter.Write(tree, settings)) { KeepsReferences = true };
+            ConfigDocument.CheckSize(KeyText.Bytes(document.Content));
+            document.Parse(view.Path.Name, isNew: true);
+            return document;
+        }
+        catch (ConfigException e)
+        {
+            throw new MigrationException($"{view.Stack[^1].Origin} cannot become {view.Path}: {e.Message}", e.Error.Remedy, e);
+        }
+    }
+
+    public static ConfigNode TreeOf(List<Setting> settings)
+    {
+        var (root, lists) = (new ConfigNode(""), new HashSet<ConfigNode>());
+        foreach (var setting in settings)
+        {
+            var node = root;
+            foreach (var part in setting.Parts)
+            {
+                if (part.IsIndex && node != root)
+                {
+                    lists.Add(node);
+                }
+
+                node = node.Child(part.Name);
+            }
+
+            node.IsList = setting.Kind == ScalarKind.EmptyList;
+            if (setting.Kind is not (ScalarKind.EmptyList or ScalarKind.EmptyObject))
+            {
+                node.Value = new(ReferenceText.Escape(setting.Text), setting.Kind, 0, 0);
+            }
+        }
+
+        // Flat keys can describe what no list can hold, such as a gap. That becomes a group with the same keys.
+        foreach (var list in lists.Where(static list => list.Value is null))
+        {
+            list.IsList = Enumerable
+                .Range(0, list.Children.Count)
+                .All(i => list.TryGet(i.ToString(CultureInfo.InvariantCulture), out var element) && (element.Value is null || element.Children.Count == 0));
+        }
+
+        return root;
+    }
+
+    private static bool HasComments(ConfigDocument document) =>
+        document.Format != ConfigFormat.Text && Comment().IsMatch(document.Content);
+
+    /// <summary>Null if no edit makes Concord read exactly the wanted tree from the original.</summary>
+    private static ConfigDocument? Adapt(ConfigDocument original, string name, ConfigNode wanted)
+    {
+        try
+        {
+            var present = original.Parse(name, isNew: true);
+            if (AreEqual(present, wanted))
+            {
+                return original;
+            }
+
+            if (!HasComments(original))
+            {
+                return null;
+            }
+
+            var values = Contents.SettingsOf(present, []).ToDictionary(static one => one.Key, KeyText.Identity);
+            var set = Contents.SettingsOf(wanted, []).Where(one => !ValueCheck.IsIn(one, values)).Select(static one => KeyValuePair.Create(one.Key, one.Text));
+            var edited = DocumentEditor.EditUnchecked(original, name, [.. set], [.. Surplus(present, wanted, null)], null);
+            return AreEqual(edited.Parse(name, isNew: true), wanted) ? edited : null;
+        }
+        catch (ConfigException)
+        {
+            // Concord is stricter than the old system, for example about a key that is written twice.
+            return null;
+        }
+    }
+
+    private static IEnumerable<string> Surplus(ConfigNode present, ConfigNode wanted, string? key) =>
+        present.Children.SelectMany(child =>
+            wanted.TryGet(child.Name, out var kept) ? Surplus(child, kept, KeyText.Join(key, child.Name)) : [KeyText.Join(key, child.Name)]);
+
+    private static bool AreEqual(ConfigNode a, ConfigNode b) =>
+        (a.IsList, a.Value?.Text, a.Value?.IsNull, a.Children.Count) == (b.IsList, b.Value?.Text, b.Value?.IsNull, b.Children.Count)
+        && a.Children.All(child => b.TryGet(child.Name, out var other) && AreEqual(child, other));
+
+    [GeneratedRegex(@"(?<!\S)(?:#|//|/\*)")]
+    private static partial Regex Comment();
+}

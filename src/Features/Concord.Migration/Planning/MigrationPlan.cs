@@ -1,0 +1,28 @@
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Migration.Model;
+
+namespace Concord.Migration.Planning;
+
+/// <param name="Sources">The parts of the export that it comes from.</param>
+public sealed record PlannedDocument(ConfigPath Path, ConfigDocument Document, IReadOnlyList<string> Sources)
+{
+    /// <summary>The keys that were secret in the old system.</summary>
+    public IReadOnlyList<string> Secrets { get; init; } = [];
+
+    /// <summary>The other keys that look like credentials.</summary>
+    public IReadOnlyList<string> Credentials { get; init; } = [];
+}
+
+/// <summary>A key for which a service gets something else than before. Credentials are masked.</summary>
+/// <param name="Before">Null if the key did not exist, or if the export lacks its value.</param>
+/// <param name="After">Null if the key does not exist in Concord.</param>
+public sealed record Difference(string Path, string Key, string? Before, string? After, string Reason);
+
+/// <param name="Compared">The number of values, in all services and environments, that were compared.</param>
+public sealed record MigrationPlan(
+    IReadOnlyList<PlannedDocument> Documents,
+    int Compared,
+    IReadOnlyList<Difference> Differences,
+    IReadOnlyList<Remark> Notes
+);

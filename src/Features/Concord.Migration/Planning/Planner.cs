@@ -1,0 +1,120 @@
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Migration.Model;
+
+namespace Concord.Migration.Planning;
+
+/// <summary>
+/// Makes the documents that give each service its old values. A layer gets its own settings, and a copy of each value
+/// that Concord's precedence would get wrong.
+/// </summary>
+public sealed class Planner
+{
+    private const int KeysShown = 5;
+
+    private readonly List<PlannedDocument> _documents = [];
+    private readonly List<Remark> _notes = [];
+    private readonly TargetState _state;
+
+    private Planner(TargetState state) => _state = state;
+
+    /// <param name="state">What Concord has already. The planned documents are put into it.</param>
+    /// <param name="progress">Gets the number of finished views. It can cancel by throwing.</param>
+    /// <exception cref="MigrationException">A document would exceed a limit.</exception>
+    public static MigrationPlan Plan(SourceSet source, TargetState state, Action<int>? progress = null)
+    {
+        var planner = new Planner(state);
+        var imported = source.Views.SelectMany(static view => view.Imports).ToHashSet();
+        var lowestFirst = source
+            .Views.OrderBy(view => !imported.Contains(new(view.Path.Application, view.Path.Name)))
+            .ThenBy(static view => (view.Path.IsOverlay, view.Path.Environment != ConfigNames.DefaultEnvironment));
+        planner.AddImports(source.Views);
+        var expected = new List<(SourceView View, List<Setting> Settings)>();
+        foreach (var view in lowestFirst)
+        {
+            expected.Add((view, Precedence.Resolve(Named(view.Stack, view.Path))));
+            planner.AddDocument(view, expected[^1].Settings);
+            progress?.Invoke(expected.Count);
+        }
+
+        return new(
+            planner._documents,
+            expected.Sum(static one => one.Settings.Count),
+            [.. expected.SelectMany(one => ValueCheck.Differences(one.View, one.Settings, state))],
+            [.. source.Notes, .. planner._notes]
+        );
+    }
+
+    private static IEnumerable<SourceDocument> Named(IEnumerable<SourceDocument> documents, ConfigPath path) =>
+        documents.Select(one => one.IsText ? one.Select(text => text with { Parts = [new(path.Name)] }) : one);
+
+    /// <summary>An environment needs its own list only if it imports more than the defaults.</summary>
+    private void AddImports(IEnumerable<SourceView> views)
+    {
+        var lists = views.GroupBy(static view => view.Path with { Name = ConfigNames.ImportsName, Selector = Labels.Empty });
+        foreach (var list in lists.OrderBy(static list => list.Key.Environment != ConfigNames.DefaultEnvironment))
+        {
+            var (needed, present) = (list.SelectMany(static view => view.Imports).ToList(), _state.ImportsOf(list.Key));
+            if (needed.Except(present).Any() || (needed.Count > 0 && _state.Has(list.Key)))
+            {
+                var lines = present.Union(needed).Select(static import => $"- {import}\n");
+                Add(new(list.Key, new(ConfigFormat.Yaml, string.Concat(lines)), []));
+            }
+        }
+    }
+
+    private void AddDocument(SourceView view, List<Setting> expected)
+    {
+        var written = Named(view.Own, view.Path).SelectMany(static one => one.Settings).Select(static one => one.Key).ToHashSet(KeyText.Identity);
+        var settings = Select(view.Path, expected, written);
+        if (settings.Count == 0 && view.Own.Count == 0)
+        {
+            return;
+        }
+
+        var copied = settings.Where(one => !written.Contains(one.Key)).Select(static one => $"'{one.ListOrKey}'").Distinct().ToList();
+        if (copied.Count > 0)
+        {
+            var keys = string.Join(", ", copied.Take(KeysShown)) + (copied.Count > KeysShown ? $" and {copied.Count - KeysShown} more" : "");
+            _notes.Add(new(view.Path.Text, $"It repeats {keys} from other layers, to keep the old precedence."));
+        }
+
+        var document = DocumentWriter.Write(view, settings, out var losesComments);
+        if (losesComments)
+        {
+            _notes.Add(new(view.Path.Text, "It is written anew, without the comments of its source."));
+        }
+
+        var sensitive = settings.Where(ValueCheck.IsSensitive).ToLookup(static one => one.IsSecret, static one => one.Key);
+        Add(new(view.Path, document, [.. view.Own.Select(static one => one.Origin).Distinct()])
+        {
+            Secrets = [.. sensitive[true]],
+            Credentials = [.. sensitive[false]],
+        });
+    }
+
+    /// <summary>Adds the values that come out wrong, until none is left. A copied value can hide another one.</summary>
+    private List<Setting> Select(ConfigPath path, List<Setting> expected, HashSet<string> written)
+    {
+        var storable = expected.GroupBy(static one => one.Key, static (_, same) => same.Last(), KeyText.Identity).ToList();
+        var lists = storable.Where(static one => one.Parts.Any(static part => part.IsIndex)).Select(static one => one.ListOrKey).ToHashSet(KeyText.Identity);
+        var units = storable.ConvertAll(one => (Setting: one, Unit: one.Groups().FirstOrDefault(lists.Contains, one.Key)));
+        var chosen = units.Where(one => written.Contains(one.Setting.Key)).Select(static one => one.Unit).ToHashSet(KeyText.Identity);
+        while (true)
+        {
+            var settings = units.Where(one => chosen.Contains(one.Unit)).Select(static one => one.Setting).ToList();
+            var (actual, before) = (_state.Effective(path, DocumentWriter.TreeOf(settings)), chosen.Count);
+            chosen.UnionWith(units.Where(one => !ValueCheck.IsIn(one.Setting, actual)).Select(static one => one.Unit));
+            if (chosen.Count == before)
+            {
+                return settings;
+            }
+        }
+    }
+
+    private void Add(PlannedDocument planned)
+    {
+        _documents.Add(planned);
+        _state.Put(planned.Path, planned.Document);
+    }
+}

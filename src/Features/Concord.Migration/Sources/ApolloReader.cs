@@ -1,0 +1,161 @@
+using System.Text.RegularExpressions;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+
+namespace Concord.Migration.Sources;
+
+/// <summary>
+/// The export of Apollo's portal (OWNER/APP/ENV/APP+CLUSTER+NAMESPACE.EXT), a client's cache, or saved text views. A
+/// cluster's namespace replaces that of the default cluster. An associated namespace overrides the public one by key.
+/// </summary>
+internal static partial class ApolloReader
+{
+    private const string DefaultCluster = "default";
+
+    public static void Read(Export export, MigrationOptions options, SourceSet set)
+    {
+        var owners = export
+            .Files.Where(static file => file.Extension == "metadata")
+            .Select(file => ForeignJson.Parse(file.Path, file.Text(set)))
+            .Where(static one => one.Text("isPublic") == "true")
+            .ToLookup(static one => one.Text("name") ?? "", static one => one.Text("appId"), Names.Comparer);
+        var all = export
+            .Files.Where(static file => file.Name[0] != '.' && Contents.FormatOf(file.Extension) is not null)
+            .Select(file => ReadFile(file, export, options, set))
+            .ToLookup(static one => one.Id);
+        var ofApplication = all.Select(static one => one.Key).ToLookup(static id => id.Application);
+        foreach (var own in all)
+        {
+            var id = own.Key;
+            var owner = id with { Application = owners[id.Name].FirstOrDefault() ?? id.Application };
+            var inherited = owner == id ? [] : all[owner];
+            if (owner != id && !inherited.Any())
+            {
+                set.Note(id.Name, $"The export lacks this public namespace of {owner.Application} in {id.Environment}.");
+            }
+
+            // Apollo creates each namespace in every cluster. An empty one has no release, so clients skip it.
+            var clusters = own.Concat(inherited).Where(static one => one.HasItems).Select(static one => one.Cluster);
+            foreach (var cluster in clusters.Prepend(DefaultCluster).Distinct())
+            {
+                var path = new ConfigPath(set.Application(id.Application), id.Environment, NameOf(id), LabelsOf(cluster));
+                List<SourceDocument> stack = [.. Served(inherited, cluster), .. Served(own, cluster)];
+                Import[] imports = inherited.Any() ? [new(Names.Application(owner.Application), NameOf(owner))] : [];
+                if (stack.Count > 0)
+                {
+                    set.Add(new(path, stack, In(own, cluster)?.Documents ?? [], imports));
+                }
+            }
+        }
+
+        set.Note(export.Name, "The portal exports edits that are not released yet, and no grey releases.");
+
+        string NameOf(NamespaceId id) =>
+            Contents.StemOf(id.Name) is var stem
+            && ofApplication[id.Application].Any(other => other.Name != id.Name && Contents.StemOf(other.Name) == stem)
+                ? Names.Configuration(id.Name)
+                : Names.Configuration(stem);
+    }
+
+    private static Labels LabelsOf(string cluster) =>
+        cluster == DefaultCluster
+            ? Labels.Empty
+            : Labels.From([new("cluster", Names.Valid(cluster) is var valid && Names.Comparer.Equals(valid, cluster) ? cluster : valid)], "cluster");
+
+    private static IReadOnlyList<SourceDocument> Served(IEnumerable<Namespace> clusters, string cluster) =>
+        (In(clusters, cluster) is { HasItems: true } own ? own : In(clusters, DefaultCluster))?.Documents ?? [];
+
+    private static Namespace? In(IEnumerable<Namespace> clusters, string cluster) =>
+        clusters.Where(one => one.Cluster == cluster).ToList() switch
+        {
+            [] => null,
+            [var only] => only,
+            [var one, var other, ..] => throw new MigrationException(
+                $"{one.Documents[0].Origin} and {other.Documents[0].Origin} are the same namespace.",
+                "Put the files into folders APP/ENV, or leave one out with --exclude."
+            ),
+        };
+
+    private static Namespace ReadFile(ExportFile file, Export export, MigrationOptions options, SourceSet set)
+    {
+        var (application, cluster, name) = (file.Extension == "properties" ? file.Stem : file.Name).Split('+', 3) switch
+        {
+            [var id, var ofCluster, var rest] => (id, ofCluster, rest),
+            var parts => (
+                options.OnlyApplication ?? file.Folders.LastOrDefault(static one => !Names.IsUsualEnvironment(one)) ?? export.Name,
+                DefaultCluster,
+                string.Join('+', parts)
+            ),
+        };
+        var folder = file.Folders is [.., var above, not "config-cache"] && above == application
+            ? file.Folders[^1]
+            : file.Folders.LastOrDefault(Names.IsUsualEnvironment);
+        var environment = Names.Environment(folder ?? options.Environment ?? ConfigNames.DefaultEnvironment);
+        return new(new(application, environment == "pro" ? "prod" : environment, name), cluster, Parse(file, name, set));
+    }
+
+    private static IReadOnlyList<SourceDocument> Parse(ExportFile file, string name, SourceSet set)
+    {
+        var text = file.Text(set);
+        var format = Contents.FormatOf(Path.GetExtension(name));
+        var items =
+            ExportedItems().IsMatch(text) && (format is null || ContentItem().IsMatch(text)) ? Items(file.Path, text)
+            : JavaHeader().IsMatch(text) ? JavaProperties.Read(text).Select(static one => new Item(one.Key, one.Value, null))
+            : file.Extension == "properties" ? TextView(file.Path, text)
+            : [new("content", text, null)];
+        var settings = Settings(items);
+        return format is null || settings is not [{ Key: "content" } content]
+            ? [new(file.Path, settings)]
+            : Contents.ReadOrKeep(set, file.Path, content.Text, format.Value);
+    }
+
+    /// <summary>An item without a key is a comment for the next one, or an empty line.</summary>
+    private static List<Setting> Settings(IEnumerable<Item> items)
+    {
+        var (settings, comment) = (new List<Setting>(), "");
+        foreach (var item in items)
+        {
+            comment = $"{comment}\n{item.Comment?.TrimStart('#', '!', ' ')}".Trim();
+            if (item.Key.Length > 0)
+            {
+                settings.Add(new(ForeignKeys.Java(item.Key), item.Value) { Comment = comment });
+                comment = "";
+            }
+        }
+
+        return ForeignKeys.Normalise(settings);
+    }
+
+    private static IEnumerable<Item> Items(string origin, string json) =>
+        ForeignJson.Parse(origin, json).Items().Select(static one => new Item(one.Text("key") ?? "", one.Text("value") ?? "", one.Text("comment")));
+
+    /// <summary>A key ends at the first '=', and <c>\n</c> is the only escape.</summary>
+    private static IEnumerable<Item> TextView(string origin, string text) =>
+        text.Split(["\r\n", "\n", "\r"], StringSplitOptions.TrimEntries)
+            .Select((line, i) =>
+                line is "" or ['#' or '!', ..] ? new Item("", "", line)
+                : line.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value]
+                    ? new(key, value.Replace("\\n", "\n", StringComparison.Ordinal), null)
+                : throw MigrationException.Malformed(origin, $"line {i + 1} has no '='."));
+
+    [GeneratedRegex(@"\A\s*\[\s*[{\]]")]
+    private static partial Regex ExportedItems();
+
+    [GeneratedRegex(@"""key""\s*:\s*""content""")]
+    private static partial Regex ContentItem();
+
+    /// <summary>The date that Java writes above the properties, as in the cache of a client.</summary>
+    [GeneratedRegex(@"\A(?:#Persisted by|#\w{3} \w{3} \d\d \d\d:\d\d:\d\d )")]
+    private static partial Regex JavaHeader();
+
+    private sealed record Item(string Key, string Value, string? Comment);
+
+    private sealed record NamespaceId(string Application, string Environment, string Name);
+
+    private sealed record Namespace(NamespaceId Id, string Cluster, IReadOnlyList<SourceDocument> Documents)
+    {
+        public bool HasItems => Documents.Any(static one => one.IsText ? one.Settings[0].Text.Length > 0 : one.Settings.Count > 0);
+    }
+}

@@ -1,0 +1,132 @@
+using System.Text.RegularExpressions;
+using Concord.Documents.Formats;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+
+namespace Concord.Migration.Sources;
+
+/// <summary>
+/// The output of 'consul kv export'. The first folder below the prefix is an application, with or without a profile.
+/// All services read the folder 'application' too, as in Spring Cloud Consul.
+/// </summary>
+internal static partial class ConsulReader
+{
+    public static void Read(Export export, MigrationOptions options, SourceSet set)
+    {
+        var pairs = export.Files.Where(file => file.Extension == "json" || export.Files.Count == 1).SelectMany(file => Pairs(file, set));
+        var prefix = options.Prefix?.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        var entries = new List<Entry>();
+        foreach (var values in pairs.Distinct().GroupBy(static one => one.Key, static one => one.Value))
+        {
+            var path = values.Key.Split('/', StringSplitOptions.RemoveEmptyEntries);
+            var start = prefix ?? (path is ["config" or "configs" or "configuration" or "configurations", _, ..] ? path[..1] : []);
+            if (values.Count() > 1)
+            {
+                throw new MigrationException($"The key {values.Key} has two values.", "Migrate one export at a time, each with its --environment.");
+            }
+
+            if (path.Length > start.Length && path.AsSpan().StartsWith(start))
+            {
+                entries.Add(Locate(values.Key, path[start.Length..], values.First(), options));
+            }
+            else
+            {
+                set.LeaveOut(values.Key, "It is not below --prefix.");
+            }
+        }
+
+        var folders = entries.GroupBy(static one => (one.Application, one.Profile));
+        new ProfileViews(set, options).AddWithShared([.. folders.SelectMany(folder => LayersOf([.. folder], set))]);
+    }
+
+    private static IEnumerable<(string Key, string Value)> Pairs(ExportFile file, SourceSet set)
+    {
+        var items = ForeignJson.Parse(file.Path, file.Text(set)).Items().ToList();
+        if (items.Count == 0 || items.Exists(static item => item.Text("key") is null))
+        {
+            set.LeaveOut(file.Path, "It is not a list of keys and values.");
+            yield break;
+        }
+
+        foreach (var item in items)
+        {
+            var key = item.Text("key")!;
+            if (Base64Text.Decode(set, $"{file.Path}, {key}", item.Text("value")) is { } value && (value.Length > 0 || !key.EndsWith('/')))
+            {
+                yield return (key, value);
+            }
+        }
+    }
+
+    /// <summary>Finds APP,ENV or APP-ENV, APP/ENV and ENV/APP at the start of a key.</summary>
+    private static Entry Locate(string key, string[] path, string value, MigrationOptions options)
+    {
+        var isDocument = IsDocument(value) || EmbeddedFiles.IsFile(path[^1], value);
+        var folders = path.Length - (isDocument && path[^1] != "data" ? 0 : 1);
+        if (folders == 0)
+        {
+            return new(key, options.OnlyApplication ?? "consul", null, path, value);
+        }
+
+        var first = path.Length == 1 ? Contents.StemOf(path[0]) : path[0];
+        var context = Context().Match(first);
+        var (name, profile) = (context.Groups["name"].Value, context.Groups["profile"].Value);
+        return context.Groups["explicit"].Success || (IsProfile(profile) && !options.Applications.Contains(first))
+                ? new(key, name, profile, path[1..], value)
+            : folders > 1 && IsProfile(first) ? new(key, Contents.StemOf(path[1]), first, path[2..], value)
+            : folders > 1 && IsProfile(Contents.StemOf(path[1])) ? new(key, first, Contents.StemOf(path[1]), path[2..], value)
+            : new(key, first, null, path[1..], value);
+
+        bool IsProfile(string text) => Names.IsUsualEnvironment(text) || options.Profiles.Contains(text);
+    }
+
+    /// <summary>One line such as <c>Server=db</c> or <c>Note: closed</c> is a value.</summary>
+    private static bool IsDocument(string value) =>
+        Contents.Guess(value) is var format and not ConfigFormat.Text
+        && value.Trim().Contains(format == ConfigFormat.Json ? '"' : '\n', StringComparison.Ordinal);
+
+    private static List<Layer> LayersOf(List<Entry> folder, SourceSet set)
+    {
+        var (layers, settings) = (new List<Layer>(), new List<Setting>());
+        var names = folder.ConvertAll(static one => string.Join('-', one.Rest));
+        foreach (var (key, application, profile, rest, value) in folder)
+        {
+            KeyPart[] parts = [.. rest.SelectMany(ForeignKeys.Java)];
+            var format = Contents.FormatOf(Path.GetExtension(key)) ?? Contents.Guess(value);
+            var isWhole = rest is [] || (rest is ["data"] && format != ConfigFormat.Text);
+            if (rest is [.., var file] && EmbeddedFiles.IsFile(file, value))
+            {
+                var embedded = EmbeddedFiles.Layers(set, application, key, string.Join('-', rest), value, names);
+                layers.AddRange(embedded.Select(one => one with { Profile = one.Profile ?? profile }));
+            }
+            else if (isWhole || (rest is [_] && folder.Count == 1 && IsDocument(value)))
+            {
+                layers.AddRange(SpringLayers.Of(set, application, profile, Contents.ReadOrKeep(set, key, value, format)));
+            }
+            else if (IsDocument(value) && Contents.ReadOrKeep(set, key, value, format) is [{ IsText: false } inner])
+            {
+                set.Note(key, "It holds a document. Services get its settings below this key, not its text.");
+                settings.AddRange(inner.Settings.Select(one => one with { Parts = [.. parts, .. one.Parts] }));
+            }
+            else
+            {
+                settings.Add(new(parts, value));
+            }
+        }
+
+        if (settings.Count > 0)
+        {
+            var first = folder[0];
+            var origin = string.Join('/', first.Key.Split('/').SkipLast(first.Rest.Length)) + "/";
+            layers.Add(new(first.Application, first.Profile, new(origin, ForeignKeys.Normalise(settings)) { Rule = OverrideRule.Spring }));
+        }
+
+        return layers;
+    }
+
+    [GeneratedRegex(@"\A(?:(?<name>.+?)(?<explicit>,|::)|(?<name>.+)[-_.:])(?<profile>.+)\z")]
+    private static partial Regex Context();
+
+    /// <param name="Rest">The parts of the key after its application and profile.</param>
+    private sealed record Entry(string Key, string Application, string? Profile, string[] Rest, string Value);
+}

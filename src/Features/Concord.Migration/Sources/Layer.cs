@@ -1,0 +1,30 @@
+using Concord.Documents.Model;
+using Concord.Migration.Model;
+
+namespace Concord.Migration.Sources;
+
+/// <summary>A document, and the services and profiles that it is for. Names are those of the old system.</summary>
+/// <param name="Profile">The profile in the name of its file or key; null if there is none.</param>
+internal sealed record Layer(string Application, string? Profile, SourceDocument Document)
+{
+    /// <summary>The configuration in Concord.</summary>
+    public string Name { get; init; } = ConfigNames.DefaultName;
+
+    /// <summary>A higher rank wins. Within a rank, the later profile wins, and then the later layer.</summary>
+    public int Rank { get; init; }
+
+    /// <summary>The condition inside a document of Spring.</summary>
+    public ProfileExpression? Condition { get; init; }
+
+    /// <summary>The profiles that it adds to a group. The group "" is always active.</summary>
+    public IReadOnlyList<(string Group, string Profile)> Activates { get; init; } = [];
+
+    public bool IsUnconditional => Profile is null && Condition is null;
+
+    /// <summary>The profiles that become environments because of it.</summary>
+    public IEnumerable<string> NamedProfiles =>
+        Profile is not null ? [Profile] : [.. Condition?.Profiles ?? [], .. Activates.Select(static one => one.Group)];
+
+    public bool AppliesTo(IReadOnlyList<string> profiles) =>
+        (Profile is null || profiles.Contains(Profile, Names.Comparer)) && Condition?.Matches(profiles) != false;
+}

@@ -1,0 +1,56 @@
+using System.Text.RegularExpressions;
+using Concord.Migration.Model;
+
+namespace Concord.Migration.Sources;
+
+/// <summary>Interprets the keys that tell Spring when a document applies. Services do not get them.</summary>
+internal static partial class SpringLayers
+{
+    public static IEnumerable<Layer> Of(
+        SourceSet set, string application, string? profile, IEnumerable<SourceDocument> documents)
+    {
+        foreach (var document in documents)
+        {
+            var byRole = document.Settings.ToLookup(static one =>
+                ControlKey().Match(Precedence.Relaxed(one.ListOrKey)).Groups["role"].Value);
+            if (byRole.Contains("oncloudplatform"))
+            {
+                set.LeaveOut(document.Origin, "It depends on 'on-cloud-platform'. Give it a profile to migrate it.");
+                continue;
+            }
+
+            if (byRole["import"].Any(static one => !one.Text.Contains("configserver:", StringComparison.Ordinal)))
+            {
+                set.Note(document.Origin, "Concord does not follow 'spring.config.import'. Copy what it imports.");
+            }
+
+            var condition = byRole["onprofile"].Concat(byRole["profiles"]).ToList();
+            var expression = string.Join(',', condition.SelectMany(Elements));
+            var settings = document.Settings.Except(condition).Select(WithCaveat);
+            yield return new(application, profile, document with { Settings = [.. settings] })
+            {
+                Condition = expression.Length == 0 ? null : new(document.Origin, expression),
+                Activates =
+                [
+                    .. byRole["include"].SelectMany(Elements, static (_, name) => ("", name)),
+                    .. byRole["group"].SelectMany(Elements, static (one, name) => (one.Parts[3].Name, name)),
+                ],
+            };
+        }
+    }
+
+    private static string[] Elements(Setting setting) =>
+        setting.Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static Setting WithCaveat(Setting setting) =>
+        setting.Text.StartsWith("{cipher}", StringComparison.Ordinal)
+            ? setting with { Caveat = "Concord does not decrypt {cipher} values. Put the clear value as a secret." }
+            : setting;
+
+    /// <summary><c>spring.profiles</c> is the condition of Spring Boot before 2.4.</summary>
+    [GeneratedRegex(
+        @"\Aspring:(?:config:activate:(?<role>onprofile|oncloudplatform)|config:(?<role>import)|(?<role>profiles)"
+            + @"|profiles:(?<role>include)|profiles:(?<role>group):[^:]+)\z"
+    )]
+    private static partial Regex ControlKey();
+}
