@@ -12,6 +12,7 @@ using Concord.Cli.FeatureFlags;
 using Concord.Cli.Files;
 using Concord.Cli.Kv;
 using Concord.Cli.Members;
+using Concord.Cli.Migrate;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Regions;
 using Concord.Cli.Rollouts;
@@ -45,6 +46,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(new ValidateCommand());
         Add(new PlanCommand());
         Add(new ApplyCommand());
+        Add(new MigrateCommand());
         Add(SchemaCommands.Create());
         Add(SecretsCommands.Create());
         Add(RolloutCommands.Create());

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Unicode;
+using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Routing;
 
@@ -105,6 +106,11 @@ internal static class DocumentFiles
                 );
             }
 
+            if (reading.Encoding is null && DocumentBytes.FallsBackToLatin1(bytes.Span, DocumentFormats.NameOf(format)))
+            {
+                call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), $"{Visible.Of(file)}: {DocumentBytes.Latin1Note} --encoding gbk");
+            }
+
             return new(format, text)
             {
                 KeepsReferences = reading.KeepsReferences ?? await ExportMark.KeepsReferencesAsync(file, stop),
@@ -169,7 +175,9 @@ internal static class DocumentFiles
             : throw new CommandException(
                 ExitCode.Usage,
                 $"The format of '{file}' is not clear from its extension.",
-                $"Name it: --format {string.Join('|', DocumentFormats.Names)}"
+                file.EndsWith(".zip", StringComparison.OrdinalIgnoreCase)
+                    ? "It looks like an export of Nacos or Apollo: concord migrate --from nacos|apollo FILE"
+                    : $"Name it: --format {string.Join('|', DocumentFormats.Names)}"
             );
     }
 

@@ -79,6 +79,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
         Add(_store.Key);
         Add(_store.Separator);
         Add(_store.DryRun);
+        Add(_store.Force);
         Add(ReplacedDocument.YesOption());
         Add(OutputOption.TableOrJson());
     }
@@ -121,27 +122,12 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
             );
         }
 
-        var files = isSpringCloud
-            ? SpringCloudFolder.Find(source, call.Get(_format), scope)
-            : await ImportFiles.FindAsync(call, source, call.Get(_format), scope, stop);
+        var reading = new DocumentReadOptions(call.Get(_format), call.Get(_encoding), call.Get(_references));
         var failed = new List<FailedFile>();
         var exitCode = ExitCode.Ok;
-        var parts = new List<ImportPart>();
-        foreach (var file in files.Found)
-        {
-            var reading = new DocumentReadOptions(file.Format, call.Get(_encoding), call.Get(_references))
-            {
-                IsOneOfSeveral = files.Found.Count > 1,
-            };
-            await TryAsync(file.File, async () =>
-                parts.AddRange(YamlParts.Of(file, await DocumentFiles.ReadAsync(call, file.File, reading, stop), scope))
-            );
-        }
-
-        parts = isSpringCloud
-            ? await SpringCloudFolder.LinkAsync(call, source, scope, parts, stop)
-            : await SpringCloudFolder.RecogniseAsync(call, source, scope, parts, stop);
-        parts = [.. parts.Select(part => part.WithNotes(SpringDocument.RelaxedSpellings(part, parts)))];
+        var (parts, left) = isSpringCloud
+            ? await SpringCloudFolder.ReadAsync(call, source, reading, scope, stop)
+            : await ReadAsync(await ImportFiles.FindAsync(call, source, reading.Format, scope, stop));
         parts = await SecretKeysOption.MarkAsync(call, parts, stop);
         var imported = new List<ImportedFile>();
         var taken = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -157,8 +143,23 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
             });
         }
 
-        Finish(call, new(imported, failed, [.. files.Skipped.Select(skipped => skipped.File)]), files.Skipped);
+        Finish(call, new(imported, failed, [.. left.Select(skipped => skipped.File)]), left);
         return exitCode;
+
+        async Task<(List<ImportPart>, IReadOnlyList<SkippedFile>)> ReadAsync(ImportFiles files)
+        {
+            var read = new List<ImportPart>();
+            foreach (var file in files.Found)
+            {
+                var ofFile = reading with { Format = file.Format, IsOneOfSeveral = files.Found.Count > 1 };
+                await TryAsync(file.File, async () =>
+                    read.AddRange(YamlParts.Of(file, await DocumentFiles.ReadAsync(call, file.File, ofFile, stop), scope))
+                );
+            }
+
+            read = await SpringCloudFolder.RecogniseAsync(call, source, scope, YamlParts.JoinVariables(read), stop);
+            return (read.ConvertAll(part => part.WithNotes(SpringDocument.RelaxedSpellings(part, read))), files.Skipped);
+        }
 
         // The import continues after a bad file, so people learn about all bad files at once.
         async Task TryAsync(string file, Func<Task> step)
@@ -193,18 +194,18 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
             throw new CommandException(
                 ExitCode.Usage,
                 $"{taken[part.Target.Identity]} and {part.File} would both become {part.Target.Path}.",
-                "Put them together into one document, and import again."
+                "Put them together into one document, or use 'concord migrate', which knows their order."
             );
         }
     }
 
-    private static async Task<ImportedFile> PutAsync(Invocation call, ImportPart part, CancellationToken stop)
+    private async Task<ImportedFile> PutAsync(Invocation call, ImportPart part, CancellationToken stop)
     {
         // The entries of a ConfigMap were not known yet when the files got their targets.
         var path = (part.IsOfConfigMap ? await part.Target.OrExistingAsync(call, stop) : part.Target).Path;
         await ReplacedDocument.ConfirmAsync(call, path, part.Document.Format, stop);
         var lost = await LostOfListsAsync(call, part, stop);
-        var draft = await call.Client.Configs.PutDraftAsync(path, part.Document, call.Author, stop);
+        var draft = await call.Client.Configs.PutDraftAsync(path, part.Document, _store.ConditionOf(call), stop);
         List<string> notes = [.. draft.Notes ?? [], .. part.Notes, .. lost];
         if (!call.WantsJson)
         {

@@ -1,4 +1,7 @@
+using System.Text.RegularExpressions;
+using Concord.Cli.Output;
 using Concord.Client.Configs;
+using Concord.Documents.Formats;
 
 namespace Concord.Cli.Config;
 
@@ -9,7 +12,7 @@ internal readonly record struct ImportFile(string File, ImportTarget Target, Doc
 internal readonly record struct SkippedFile(string File, string Reason);
 
 /// <summary>The files to import, in order of their names, and those that are left out.</summary>
-internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyList<SkippedFile> Skipped)
+internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyList<SkippedFile> Skipped)
 {
     public static async Task<ImportFiles> FindAsync(
         Invocation call,
@@ -63,6 +66,12 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
     {
         var found = new List<ImportFile>();
         var skipped = SkippedFolders(directory, scope);
+        var isProject = Directory.EnumerateFiles(directory, "*.??proj").Any() || File.Exists(Path.Join(directory, "appsettings.json"));
+        if (ExportIn(directory) is { } advice)
+        {
+            call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), advice);
+        }
+
         foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
         {
             if (DocumentFiles.IsEnv(file))
@@ -90,6 +99,12 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
             }
 
             var target = await ImportTarget.FindAsync(call, file, scope, stop);
+            if (isProject && !target.IsExported && ToolFile().IsMatch(Path.GetFileName(file)) && !await ReplacedDocument.ExistsAsync(call, target.Path, stop))
+            {
+                skipped.Add(new(file, "it belongs to a build tool; to import it anyway, name the file alone"));
+                continue;
+            }
+
             if (!target.IsInScope(scope))
             {
                 skipped.Add(
@@ -139,7 +154,27 @@ internal sealed record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyLis
                 .Select(static folder => new SkippedFile(folder, "subdirectories are not searched")),
         ];
 
-    public static void RefuseTwice(List<ImportFile> found, Scope scope)
+    private static string? ExportIn(string directory) =>
+        File.Exists(Path.Join(directory, ".metadata.yml"))
+        || Directory.Exists(Path.Join(directory, "DEFAULT_GROUP"))
+        || new DirectoryInfo(directory).Name == "DEFAULT_GROUP"
+            ? ForeignExports.Advice("an export of Nacos", "nacos")
+        : Directory.EnumerateFiles(directory).Any(static file => ApolloFile().IsMatch(Path.GetFileName(file)))
+            ? ForeignExports.Advice("an export of Apollo", "apollo")
+        : null;
+
+    [GeneratedRegex(@"\A[^@+]+\+[^@+]+\+|\.metadata\z")]
+    private static partial Regex ApolloFile();
+
+    [GeneratedRegex(
+        @"\A(?:(?:package(?:-lock)?|packages\.lock|(?:bundle|compiler|js|ts)config[\w.]*|libman|bower|global|stylecop"
+            + @"|launchsettings|xunit\.runner|.*\.deps|.*runtimeconfig.*)\.json|(?:nuget|packages)\.config"
+            + @"|(?:docker-compose.*|azure-pipelines|pnpm-lock)\.ya?ml)\z",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+    )]
+    private static partial Regex ToolFile();
+
+    private static void RefuseTwice(List<ImportFile> found, Scope scope)
     {
         // A file of Spring's default profile is refused later, with a remedy that fits it.
         var twice = found

@@ -1,4 +1,10 @@
+using System.Text.RegularExpressions;
 using Concord.Client.Configs;
+using Concord.Documents.Formats;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Planning;
+using Concord.Migration.Sources;
 
 namespace Concord.Cli.Config;
 
@@ -7,15 +13,52 @@ namespace Concord.Cli.Config;
 /// files of each application (orders.yml, orders-prod.yml). The shared files become an application of their own, which
 /// the others import.
 /// </summary>
-internal static class SpringCloudFolder
+internal static partial class SpringCloudFolder
 {
-    public const string Shared = "shared";
+    /// <summary>Migrates one application of the folder.</summary>
+    public static async Task<(List<ImportPart> Parts, IReadOnlyList<SkippedFile> Skipped)> ReadAsync(
+        Invocation call, string directory, DocumentReadOptions reading, Scope scope, CancellationToken stop)
+    {
+        var skipped = new List<SkippedFile>();
+        var source = SpringReader.ReadApplication(Find(directory, reading, scope, skipped), scope.Application!);
+        var plan = Planner.Plan(source, new());
+        var notes = plan
+            .Notes.Concat(plan.Differences.Select(static one => new Remark(one.Path, $"'{one.Key}': {one.Reason}")))
+            .ToLookup(static one => one.Source, static one => one.Text);
+        var keys = source.Views.SelectMany(static view => view.Own).SelectMany(static one => one.Settings).Select(static one => one.Key).ToHashSet(KeyText.Identity);
+        var parts = new List<ImportPart>();
+        foreach (var (planned, document, sources) in plan.Documents)
+        {
+            var isOwn = planned.Application == Names.Application(scope.Application!);
+            var path = (isOwn ? planned with { Application = scope.Application! } : planned).ToClient();
 
-    public static ImportFiles Find(string directory, DocumentFormat format, Scope scope)
+            // Concord can fill in a key, but only Spring knows variables and defaults.
+            var needsSpring = Placeholder().Matches(document.Content).Any(one => !keys.Contains(KeyText.Normalise(one.Groups[1].Value)));
+            var stored = document.ToClient() with { KeepsReferences = reading.KeepsReferences ?? (needsSpring ? true : null) };
+            var file = sources.Count > 0 ? string.Join(" and ", sources) : directory;
+            var part = new ImportPart(file, file, new(path, path, false), stored).WithNotes(sources.Append(planned.Text).SelectMany(name => notes[name]));
+            parts.Add(planned.IsImports ? await WithPresentImportsAsync(call, part, stop) : part);
+        }
+
+        return (parts, [.. skipped, .. source.LeftOut.Select(static one => new SkippedFile(one.Source, one.Text))]);
+    }
+
+    private static async Task<ImportPart> WithPresentImportsAsync(Invocation call, ImportPart part, CancellationToken stop)
+    {
+        var path = part.Target.Path;
+        var present =
+            await ReplacedDocument.PresentAsync(call, path, stop)
+            ?? await ReplacedDocument.PresentAsync(call, new(path.Application, ConfigurationPath.DefaultEnvironment, path.Name), stop);
+        return present is null || present.Content == part.Document.Content
+            ? part
+            : (part with { Document = present }).WithNotes([$"{path} keeps its list. It must have '{Names.Shared}'."]);
+    }
+
+    private static List<ExportFile> Find(string directory, DocumentReadOptions reading, Scope scope, List<SkippedFile> skipped)
     {
         if (
             !Directory.Exists(directory)
-            || format != DocumentFormat.Unspecified
+            || reading.Format != DocumentFormat.Unspecified
             || ImportTarget.EnvironmentOf(scope.Environment!) != "default"
         )
         {
@@ -27,21 +70,13 @@ internal static class SpringCloudFolder
             );
         }
 
-        var (found, skipped) = (new List<ImportFile>(), ImportFiles.SkippedFolders(directory, scope));
+        var found = new List<ExportFile>();
+        skipped.AddRange(ImportFiles.SkippedFolders(directory, scope));
         foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
         {
-            var (application, profile) = ImportTarget.ProfileOf(file, scope.Application!) is { } own
-                ? (scope.Application!, own)
-                : (Shared, ImportTarget.ProfileOf(file, ConfigurationPath.DefaultName));
-            if (profile is not null)
+            if ((ImportTarget.ProfileOf(file, scope.Application!) ?? ImportTarget.ProfileOf(file, ConfigurationPath.DefaultName)) is not null)
             {
-                var path = ImportTarget.PathOf(
-                    file,
-                    application,
-                    ImportTarget.EnvironmentOf(profile),
-                    ConfigurationPath.DefaultName
-                );
-                found.Add(new(file, new(path, path, profile.Length > 0), DocumentFiles.FormatByName(file)));
+                found.Add(Export.OfFile(file) with { Encoding = reading.Encoding });
             }
             else if (!Path.GetFileName(file).StartsWith('.'))
             {
@@ -49,9 +84,8 @@ internal static class SpringCloudFolder
             }
         }
 
-        ImportFiles.RefuseTwice(found, scope);
         return found.Count > 0
-            ? new(found, skipped)
+            ? found
             : throw new CommandException(
                 ExitCode.Usage,
                 $"'{directory}' has neither application.yml nor {scope.Application}.yml, with or without a profile.",
@@ -97,7 +131,9 @@ internal static class SpringCloudFolder
                     ExitCode.Usage,
                     $"'{source}' looks like a folder of Spring Cloud Config: "
                         + $"{Path.GetFileName(part.Source)} is named after the application.",
-                    $"If it is one: {Command(source, scope)}. If each file is a configuration with its own name, "
+                    $"If it is one: {Command(source, scope)}, "
+                        + $"or for all its applications: concord migrate --from spring {source}. "
+                        + "If each file is a configuration with its own name, "
                         + "import the files one by one."
                 );
             }
@@ -113,145 +149,6 @@ internal static class SpringCloudFolder
 
         return noted;
     }
-
-    /// <summary>Compares the application's documents with the shared ones, and adds the list of imports.</summary>
-    /// <exception cref="CommandException">Services could get another value than from Spring.</exception>
-    public static async Task<List<ImportPart>> LinkAsync(
-        Invocation call,
-        string source,
-        Scope scope,
-        List<ImportPart> parts,
-        CancellationToken stop
-    )
-    {
-        var own = parts.FindAll(part => scope.Application == part.Target.Path.Application);
-        var shared = parts.FindAll(part => scope.Application != part.Target.Path.Application);
-        if (shared.Count == 0)
-        {
-            return parts;
-        }
-
-        RefuseOtherOrder(own, shared, scope);
-        List<ImportPart> linked =
-        [
-            .. shared,
-            .. own.Select(part => part.WithNotes(OtherSpellings(part, shared)).WithNotes(LostOfShared(part, shared))),
-        ];
-        var imports = new ConfigurationPath(scope.Application!, ConfigurationPath.DefaultEnvironment, "imports");
-        if (await ReplacedDocument.ExistsAsync(call, imports, stop))
-        {
-            linked[0] = linked[0].WithNotes([$"{imports} exists and is not changed. It must list '{Shared}'."]);
-        }
-        else
-        {
-            linked.Add(new(source, source, new(imports, imports, false), new(DocumentFormat.Yaml, $"- {Shared}\n")));
-        }
-
-        return linked;
-    }
-
-    /// <summary>
-    /// In Concord, orders.yml wins over application-prod.yml. In Spring Cloud Config, the winner depends on the version
-    /// and on how the documents are divided into files. So only the user knows which value services have today.
-    /// </summary>
-    private static void RefuseOtherOrder(List<ImportPart> own, List<ImportPart> shared, Scope scope)
-    {
-        var defaults = SpringDocument.Values(own.Where(static part => part.Target.IsForAllEnvironments));
-        var unclear = new List<string>();
-        foreach (var part in shared.Where(static part => !part.Target.IsForAllEnvironments))
-        {
-            var environment = part.Target.Path.Environment;
-
-            // application-prod.yml can win over all of orders.yml, also over its document for prod.
-            var losesAlways = ImportTarget.ProfileOf(part.Source, ConfigurationPath.DefaultName) is "";
-            var winsInBoth = own.Where(one => one.Target.Path.Environment == environment)
-                .ToLookup(one => losesAlways || ImportTarget.ProfileOf(one.Source, scope.Application!) is not "");
-            var (decided, open) = (SpringDocument.Values(winsInBoth[true]), SpringDocument.Values(winsInBoth[false]));
-            var keys = SpringDocument
-                .Values([part])
-                .Where(key => !decided.Contains(key.Key))
-                .Where(key => SpringDocument.Differs(key, open.Contains(key.Key) ? open : defaults))
-                .Select(static key => $"'{key.First().ListOrKey}'")
-                .ToList();
-            if (keys.Count > 0)
-            {
-                unclear.Add($"in {environment}, {string.Join(", ", keys)} of {part.File}");
-            }
-        }
-
-        if (unclear.Count > 0)
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                $"The main file of {scope.Application} and a shared profile have different values: "
-                    + $"{string.Join("; ", unclear)}. Spring may take the shared value, and Concord would not.",
-                $"Write the values that {scope.Application} needs into {scope.Application}-PROFILE.yml, "
-                    + "which wins in both systems. If the main file has a document for that profile, "
-                    + "move it there too. Then import again."
-            );
-        }
-    }
-
-    /// <summary>The server compares spellings only among the layers of one application.</summary>
-    private static IEnumerable<string> OtherSpellings(ImportPart part, List<ImportPart> shared)
-    {
-        var own = FileSettings.Of(part.Document).ToLookup(static one => one.SpringKey, static one => one.Key);
-        return Below(part, shared)
-            .SelectMany(lower =>
-                FileSettings
-                    .Of(lower.Document)
-                    .Where(one =>
-                        own.Contains(one.SpringKey)
-                        && !own[one.SpringKey].Contains(one.Key, StringComparer.OrdinalIgnoreCase)
-                    )
-                    .Select(one => SpringDocument.OtherSpelling(own[one.SpringKey].First(), one.Key, lower))
-            );
-    }
-
-    /// <summary>
-    /// Spring keeps logging.level.org beside logging.level.org.hibernate. Here the higher layer replaces the other. The
-    /// server cannot warn of this, because the list of imports is not published yet.
-    /// </summary>
-    private static IEnumerable<string> LostOfShared(ImportPart part, List<ImportPart> shared)
-    {
-        var (values, groups) = KeysOf(part);
-        foreach (var lower in Below(part, shared))
-        {
-            var (lowerValues, lowerGroups) = KeysOf(lower);
-            var lost = values
-                .Where(key => !groups.Contains(key) && lowerGroups.Contains(key) && !lowerValues.Contains(key))
-                .Concat(
-                    groups.Where(key =>
-                        !values.Contains(key) && lowerValues.Contains(key) && !lowerGroups.Contains(key)
-                    )
-                );
-            foreach (var key in lost)
-            {
-                yield return $"Services will lose what {lower.File} has at '{key}', because one file has a single "
-                    + "value there and the other has a group. To keep it, write it here too.";
-            }
-        }
-
-        static (HashSet<string> Values, HashSet<string> Groups) KeysOf(ImportPart one)
-        {
-            var values = FileSettings
-                .Of(one.Document)
-                .Select(static setting => setting.ListOrKey)
-                .ToHashSet(StringComparer.OrdinalIgnoreCase);
-            var groups = values.SelectMany(static key =>
-                Enumerable.Range(0, key.Length).Where(at => key[at] == ':').Select(at => key[..at])
-            );
-            return (values, groups.ToHashSet(values.Comparer));
-        }
-    }
-
-    /// <summary>The shared parts that some service gets together with this one.</summary>
-    private static IEnumerable<ImportPart> Below(ImportPart part, List<ImportPart> shared) =>
-        shared.Where(lower =>
-            lower.Target.IsForAllEnvironments
-            || part.Target.IsForAllEnvironments
-            || lower.Target.Path.Environment == part.Target.Path.Environment
-        );
 
     /// <summary>A ConfigMap is often named after its application too, but its parts have other names.</summary>
     private static bool IsNamedAfter(ImportPart part, string name) =>
@@ -269,4 +166,7 @@ internal static class SpringCloudFolder
 
     private static string Command(string directory, Scope scope) =>
         $"concord config import {directory} {scope.Application}/default --spring-cloud";
+
+    [GeneratedRegex(@"(?<!\$)\$\{([^{}]*)\}")]
+    private static partial Regex Placeholder();
 }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Concord.Client.Configs;
+using Concord.Migration.Input;
 
 namespace Concord.Cli.Config;
 
@@ -9,8 +10,9 @@ namespace Concord.Cli.Config;
 /// </summary>
 internal static partial class SpringDocument
 {
+    private const string UseMigrate = "Or use 'concord migrate --from spring PATH', which follows Spring's rules.";
     private const string PutItYourself =
-        "Put the document into the environments that it is for: concord config put APP/ENV --file FILE";
+        "Put the document into the environments that it is for: concord config put APP/ENV --file FILE. " + UseMigrate;
 
     /// <summary>The profiles that a document is limited to. One empty name means that it is for all.</summary>
     /// <exception cref="CommandException">Environments cannot express when the document applies.</exception>
@@ -28,14 +30,14 @@ internal static partial class SpringDocument
             .Where(static profile => profile.Length > 0)
             .Distinct()
             .ToArray();
-        if (document.Format == DocumentFormat.Properties && profiles.Length > 0 && Mark().IsMatch(document.Content))
+        if (document.Format == DocumentFormat.Properties && profiles.Length > 0 && JavaProperties.Split(document.Content).Count > 1)
         {
             // Spring begins a new document at a line #---, where the server reads a comment.
             throw new CommandException(
                 ExitCode.Usage,
                 $"{label} holds documents for several Spring profiles.",
                 "Divide it at the lines #--- into application.properties and application-PROFILE.properties, "
-                    + "and import again."
+                    + "and import again. " + UseMigrate
             );
         }
 
@@ -47,7 +49,7 @@ internal static partial class SpringDocument
                 $"{label} is for the profile 'default', which Spring uses only if no other profile is active. "
                     + "Concord's defaults apply to all environments.",
                 "Rename the profile to the environment that it is for, such as dev, and import again. "
-                    + "If the settings are for all environments, move them to the document without a profile."
+                    + "If the settings are for all environments, move them to the document without a profile. " + UseMigrate
             );
         }
 
@@ -148,20 +150,20 @@ internal static partial class SpringDocument
     }
 
     /// <summary>The settings by Spring's keys. A list is replaced as a whole, so it counts as one key.</summary>
-    public static ILookup<string, FileSetting> Values(IEnumerable<ImportPart> parts) =>
+    private static ILookup<string, FileSetting> Values(IEnumerable<ImportPart> parts) =>
         parts
             .SelectMany(static part => FileSettings.Of(part.Document))
             .ToLookup(static one => new FileSetting(one.ListOrKey, "").SpringKey.TrimEnd('.'));
 
     /// <summary>True if the other settings have the key too, with another value.</summary>
-    public static bool Differs(IGrouping<string, FileSetting> key, ILookup<string, FileSetting> others)
+    private static bool Differs(IGrouping<string, FileSetting> key, ILookup<string, FileSetting> others)
     {
         return others.Contains(key.Key) && !key.Select(Comparable).SequenceEqual(others[key.Key].Select(Comparable));
 
         static (string, string) Comparable(FileSetting setting) => (setting.SpringKey, setting.Value);
     }
 
-    public static string OtherSpelling(string key, string lowerKey, ImportPart lower) =>
+    private static string OtherSpelling(string key, string lowerKey, ImportPart lower) =>
         $"'{key}' does not replace '{lowerKey}' of {lower.File}, as it does in Spring. "
         + "Services will get both keys. Write the key in the same way in both files.";
 
@@ -190,9 +192,6 @@ internal static partial class SpringDocument
 
     [GeneratedRegex(@"\Aspring\.profiles\.(?:include|group)\b", RegexOptions.CultureInvariant)]
     private static partial Regex MoreProfiles();
-
-    [GeneratedRegex(@"(?<![^\r\n])[#!]---[ \t]*(?![^\r\n])", RegexOptions.CultureInvariant)]
-    private static partial Regex Mark();
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]*\z", RegexOptions.CultureInvariant)]
     private static partial Regex ProfileName();

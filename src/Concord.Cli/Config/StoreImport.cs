@@ -23,8 +23,13 @@ internal sealed partial class StoreImport
     public Option<string?> Separator { get; } =
         SeparatorOption.Create("For a store: the separator between the parts of a setting's name");
 
+    public Option<bool> Force { get; } = new("--force") { Description = "Overwrite everything, including drafts by others" };
+
     public Option<bool> DryRun { get; } =
         new("--dry-run") { Description = "For a store: show what the draft would contain, and write nothing" };
+
+    public DraftCondition ConditionOf(Invocation call) =>
+        new() { Author = call.Author, IfMatch = call.Get(Force) ? DraftCondition.Anything : null };
 
     /// <summary>True if a source is the address of a store, not a file.</summary>
     public static bool IsStore(string source) => source.Contains("://", StringComparison.Ordinal);
@@ -123,7 +128,7 @@ internal sealed partial class StoreImport
                 draft = await call.Client.Configs.EditDraftAsync(
                     path,
                     new DraftEdit { Set = part.ToDictionary() },
-                    call.Author,
+                    ConditionOf(call),
                     stop
                 );
                 written += part.Length;
@@ -160,7 +165,7 @@ internal sealed partial class StoreImport
                     {
                         SecretKeys = SecretKeysOption.Of(call),
                     },
-                    call.Author,
+                    ConditionOf(call),
                     stop
                 ),
                 stop

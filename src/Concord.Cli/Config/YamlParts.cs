@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Concord.Client.Configs;
+using Concord.Migration.Input;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -26,6 +27,8 @@ internal sealed record ImportPart(string Source, string File, ImportTarget Targe
 /// </summary>
 internal static partial class YamlParts
 {
+    private const string UseMigrate = "'concord migrate --from kubernetes PATH' also reads Lists, Secrets and workloads.";
+
     /// <exception cref="CommandException">Two parts would become the same configuration, or it is not clear where a
     /// part belongs.</exception>
     public static IReadOnlyList<ImportPart> Of(ImportFile file, ConfigurationDocument document, Scope scope)
@@ -35,8 +38,10 @@ internal static partial class YamlParts
             return [new(file.File, file.File, file.Target, document)];
         }
 
-        var texts = document.Format == DocumentFormat.Yaml ? Divide(document.Content) : [document.Content];
+        var texts = document.Format == DocumentFormat.Yaml ? ForeignYaml.Split(document.Content) : [document.Content];
         var parts = new List<ImportPart>();
+        var hasConfigMap = texts.Any(one => Manifest(document with { Content = one }) is (_, "ConfigMap"));
+        var ignored = new List<string>();
         for (var i = 0; i < texts.Count; i++)
         {
             var text = document with { Content = texts[i] };
@@ -48,6 +53,10 @@ internal static partial class YamlParts
                     OfConfigMap(label, top, file, document)
                         .Select(part => part with { Source = file.File, IsOfConfigMap = true })
                 );
+            }
+            else if (hasConfigMap && manifest is (_, var other))
+            {
+                ignored.Add($"The {other} in document {i + 1} is left out. {UseMigrate}");
             }
             else
             {
@@ -64,6 +73,7 @@ internal static partial class YamlParts
             }
         }
 
+        parts = [.. JoinVariables(parts).Select((part, at) => at == 0 ? part.WithNotes(ignored) : part)];
         var twice = parts.GroupBy(part => part.Target.Identity).FirstOrDefault(group => group.Count() > 1);
         return twice is null
             ? [.. parts.Select((part, at) => part.WithNotes(SpringDocument.LaterDefaults(part, parts.Skip(at + 1))))]
@@ -71,39 +81,21 @@ internal static partial class YamlParts
                 ExitCode.Usage,
                 $"{string.Join(" and ", twice.Select(part => part.File).Distinct())} "
                     + $"would both become {twice.First().Target.Path}.",
-                "Merge them into one document: where they have the same key, Spring takes the later one."
+                $"Merge them into one document, or use 'concord migrate --from {(hasConfigMap ? "kubernetes" : "spring")} PATH'."
             );
     }
 
-    /// <summary>A line --- always ends a document, also inside a block text (YAML 1.2.2, section 9.1.2).</summary>
-    private static List<string> Divide(string text)
-    {
-        var parts = new List<string>();
-        var start = 0;
-        foreach (Match mark in DocumentMark().Matches(text))
-        {
-            if (!IsBlank(text[start..mark.Index]))
-            {
-                parts.Add(text[start..mark.Index]);
-            }
-            else if (parts.Count == 0)
-            {
-                continue;
-            }
-
-            start = mark.Index;
-        }
-
-        if (parts.Count == 0 || !IsBlank(text[start..]))
-        {
-            parts.Add(text[start..]);
-        }
-
-        return parts;
-    }
-
-    /// <summary>True if there are only comments, marks and directives, which are not a document.</summary>
-    private static bool IsBlank(string text) => text.Split('\n').All(BlankLine().IsMatch);
+    /// <summary>The variables of several ConfigMaps become one document. The server refuses a repeated one.</summary>
+    public static List<ImportPart> JoinVariables(List<ImportPart> parts) =>
+        [
+            .. parts
+                .GroupBy(static part => part is { IsOfConfigMap: true, Document.Format: DocumentFormat.Env } ? part.Target.Identity : new object())
+                .Select(static same => same.Aggregate(static (all, next) => all.WithNotes(next.Notes) with
+                {
+                    File = $"{all.File} and {next.File}",
+                    Document = all.Document with { Content = $"{all.Document.Content}\n{next.Document.Content}" },
+                })),
+        ];
 
     /// <summary>A manifest and its kind, or null. kubectl also writes JSON, which is valid YAML.</summary>
     private static (YamlMappingNode Top, string Kind)? Manifest(ConfigurationDocument document) =>
@@ -307,7 +299,7 @@ internal static partial class YamlParts
             : throw new CommandException(
                 ExitCode.Usage,
                 $"{label} is a {kind} of Kubernetes, not settings.",
-                "Only ConfigMaps are taken apart. For other kinds, copy the settings into a file and put that file."
+                UseMigrate
             );
 
     private static string? Text(YamlMappingNode map, string key) =>
@@ -316,13 +308,7 @@ internal static partial class YamlParts
     private static YamlNode? Find(YamlMappingNode map, string key) =>
         map.Children.TryGetValue(new YamlScalarNode(key), out var value) ? value : null;
 
-    [GeneratedRegex(@"\A(?:%|(?:---|\.\.\.)?\s*(?:#|\z))", RegexOptions.CultureInvariant)]
-    private static partial Regex BlankLine();
-
     /// <summary>The value of a setting such as <c>app.env</c> or <c>logging.config</c>. It is not a document.</summary>
     [GeneratedRegex(@"\A[^\s={\[<]+\z", RegexOptions.CultureInvariant)]
     private static partial Regex OneWord();
-
-    [GeneratedRegex(@"^---(?=\s|\z)", RegexOptions.Multiline | RegexOptions.CultureInvariant)]
-    private static partial Regex DocumentMark();
 }

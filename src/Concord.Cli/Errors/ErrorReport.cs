@@ -2,6 +2,7 @@ using System.Security.Authentication;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
+using Concord.Migration.Model;
 using Concord.Storage;
 
 namespace Concord.Cli.Errors;
@@ -81,6 +82,13 @@ internal sealed record ErrorReport
                 Remedy = exception.Message.StartsWith("The token file", StringComparison.Ordinal)
                     ? $"Check {ConcordCredentials.TokenFileVariable}."
                     : NoServer,
+            },
+            MigrationException export => new()
+            {
+                ExitCode = ExitCode.Usage,
+                Code = "invalid_export",
+                Message = export.Message,
+                Remedy = export.Remedy,
             },
             StorageDamagedException damaged => new()
             {

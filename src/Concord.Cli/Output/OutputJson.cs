@@ -47,6 +47,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(DraftList))]
 [JsonSerializable(typeof(DiscardedDrafts))]
 [JsonSerializable(typeof(ImportResult))]
+[JsonSerializable(typeof(Migrate.MigrationReport))]
 [JsonSerializable(typeof(MarkedSecrets))]
 [JsonSerializable(typeof(SecretsStatus))]
 [JsonSerializable(typeof(ExportedConfigurations))]

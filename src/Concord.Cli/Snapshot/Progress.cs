@@ -12,7 +12,10 @@ internal sealed class Progress(CliHost host, string what) : IDisposable
     private int _shownLength;
 
     /// <param name="about">The approximate number of bytes in total; 0 if it is not known.</param>
-    public void Show(long bytes, long about)
+    public void Show(long bytes, long about) =>
+        Show(ByteSize.Of(bytes) + (about > 0 ? $" of about {ByteSize.Of(Math.Max(bytes, about))}" : ""));
+
+    public void Show(string state)
     {
         var now = host.Time.GetTimestamp();
         if (!host.ErrorIsTerminal || (_shownLength > 0 && host.Time.GetElapsedTime(_shownAt, now) < Interval))
@@ -20,8 +23,7 @@ internal sealed class Progress(CliHost host, string what) : IDisposable
             return;
         }
 
-        var share = about > 0 ? $" of about {ByteSize.Of(Math.Max(bytes, about))}" : "";
-        Write($"{what}: {ByteSize.Of(bytes)}{share}");
+        Write($"{what}: {state}");
         _shownAt = now;
     }
 

@@ -170,7 +170,7 @@ public sealed class ImportExportTests : CliTests
         Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
         using var directory = new TemporaryDirectory();
         directory.Write("db.yaml", "apiVersion: v1\nkind: ConfigMap\ndata:\n  DB: x\n");
-        directory.Write("mail.yaml", "apiVersion: v1\nkind: ConfigMap\ndata:\n  MAIL: y\n");
+        directory.Write("mail.yaml", "apiVersion: v1\nkind: ConfigMap\ndata:\n  application.json: '{}'\n");
 
         var run = await RunAsync("config", "import", directory.Path, "orders/prod");
 
@@ -256,7 +256,7 @@ public sealed class ImportExportTests : CliTests
     [InlineData("a: 1\n---\nspring.config.activate.on-profile: '!prod'\n", "do not name environments")]
     [InlineData("apiVersion: v1\nkind: Secret\ndata: {}\n", "is a Secret of Kubernetes")]
     [InlineData("apiVersion: v1\nkind: List\nitems: []\n", "is a List of Kubernetes")]
-    [InlineData("apiVersion: v1\nkind: ConfigMap\ndata: {A: b}\n---\napiVersion: v1\nkind: Pod\n", "is a Pod of")]
+    [InlineData("apiVersion: v1\nkind: Pod\n---\napiVersion: v1\nkind: Service\n", "is a Pod of")]
     public async Task Documents_that_belong_nowhere_are_refused_with_the_way(string yaml, string expected)
     {
         Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());

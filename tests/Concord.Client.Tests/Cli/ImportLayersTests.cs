@@ -126,93 +126,57 @@ public sealed class ImportLayersTests : CliTests
         Assert.Equal(0, run.ExitCode);
         Assert.Equal(
             [
+                Id("orders/default/imports"),
                 Id("shared/default"),
                 Id("orders/default"),
-                Id("orders/default/imports"),
                 Id("shared/prod"),
                 Id("shared/dev"),
                 Id("orders/prod"),
             ],
             first.Select(static put => put.Id)
         );
-        Assert.Equal("- shared\n", Assert.Single(Puts, static put => put.Id.Name == "imports").Document.Content);
-        Assert.Contains("'pool:max-size' does not replace 'pool:maxSize'", run.Error, StringComparison.Ordinal);
+        Assert.Equal("- shared\n", first[0].Document.Content);
+        Assert.Equal(first, Puts.Skip(first.Count));
+        Assert.Contains("It repeats 'pool:maxSize'", run.Error, StringComparison.Ordinal);
         Assert.Contains("billing.yml: Spring Cloud Config does not read it", run.Error, StringComparison.Ordinal);
         Assert.Contains("orders: subdirectories are not searched", run.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Shared_settings_that_a_value_or_a_group_replaces_are_named()
+    [Theory]
+    [InlineData("url: ${host}/a", References.Unspecified)]
+    [InlineData("url: ${DB_HOST:db}", References.Keep)]
+    public async Task Placeholders_stay_for_spring_if_concord_cannot_fill_them(string text, References expected)
     {
-        using var directory = Folder(
-            ("application.properties", "level.org=WARN\nx.y.z=1\nkept=1\nsame.a=1\n"),
-            ("orders.properties", "level.org.hibernate=DEBUG\nx.y=2\nkept=1\nkept.a=2\nsame.b=2\n")
-        );
+        using var directory = Folder(("application.yml", "host: h"), ("orders.yml", text));
 
-        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+        await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud", "--force");
 
-        Assert.Collection(
-            run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries),
-            static note => Assert.Contains("has at 'x:y'", note, StringComparison.Ordinal),
-            static note => Assert.Contains("has at 'level:org'", note, StringComparison.Ordinal)
-        );
+        var put = Assert.Single(Puts, static put => put.Id.Equals(Id("orders/default")));
+        Assert.Equal((expected, "*"), (put.Document.References, put.IfMatch));
     }
 
     [Fact]
-    public async Task Keys_whose_value_depends_on_the_order_of_spring_are_named()
+    public async Task Files_of_build_tools_are_skipped_and_a_guessed_encoding_gets_a_note()
     {
-        using var directory = Folder(
-            ("application-prod.yml", "db: {url: a, user: u}\nhosts: [a]\n"),
-            ("orders.properties", "db.url=b\ndb.user=u\nhosts[0]=a\nhosts[1]=b\n")
-        );
+        using var directory = Folder(("appsettings.json", "{}"), ("bundleconfig.json", "[]"), ("package.json", "{}"));
+        await File.WriteAllBytesAsync(Path.Combine(directory.Path, "texts.properties"), [.. "a="u8, 0xB6, 0xA9], TestContext.Current.CancellationToken);
 
-        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+        var run = await RunAsync("config", "import", directory.Path, "orders/default");
 
-        Assert.Equal(2, run.ExitCode);
-        Assert.Contains("in prod, 'db:url', 'hosts' of ", run.Error, StringComparison.Ordinal);
-        Assert.Empty(Puts);
+        Assert.Equal([Id("orders/default"), Id("orders/default/texts")], Puts.Select(static put => put.Id));
+        Assert.Contains("read as ISO 8859-1", run.Error, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("application-prod.yml", "a: own", "a: 0", true)]
-    [InlineData("application-prod.yml", "a: own", "b: 0", true)]
-    [InlineData("application-prod.yml", "a: shared", "a: 0", false)]
-    [InlineData("application.yml", "a: own", "a: 0", false)]
-    public async Task A_document_for_a_profile_decides_only_against_the_shared_main_file(
-        string sharedFile,
-        string inProd,
-        string inDefaults,
-        bool isRefused
-    )
+    [Fact]
+    public async Task Config_maps_beside_other_manifests_give_one_document()
     {
-        using var directory = Folder(
-            (sharedFile, "spring.config.activate.on-profile: prod\na: shared\n"),
-            ("orders.yml", $"{inDefaults}\n---\nspring.config.activate.on-profile: prod\n{inProd}\n")
-        );
+        const string Map = "apiVersion: v1\nkind: ConfigMap\ndata: ";
+        using var directory = Folder(("a.yaml", Map + "{A: 1}\n---\napiVersion: v1\nkind: Service\n"), ("b.yaml", Map + "{B: 2}"));
 
-        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+        var run = await RunAsync("config", "import", directory.Path, "orders/prod");
 
-        Assert.Equal(isRefused ? 2 : 0, run.ExitCode);
-        Assert.Equal(isRefused, run.Error.Contains("in prod, 'a' of ", StringComparison.Ordinal));
-        Assert.Equal(isRefused, !Puts.Any());
-    }
-
-    [Theory]
-    [InlineData("m[y]=2", "m[x]=3", 2)]
-    [InlineData("m[y]=2", "m[y]=3", 0)]
-    [InlineData("m[x]=2", "other=3", 0)]
-    public async Task Keys_of_a_map_in_brackets_are_compared_one_by_one(string inDefaults, string inProd, int exitCode)
-    {
-        using var directory = Folder(
-            ("application-prod.properties", "m[y]=1"),
-            ("orders.properties", inDefaults),
-            ("orders-prod.properties", inProd)
-        );
-
-        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
-
-        Assert.Equal(exitCode, run.ExitCode);
-        Assert.Equal(exitCode == 2, run.Error.Contains("in prod, 'm[y]' of ", StringComparison.Ordinal));
+        Assert.Equal("A='1'\n\nB='2'\n", Assert.Single(Puts).Document.Content);
+        Assert.Contains("The Service in document 2 is left out.", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

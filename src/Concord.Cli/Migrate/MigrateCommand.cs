@@ -1,0 +1,159 @@
+using System.CommandLine;
+using Concord.Cli.Config;
+using Concord.Cli.Output;
+using Concord.Cli.Snapshot;
+using Concord.Client.Configs;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Planning;
+using Concord.Migration.Sources;
+
+namespace Concord.Cli.Migrate;
+
+internal sealed class MigrateCommand : CliCommand
+{
+    private readonly Argument<string> _path = new("PATH") { Description = "The export: a folder, a zip archive or a file" };
+
+    private readonly Option<string> _from = new("--from")
+    {
+        HelpName = "SYSTEM",
+        Description = $"The old system: {string.Join(", ", SourceSystems.All)}",
+        Required = true,
+    };
+
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only report, and make no drafts" };
+    private readonly Option<string?> _environment = new("--environment")
+    {
+        HelpName = "ENV",
+        Description = "The environment of settings that name none, such as a Nacos namespace. Default: default",
+    };
+
+    private readonly Option<string[]> _applications = Several("--application", "NAME", "An application that the export does not name clearly");
+    private readonly Option<string[]> _profiles = Several("--profile", "NAME", "A profile that is not recognised, or a combination such as prod,mysql");
+    private readonly Option<string[]> _shared = Several("--shared", "NAME", "Settings that all services read besides 'application'; later ones win");
+    private readonly Option<string[]> _exclude = Several("--exclude", "PATTERN", "Leave out this file or folder; * stands for any text");
+    private readonly Option<string?> _prefix = new("--prefix")
+    {
+        HelpName = "FOLDER",
+        Description = "The folder of Consul that holds the applications. Default: config, or the top",
+    };
+
+    private readonly Option<string?> _encoding = DocumentFiles.EncodingOption();
+    private readonly Option<bool> _secrets = new("--secrets") { Description = "Store the values that look like credentials as secrets" };
+    private readonly Option<bool> _force = new("--force") { Description = "Replace configurations that exist with other content" };
+    private readonly Option<bool> _exitCode = new("--exit-code") { Description = "Exit with 7 if a service gets another value than before" };
+
+    public MigrateCommand()
+        : base("migrate", "Make drafts from another system's export, and check that each service keeps its values.")
+    {
+        Add(_path);
+        Add(_from.AcceptOnlyFromAmong([.. SourceSystems.All]));
+        Add(_dryRun);
+        Add(_secrets);
+        Add(_environment);
+        Add(_applications);
+        Add(_profiles);
+        Add(_shared);
+        Add(_prefix);
+        Add(_exclude);
+        Add(_encoding);
+        Add(_force);
+        Add(_exitCode);
+        Add(Question.YesOption("Do not ask about credentials"));
+        Add(OutputOption.TableOrJson());
+    }
+
+    public override IReadOnlyList<string> Examples { get; } =
+    [
+        "concord migrate --from spring ./config-repository --dry-run",
+        "concord migrate --from nacos nacos_config_export.zip --environment prod --secrets",
+    ];
+
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var source = Read(call, stop);
+        var plan = await PlanAsync(call, source, stop);
+        var credentials = plan.Documents.Sum(static one => one.Credentials.Count);
+        var encrypts =
+            call.Get(_secrets)
+            || (credentials > 0 && !call.Get(_dryRun) && Question.CanAsk(call)
+                && await Question.AskAsync(call, $"Store the values that look like credentials ({credentials}) as secrets?", stop));
+        var drafts = await WriteAsync(call, plan, encrypts, stop);
+        var report = MigrationReport.Of(source, plan, drafts, encrypts) with { DryRun = call.Get(_dryRun) };
+        if (!report.DryRun && drafts.Any(static one => one.Effect != DraftEffect.AlreadyPublished))
+        {
+            report = report with { PublishCommand = $"concord config publish --all -m 'Migrate from {call.Get(_from)}'" };
+            var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
+            report = report.WithNotesOnOwnDrafts(own, drafts);
+        }
+
+        if (call.WantsJson)
+        {
+            call.WriteJson(report, OutputJson.Pretty.MigrationReport);
+        }
+        else
+        {
+            MigrationPrinter.Print(call.Screen, report);
+        }
+
+        return call.Get(_exitCode) && plan.Differences.Count > 0 ? ExitCode.Differences : ExitCode.Ok;
+    }
+
+    private static Option<string[]> Several(string name, string value, string description) =>
+        new(name) { HelpName = value, Description = $"{description}. May be given several times" };
+
+    private SourceSet Read(Invocation call, CancellationToken stop)
+    {
+        var export = Export.Open(call.Get(_path)).Without(call.Get(_exclude) ?? []);
+        export = export with { Files = [.. export.Files.Select(file => file with { Encoding = call.Get(_encoding) })] };
+        var options = new MigrationOptions
+        {
+            Applications = call.Get(_applications) ?? [],
+            Profiles = call.Get(_profiles) ?? [],
+            Shared = call.Get(_shared) ?? [],
+            Environment = call.Get(_environment),
+            Prefix = call.Get(_prefix),
+        };
+        using var progress = new Progress(call.Host, "Reading");
+        return SourceSystems.Read(call.Get(_from)!, export, options, done =>
+        {
+            stop.ThrowIfCancellationRequested();
+            progress.Show($"{done} of {export.Files.Count} files");
+        });
+    }
+
+    /// <summary>The layers that Concord has already count too, because services will get them.</summary>
+    private static async Task<MigrationPlan> PlanAsync(Invocation call, SourceSet source, CancellationToken stop)
+    {
+        var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
+        var state = new TargetState();
+        var drafted = present.Drafts.Select(static one => (one.Path, one.Document));
+        var published = present.Applications.SelectMany(static one => one.Documents, static (_, one) => (Path: one.Key, Document: (ConfigurationDocument?)one.Value));
+        foreach (var (path, document) in drafted.UnionBy(published, static one => one.Path))
+        {
+            if (document is not null)
+            {
+                state.Put(path.ToModel(), document.ToModel());
+            }
+        }
+
+        using var progress = new Progress(call.Host, "Checking");
+        return Planner.Plan(source, state, done =>
+        {
+            stop.ThrowIfCancellationRequested();
+            progress.Show($"{done} of {source.Views.Count} configurations");
+        });
+    }
+
+    private async Task<IReadOnlyList<BulkDraft>> WriteAsync(Invocation call, MigrationPlan plan, bool encrypts, CancellationToken stop)
+    {
+        var documents = plan.Documents.ToDictionary(
+            static one => one.Path.ToClient(),
+            one => one.Document.ToClient() with { SecretKeys = encrypts ? [.. one.Secrets, .. one.Credentials] : one.Secrets }
+        );
+        using var progress = new Progress(call.Host, "Sending");
+        progress.Show($"{documents.Count} documents");
+        var options = new DraftingOptions { Author = call.Author, DryRun = call.Get(_dryRun), Force = call.Get(_force) };
+        return await call.PatientClient.Bulk.PutDraftsAsync(documents, options, stop);
+    }
+}

@@ -1,0 +1,81 @@
+using Concord.Cli;
+using Concord.Server.Hosting;
+using Concord.Tests.Secrets;
+
+namespace Concord.Tests.Migration;
+
+public sealed class MigrateTests : SecretServers
+{
+    private const string Migrate = "migrate --from spring ~/in --secrets --application billing --exit-code";
+
+    public MigrateTests()
+    {
+        Directory.CreateDirectory(Path.Combine(Files.Path, "in"));
+        Files.Write("in/application.yml", "host: ${DB_HOST:db}");
+        Files.Write("in/application-prod.yml", "limit: 2");
+        Files.Write("in/orders.yml", "db.password: hunter\nlimit: 1");
+    }
+
+    [Fact]
+    public async Task Services_get_their_values_and_a_second_run_changes_nothing()
+    {
+        await using var server = await StartAsync();
+        Assert.Contains("Dry run: 6 drafts", await RunAsync(server, Migrate + " --dry-run"), StringComparison.Ordinal);
+        Assert.Contains("6 drafts made", await RunAsync(server, Migrate), StringComparison.Ordinal);
+        Assert.Contains("publish --all", await RunAsync(server, Migrate), StringComparison.Ordinal);
+        await RunAsync(server, "config publish --all -m moved");
+
+        Assert.EndsWith("0 drafts made, 6 unchanged.\n", await RunAsync(server, Migrate), StringComparison.Ordinal);
+        Assert.Equal("db:password=hunter host=${DB_HOST:db} limit=2", await SettingsAsync(server, "orders"));
+        Assert.Equal("host=${DB_HOST:db} limit=2", await SettingsAsync(server, "billing"));
+        await RunAsync(server, "kv get / --prefix");
+        Assert.DoesNotContain("hunter", Shown.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Existing_content_or_a_bad_file_prevents_all_drafts()
+    {
+        await using var server = await StartAsync();
+        await RunAsync(server, "config put orders/prod limit=7");
+        await RunAsync(server, Migrate, (int)ExitCode.Conflict);
+        Files.Write("in/zoo.yml", "a: [");
+        await RunAsync(server, Migrate + " --force", (int)ExitCode.Usage);
+        Assert.DoesNotContain("shared", await RunAsync(server, "kv get / --prefix"), StringComparison.Ordinal);
+
+        Files.Write("in/zoo.yml", "a: '{cipher}0a'");
+        await RunAsync(server, Migrate + " --force", (int)ExitCode.Differences);
+    }
+
+    [Fact]
+    public async Task A_service_with_only_shared_settings_cannot_lose_its_import()
+    {
+        await using var server = await StartAsync();
+        await RunAsync(server, Migrate + " --exclude orders.yml --exclude *-prod.yml");
+        await RunAsync(server, "config publish --all -m moved");
+        await RunAsync(server, "config delete shared/default");
+
+        Assert.Contains("billing", await RunAsync(server, "config publish shared/default -m gone", (int)ExitCode.Usage), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Numbers_of_yaml_are_numbers_in_typed_json()
+    {
+        await using var server = await StartAsync();
+        await RunAsync(server, "config put orders/prod --file - --format yaml", input: "a: [0x1F, 0o644, -.5, '0x1F']");
+        await RunAsync(server, "config publish orders/prod -m numbers");
+        using var http = new HttpClient();
+
+        var json = await http.GetStringAsync(new Uri(server.ClientUrls[0], "/v1/apps/orders/prod/effective?format=json"), TestContext.Current.CancellationToken);
+
+        Assert.Equal("""{"a":[31,420,-0.5,"0x1F"]}""", string.Concat(json.Split()));
+    }
+
+    private static async Task<string> SettingsAsync(ConcordServer server, string application)
+    {
+        await using var client = Connect(server);
+        var view = await client.Configs.GetEffectiveAsync(new(application, "prod"));
+        return string.Join(' ', view.Settings.Select(static one => $"{one.Key}={one.Value}"));
+    }
+
+    private Task<ConcordServer> StartAsync() => ConcordServer.StartAsync(OptionsIn("data", new() { Key = Key }));
+}
