@@ -110,7 +110,7 @@ public sealed class DocumentReaderTests
     )]
     [InlineData(
         "a: 2001-12-14t21:59:43Z\nb: 012\nc: 0o14\nd: .inf\ne: 1e3\nf: +1\ng: 1_000\n",
-        "a=2001-12-14t21:59:43Z:Text b=012:Text c=0o14:Text d=.inf:Text e=1e3:Number f=+1:Text g=1_000:Text"
+        "a=2001-12-14t21:59:43Z:Text b=012:Text c=0o14:Number d=.inf:Text e=1e3:Number f=+1:Text g=1_000:Text"
     )]
     [InlineData(
         "a: {}\nb: []\nc:\n- {}\n- x: 1\nd: ''\n",

@@ -204,6 +204,6 @@ public sealed class ForeignDocumentTests
             ConfigFormat.Yaml,
             "apiVersion: v1\nkind: ConfigMap\ndata:\n  A: b\n"
         );
-        Assert.Contains("concord config import", Assert.Single(draft.Notes), StringComparison.Ordinal);
+        Assert.Contains("concord migrate --from kubernetes", Assert.Single(draft.Notes), StringComparison.Ordinal);
     }
 }

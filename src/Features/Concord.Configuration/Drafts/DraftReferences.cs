@@ -167,7 +167,10 @@ internal static partial class DraftReferences
         }
     }
 
-    /// <summary>What the services would see if all drafts of the application were published with this one.</summary>
+    /// <summary>
+    /// What the services would see if this draft were published with all others of the application, and with those
+    /// that its drafted imports name.
+    /// </summary>
     /// <param name="isAlone">
     /// True: the view of a service that reads only this configuration and 'application'. False: the view of all
     /// configurations together.
@@ -179,8 +182,14 @@ internal static partial class DraftReferences
         bool isAlone = false
     )
     {
-        var planned = state
+        var imported = state
             .Drafts(path.Application)
+            .Where(draft => draft is { Path.IsImports: true, Record.Document: not null } && state.Rights.MayReadDraft(draft.Path))
+            .SelectMany(draft => Imports.Parse(draft.Record.Document!, path.Application), static (_, one) => one.Application);
+        var planned = imported
+            .Append(path.Application)
+            .Distinct()
+            .SelectMany(application => state.Drafts(application))
             .Where(draft => state.Rights.MayReadDraft(draft.Path))
             .Select(static draft => new PlannedChange(draft.Path, draft.Record.Document))
             .Append(new(path, document))

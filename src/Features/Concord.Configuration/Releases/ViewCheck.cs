@@ -67,6 +67,15 @@ internal sealed class ViewCheck(
             CheckWithOverlays(all, check);
             CheckApart(all, staying);
         }
+        else if (ViewKey.OfAll(before, scope.Application, scope.Environment).Names.Count == 0)
+        {
+            // Services may read the imports alone. Their own keys may come later, so only losses count.
+            var shared = new ViewKey(scope.Application, scope.Environment, [ConfigNames.DefaultName], Labels.Empty);
+            if (ViewLayers.Of(before, shared).IsComplete)
+            {
+                CheckWithOverlays(shared, key => CheckUsable(CheckImporter(key)));
+            }
+        }
     }
 
     /// <summary>

@@ -33,6 +33,8 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
             );
         });
 
+    public static ExportFile OfFile(string path) => new(path.Replace('\\', '/'), () => Reading(path, () => ReadFile(path)));
+
     /// <param name="patterns">Paths or names of files and folders, with <c>*</c> for any text.</param>
     public Export Without(IReadOnlyList<string> patterns) =>
         this with { Files = [.. Files.Where(file => !patterns.Any(pattern => Matches(pattern, file)))] };
@@ -58,10 +60,7 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
             ShouldRecursePredicate = static (ref entry) => !IsOfTools(entry.FileName) && !IsLink(entry.Attributes),
         }
             .Take(FilesMax + 1)
-            .Select(file => new ExportFile(
-                Path.GetRelativePath(folder, file).Replace('\\', '/'),
-                () => Reading(file, () => ReadFile(file))
-            ))
+            .Select(file => OfFile(file) with { Path = Path.GetRelativePath(folder, file).Replace('\\', '/') })
             .ToList();
         return files.Count <= FilesMax ? files : throw TooLarge(folder);
 

@@ -160,9 +160,9 @@ internal static class ConfigurationEndpoints
     )
     {
         var path = ConfigRequests.Path(app, env, name, selector);
-        var document = await ConfigRequests.DocumentAsync(request, format, references, cancellation);
-        return Answer(
-            request,
+        var notes = new List<string>();
+        var document = await ConfigRequests.DocumentAsync(request, format, references, cancellation, notes);
+        var draft =
             await access
                 .Drafts(request.HttpContext)
                 .PutAsync(
@@ -172,8 +172,8 @@ internal static class ConfigurationEndpoints
                     cancellation,
                     ConfigRequests.Match(request),
                     marks: new(secret ?? [], [])
-                )
-        );
+                );
+        return Answer(request, draft with { Notes = [.. notes, .. draft.Notes] });
     }
 
     private static async Task<Ok<DraftBody>> EditAsync(

@@ -1,0 +1,109 @@
+using System.Text;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Sources;
+
+namespace Concord.Tests;
+
+public sealed class SpringTests
+{
+    private const string On = "\n---\nspring.config.activate.on-profile: ";
+
+    [Theory]
+    [InlineData("db: {host: local}", "db.host: live", "db:host=live")]
+    [InlineData("a: ${DB_HOST:db}", "b: $${a}", "a=${DB_HOST:db} b=$${a}")]
+    [InlineData("levels: {'[com.shop]': info, x: 1}", "levels[com.shop]: debug", "levels:com.shop=debug levels:x=1")]
+    [InlineData("max-size: 1", "maxSize: 2", "max-size=2 maxSize=2")]
+    [InlineData("my-hosts: [a, b]", "myHosts[0]: c", "my-hosts:0=c myHosts:0=c")]
+    [InlineData("hosts: [a, b]", "hosts: c,d", "hosts=c,d")]
+    [InlineData("pages[404]: a", "pages[500]: b", "pages:404=a pages:500=b")]
+    [InlineData("level.org: warn", "level.org.hibernate: debug", "level:org=warn level:org:hibernate=debug")]
+    [InlineData("db: {host: h}", "db:\n#  host: x", "db:host=h")]
+    [InlineData("a: off\nb: 'off'\nc: 010\nd: 1_000\ne: 1:30", "", "a=false b=off c=8 d=1000 e=90")]
+    [InlineData("a: &a {x: 1, y: 1}\nb: {y: 2, <<: *a}", "", "a:x=1 a:y=1 b:x=1 b:y=2")]
+    [InlineData("a: 0" + On + "prod\na: 1\n---\na: 2", "", "a=2")]
+    [InlineData("a: 0" + On + "'!dev & (prod | eu)'\na: 1" + On + "'!prod'\nb: 1", "", "a=1")]
+    [InlineData("a: 0\n---\nspring.profiles: dev, prod\na: 1", "", "a=1")]
+    public void A_profile_overrides_by_the_rules_of_spring(string main, string prod, string expected)
+    {
+        var migrated = new Migrated("spring", ("orders.yml", main), ("orders-prod.yml", prod));
+
+        Assert.Equal((expected, ""), (migrated["orders/prod"], migrated.Differences));
+    }
+
+    [Fact]
+    public void A_shared_profile_wins_over_the_main_file_of_a_service()
+    {
+        var migrated = new Migrated("spring",
+            ("application.yml", "a: 1\nb: 1\nc: 1\nd: 1"),
+            ("orders.yml", "b: 2\nc: 2\nd: 2" + On + "prod\nc: inner"),
+            ("application-prod.yml", "c: 3\nd: 3"),
+            ("orders-prod.yml", "d: 4"),
+            ("orders-prod.properties", "d=twice\nd=5\n#---\nspring.config.activate.on-profile=eu\nd=6"));
+
+        Assert.Equal("a=1 b=2 c=3 d=5", migrated["orders/prod"]);
+        Assert.Equal("a=1 b=2 c=2 d=2", migrated["orders/dev"]);
+        Assert.Equal("orders-prod.properties (document 2)", migrated.LeftOut);
+    }
+
+    [Fact]
+    public void The_profile_default_reaches_no_other_environment()
+    {
+        var migrated = new Migrated("spring", ("orders.yml", "k: 1" + On + "default\nlocal: 1" + On + "eu\nport: 81"));
+
+        Assert.Equal(("k=1 port=81", "k=1 local=1"), (migrated["orders/eu"], migrated["orders/no-profile"]));
+    }
+
+    [Fact]
+    public void Groups_and_combinations_bring_their_profiles()
+    {
+        var migrated = new Migrated("spring", new MigrationOptions { Profiles = ["prod,eu"] },
+            ("orders.yml", "spring.profiles.group.prod: db"), ("orders-prod.yml", "a: prod"), ("orders-db.yml", "a: db\nb: db"), ("orders-eu.yml", "b: eu"));
+
+        Assert.StartsWith("a=db b=db ", migrated["orders/prod"], StringComparison.Ordinal);
+        Assert.StartsWith("a=db b=eu ", migrated["orders/prod.eu"], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("orders-report.yml", "orders-report/default")]
+    [InlineData("orders-report-production.yml", "orders-report/prod")]
+    [InlineData("billing/application-dev.yml", "billing/dev")]
+    [InlineData("dev/billing.yml", "billing/dev")]
+    [InlineData("gateway.yml", "gateway-app/default")]
+    public void A_file_finds_its_service(string file, string path)
+    {
+        var migrated = new Migrated("spring", ("application.yml", "s: 1"), ("orders.yml", "o: 1"), (file, "a: 1"));
+
+        Assert.Equal(("a=1 s=1", "o=1 s=1"), (migrated[path], migrated["orders/dev"]));
+    }
+
+    [Fact]
+    public void An_import_of_one_application_leaves_out_its_sibling()
+    {
+        var set = SpringReader.ReadApplication([File("orders.yml", "k: 1"), File("orders-eu.yml", "k: 2"), File("orders-report.yml", "k: 2" + On + "dev")], "orders");
+
+        Assert.Equal(["default", "eu"], set.Views.Select(static view => view.Path.Environment));
+        Assert.Equal("orders-report.yml", Assert.Single(set.LeftOut).Source);
+
+        static ExportFile File(string name, string text) => new(name, () => Encoding.UTF8.GetBytes(text));
+    }
+
+    [Fact]
+    public void Comments_survive()
+    {
+        var migrated = new Migrated("spring", ("orders.yml", "# why\nb:   1\na: 2" + On + "dev\nb: 2 # because\ndb.host: x\n"));
+
+        Assert.Equal("# why\nb:   1\na: 2\n", migrated.At("orders/default").Document.Content);
+        Assert.Contains("b: 2 # because", migrated.At("orders/dev").Document.Content, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void What_cannot_be_kept_is_reported_without_credentials()
+    {
+        var migrated = new Migrated("spring", ("orders.yml", "key: '{cipher}0a'\nPassword: one\npassword: two"));
+
+        Assert.Equal("orders/default/application key, orders/default/application Password", migrated.Differences);
+        Assert.Equal(("(secret)", "(secret)"), (migrated.Plan.Differences[1].Before, migrated.Plan.Differences[1].After));
+        Assert.Equal(["password"], migrated.At("orders/default").Credentials);
+    }
+}
