@@ -9,9 +9,9 @@ public sealed class ArchiveTests : IDisposable
 {
     private static readonly byte[] Content = [.. "limit: 5\n"u8];
 
-    private readonly TemporaryDirectory _directory = new();
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
     public void An_archive_gives_its_files_without_those_of_tools_and_the_excluded_ones()
@@ -68,7 +68,7 @@ public sealed class ArchiveTests : IDisposable
 
     private Export Open(byte[] zip)
     {
-        var path = Path.Combine(_directory.Path, "export.zip");
+        var path = Path.Combine(_directory.FullName, "export.zip");
         File.WriteAllBytes(path, zip);
         return Export.Open(path);
     }

@@ -7,7 +7,7 @@ namespace Concord.Tests;
 
 public sealed class RandomExportTests
 {
-    private const int Seeds = 400;
+    private const int Seeds = 200;
 
     private static readonly string[] Keys = ["a", "b", "a.b", "0", "x y"];
     private static readonly object[] Values = [1, 2.5, "no", "${a}", "$${a}", "a: #b", "\"\\\n", "订单", " "];

@@ -93,6 +93,7 @@ public sealed class SourceTests
     [InlineData("config/orders::prod/data", "db.port=81", "db:port=81")]
     [InlineData("config/orders-prod.yml", "db.port: 81", "db:port=81")]
     [InlineData("orders/appsettings.Production.json", """{"db": {"port": 81}}""", "db:port=81")]
+    [InlineData("orders/prod", "a.b: on\nc: 010", "a.b=on c=010")]
     [InlineData("prod/orders/db/url", "Server=db", "db:url=Server=db")]
     [InlineData("orders/prod/config", """{"a": 1}""", "a=1")]
     public void Consul_has_documents_and_single_keys(string key, string value, string expected)
@@ -108,7 +109,7 @@ public sealed class SourceTests
         var migrated = new Migrated("azure", ("store.json", KvSet));
 
         Assert.Equal("Db:Password=@Microsoft.KeyVault(SecretUri=U) Hosts:0=c Hosts:1=b", migrated["orders/prod"]);
-        Assert.Equal("Beta:conditions:client_filters= Beta:enabled=true", migrated["orders/prod/flags"]);
+        Assert.Equal("Beta:conditions:client_filters= Beta:enabled=true Beta:id=Beta", migrated["orders/prod/flags"]);
         Assert.Equal("orders/prod/application Db:Password", migrated.Differences);
     }
 
@@ -120,8 +121,25 @@ public sealed class SourceTests
             ("prod.json", """{"Billing": {"Key": {"uri": "https://x.vault.azure.net/secrets/k"}}}"""));
 
         Assert.Equal("A=2 S=1", migrated["orders/prod"]);
-        Assert.EndsWith("Beta:enabled=true", migrated["billing/prod/flags"], StringComparison.Ordinal);
+        Assert.Contains("Beta:enabled=true", migrated["billing/prod/flags"], StringComparison.Ordinal);
         Assert.Equal("billing/prod/application Key", migrated.Differences);
+    }
+
+    [Fact]
+    public void Consul_has_prefixes_of_teams_and_profiles_as_folders()
+    {
+        var migrated = new Migrated("consul", ("kv.json", Dump(("shop/config/a/default/data", "x: 1\ny: 1"), ("shop/config/a/eu/data", "x: 2\nz: 2"))));
+
+        Assert.Equal(("x=1 y=1", "x=2 z=2"), (migrated["a/no-profile"], migrated["a/eu"]));
+    }
+
+    [Fact]
+    public void Files_of_two_labels_are_never_merged()
+    {
+        var migrated = new Migrated("azure", ("dev.shop.yml", "a: 1"), ("perf.shop.yml", "b: 2"));
+
+        Assert.Equal(("a=1", "b=2"), (migrated["orders/dev"], migrated["orders/perf"]));
+        Assert.Throws<MigrationException>(static () => new Migrated("azure", ("eu.yml", "a: 1"), ("us.yml", "a: 2")));
     }
 
     [Fact]

@@ -98,6 +98,10 @@ public sealed class SpringTests
     }
 
     [Fact]
+    public void Comments_move_with_their_keys_if_no_edit_is_possible() =>
+        Assert.Equal("# one\na: 1\n# two\n\"a:b\": 2\n", new Migrated("spring", ("orders.yml", "# one\na: 1\na.b: 2 # two")).At("orders/default").Document.Content);
+
+    [Fact]
     public void What_cannot_be_kept_is_reported_without_credentials()
     {
         var migrated = new Migrated("spring", ("orders.yml", "key: '{cipher}0a'\nPassword: one\npassword: two"));

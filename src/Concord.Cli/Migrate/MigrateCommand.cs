@@ -133,7 +133,7 @@ internal sealed class MigrateCommand : CliCommand
         {
             if (document is not null)
             {
-                state.Put(path.ToModel(), document.ToModel());
+                state.Put(path.ToModel(), document.ToModel() with { IsReleased = true });
             }
         }
 

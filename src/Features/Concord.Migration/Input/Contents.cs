@@ -69,6 +69,8 @@ public static partial class Contents
             _ => ConfigFormat.Text,
         };
 
+    internal static bool HasSpringKeys(string text) => SpringKey().IsMatch(text);
+
     private static SourceDocument ReadOne(string origin, ConfigDocument document, bool isJava)
     {
         if (document.Format == ConfigFormat.Text)
@@ -132,4 +134,7 @@ public static partial class Contents
 
     [GeneratedRegex(@"^\[+[A-Za-z][\w.-]*\]+\r?$", RegexOptions.Multiline)]
     private static partial Regex TomlTable();
+
+    [GeneratedRegex(@"^spring[.:]", RegexOptions.Multiline)]
+    private static partial Regex SpringKey();
 }

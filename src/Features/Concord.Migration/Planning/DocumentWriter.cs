@@ -20,10 +20,12 @@ internal static partial class DocumentWriter
         var isSecret = view.Own.Any(static one => one is { IsText: false, Original: not null, Settings: [{ IsSecret: true }, ..] });
         var original = isSecret ? null : originals.MaxBy(static one => one.Content.Length);
         var adapted = original is null ? null : Adapt(original with { KeepsReferences = true }, view.Path.Name, tree);
-        losesComments = originals.Exists(one => HasComments(one) && (adapted is null || one != original));
+        var commented = adapted is null && original is not null && HasComments(original) ? YamlComments.Attach(original, settings) : null;
+        var kept = adapted is null && commented is null ? null : original;
+        losesComments = originals.Exists(one => one != kept && HasComments(one));
         try
         {
-            var document = adapted ?? new(ConfigFormat.Yaml, YamlWriter.Write(tree, settings)) { KeepsReferences = true };
+            var document = adapted ?? new(ConfigFormat.Yaml, YamlWriter.Write(tree, commented ?? settings)) { KeepsReferences = true };
             ConfigDocument.CheckSize(KeyText.Bytes(document.Content));
             document.Parse(view.Path.Name, isNew: true);
             return document;

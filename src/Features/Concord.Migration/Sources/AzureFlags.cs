@@ -24,7 +24,7 @@ internal static class AzureFlags
     public static Layer Of(string origin, string? label, string name, JsonElement flag)
     {
         name = flag.Text("id") ?? name;
-        var settings = flag.Flatten(ForeignKeys.DotNet(name), ForeignKeys.DotNet).Where(static one => one.Kind != ScalarKind.Null);
+        var settings = flag.Flatten(ForeignKeys.DotNet(name), ForeignKeys.DotNet).Where(static one => one.Kind != ScalarKind.Null).Prepend(new(ForeignKeys.DotNet($"{name}:id"), name));
         if (!flag.At("conditions", "client_filters").Items().Any())
         {
             // Without the empty list, an environment would inherit the filters of the defaults.

@@ -16,10 +16,11 @@ internal static class AzureReader
 
     public static void Read(Export export, MigrationOptions options, SourceSet set)
     {
-        var read = export
+        var files = export
             .Files.Where(file => export.Files.Count == 1 || Contents.FormatOf(file.Extension) is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Properties)
-            .SelectMany(file => ReadFile(file, options, set))
-            .ToLookup(static one => one.Name);
+            .ToList();
+        var read = files.SelectMany(file => ReadFile(file, LabelOf(file, files, options), set)).ToLookup(static one => one.Name);
+        RefuseTwoValues(read.SelectMany(static layers => layers));
         var applications = options.Applications.Count > 0 ? options.Applications : [export.Name];
         if (options.Applications.Count == 0)
         {
@@ -36,6 +37,45 @@ internal static class AzureReader
         new ProfileViews(set, options).AddWithShared([.. settings, .. flags]);
     }
 
+    /// <summary>Beside dev.flags.json, the label of perf.flags.json is 'perf'.</summary>
+    private static string? LabelOf(ExportFile file, List<ExportFile> all, MigrationOptions options)
+    {
+        var words = WordsOf(file);
+        return words.LastOrDefault(IsLabel) ?? all.Select(WordsOf).Select(InPlaceOfLabel).OfType<string>().FirstOrDefault();
+
+        static string[] WordsOf(ExportFile one) => [.. one.Folders, .. one.Stem.Split('.', '-', '_')];
+
+        bool IsLabel(string word) => Names.IsUsualEnvironment(word) || options.Profiles.Contains(word);
+
+        string? InPlaceOfLabel(string[] other) =>
+            words.Length > 1
+            && words.Length == other.Length
+            && words.Zip(other).Where(static pair => pair.First != pair.Second).ToList() is [var (own, known)]
+            && IsLabel(known)
+            && own is not ("default" or "base" or "common" or "shared" or "all" or "nolabel" or "unlabelled" or "unlabeled")
+                ? own
+                : null;
+    }
+
+    /// <summary>A store has one value for a key and a label, so two mean that a label was not recognised.</summary>
+    private static void RefuseTwoValues(IEnumerable<Layer> layers)
+    {
+        var values =
+            from layer in layers
+            from setting in layer.Document.Settings
+            group (layer.Document.Origin, setting.Text) by (layer.Name, layer.Profile, setting.Key);
+        foreach (var same in values)
+        {
+            if (same.DistinctBy(static one => one.Origin).DistinctBy(static one => one.Text).ToList() is [var first, var second, ..])
+            {
+                throw new MigrationException(
+                    $"{first.Origin} and {second.Origin} have different values for '{same.Key.Key}' with the same label.",
+                    "Put the label into the name of each file, and give it with --profile."
+                );
+            }
+        }
+    }
+
     /// <summary>In a store for several applications, each trims its prefix, and all read the other keys.</summary>
     private static (string Application, Setting Setting) ByPrefix(Setting setting, IReadOnlyList<string> applications)
     {
@@ -46,10 +86,9 @@ internal static class AzureReader
             : (ConfigNames.DefaultName, setting);
     }
 
-    private static IEnumerable<Layer> ReadFile(ExportFile file, MigrationOptions options, SourceSet set)
+    private static IEnumerable<Layer> ReadFile(ExportFile file, string? label, SourceSet set)
     {
         var (text, format) = (file.Text(set), Contents.FormatOf(file.Extension));
-        var label = file.Stem.Split('.', '-', '_').LastOrDefault(one => Names.IsUsualEnvironment(one) || options.Profiles.Contains(one));
         if (format == ConfigFormat.Properties)
         {
             return Contents.Read(file.Path, text, format.Value, isJava: false).Select(one => new Layer("", label, one.Select(WithReference)));

@@ -13,8 +13,8 @@ internal static partial class ConsulReader
 {
     public static void Read(Export export, MigrationOptions options, SourceSet set)
     {
-        var pairs = export.Files.Where(file => file.Extension == "json" || export.Files.Count == 1).SelectMany(file => Pairs(file, set));
-        var prefix = options.Prefix?.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        var pairs = export.Files.Where(file => file.Extension == "json" || export.Files.Count == 1).SelectMany(file => Pairs(file, set)).ToList();
+        var prefix = options.Prefix?.Split('/', StringSplitOptions.RemoveEmptyEntries) ?? TeamPrefix(pairs);
         var entries = new List<Entry>();
         foreach (var values in pairs.Distinct().GroupBy(static one => one.Key, static one => one.Value))
         {
@@ -58,6 +58,14 @@ internal static partial class ConsulReader
         }
     }
 
+    /// <summary>Recognises TEAM/config/APP, if all keys are documents of applications in that folder.</summary>
+    private static string[]? TeamPrefix(List<(string Key, string Value)> pairs) =>
+        pairs.Count > 1
+        && pairs[0].Key.Split('/') is [var team, "config", _, ..]
+        && pairs.TrueForAll(one => one.Key.StartsWith($"{team}/config/", StringComparison.Ordinal) && IsDocument(one.Value) && !one.Key.Contains("/config/appsettings", StringComparison.OrdinalIgnoreCase))
+            ? [team, "config"]
+            : null;
+
     /// <summary>Finds APP,ENV or APP-ENV, APP/ENV and ENV/APP at the start of a key.</summary>
     private static Entry Locate(string key, string[] path, string value, MigrationOptions options)
     {
@@ -74,7 +82,7 @@ internal static partial class ConsulReader
         return context.Groups["explicit"].Success || (IsProfile(profile) && !options.Applications.Contains(first))
                 ? new(key, name, profile, path[1..], value)
             : folders > 1 && IsProfile(first) ? new(key, Contents.StemOf(path[1]), first, path[2..], value)
-            : folders > 1 && IsProfile(Contents.StemOf(path[1])) ? new(key, first, Contents.StemOf(path[1]), path[2..], value)
+            : folders > 1 && (IsProfile(Contents.StemOf(path[1])) || (isDocument && path is [_, _, "data"])) ? new(key, first, Contents.StemOf(path[1]), path[2..], value)
             : new(key, first, null, path[1..], value);
 
         bool IsProfile(string text) => Names.IsUsualEnvironment(text) || options.Profiles.Contains(text);
@@ -93,6 +101,7 @@ internal static partial class ConsulReader
         {
             KeyPart[] parts = [.. rest.SelectMany(ForeignKeys.Java)];
             var format = Contents.FormatOf(Path.GetExtension(key)) ?? Contents.Guess(value);
+            var isJava = rest is ["data"] || key.StartsWith("config/", StringComparison.Ordinal) || Contents.HasSpringKeys(value);
             var isWhole = rest is [] || (rest is ["data"] && format != ConfigFormat.Text);
             if (rest is [.., var file] && EmbeddedFiles.IsFile(file, value))
             {
@@ -101,9 +110,9 @@ internal static partial class ConsulReader
             }
             else if (isWhole || (rest is [_] && folder.Count == 1 && IsDocument(value)))
             {
-                layers.AddRange(SpringLayers.Of(set, application, profile, Contents.ReadOrKeep(set, key, value, format)));
+                layers.AddRange(SpringLayers.Of(set, application, profile, Contents.ReadOrKeep(set, key, value, format, isJava)));
             }
-            else if (IsDocument(value) && Contents.ReadOrKeep(set, key, value, format) is [{ IsText: false } inner])
+            else if (IsDocument(value) && Contents.ReadOrKeep(set, key, value, format, isJava) is [{ IsText: false } inner])
             {
                 set.Note(key, "It holds a document. Services get its settings below this key, not its text.");
                 settings.AddRange(inner.Settings.Select(one => one with { Parts = [.. parts, .. one.Parts] }));

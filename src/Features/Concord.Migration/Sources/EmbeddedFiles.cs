@@ -18,7 +18,7 @@ internal static partial class EmbeddedFiles
         SourceSet set, string application, string origin, string name, string content, IEnumerable<string> siblings)
     {
         var format = Contents.FormatOf(Path.GetExtension(name)) ?? ConfigFormat.Text;
-        var isJava = name.StartsWith("application", StringComparison.Ordinal) || SpringKey().IsMatch(content);
+        var isJava = name.StartsWith("application", StringComparison.Ordinal) || Contents.HasSpringKeys(content);
         var documents = Contents.ReadOrKeep(set, origin, content, format, isJava);
         var stem = Contents.StemOf(name);
         var loaded = LoadedFile().Match(name);
@@ -37,7 +37,4 @@ internal static partial class EmbeddedFiles
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
     private static partial Regex LoadedFile();
-
-    [GeneratedRegex(@"^spring[.:]", RegexOptions.Multiline)]
-    private static partial Regex SpringKey();
 }

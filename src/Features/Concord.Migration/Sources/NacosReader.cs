@@ -95,7 +95,7 @@ internal static class NacosReader
                 taken.UnionWith(stems.Select(static stem => stem.Key));
                 if (group.Key != DefaultGroup)
                 {
-                    set.Note(group.Key, "Its dataIds are applications. For Nacos clients, list the group in the server's --nacos-default-groups.");
+                    set.Note(group.Key, "Its dataIds are applications. For Nacos clients, the server needs " + $"--nacos-names {group.Key}={DefaultGroup}");
                 }
             }
         }
