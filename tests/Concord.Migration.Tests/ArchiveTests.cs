@@ -29,7 +29,9 @@ public sealed class ArchiveTests : IDisposable
         {
             byte[] flipped = [.. zip[..at], (byte)~zip[at], .. zip[(at + 1)..]];
 
-            var failure = Record.Exception(() => Assert.Equal([Content, Content], Open(flipped).Files.Select(static file => file.Read())));
+            var failure = Record.Exception(() =>
+                Assert.Equal([Content, Content], Open(flipped).Files.Select(static file => file.Read()))
+            );
 
             Assert.True(failure is null or MigrationException, $"byte {at}: {failure}");
             Assert.Throws<MigrationException>(() => Open(zip[..at]));
@@ -41,15 +43,23 @@ public sealed class ArchiveTests : IDisposable
     {
         const int OffsetOfSize = 24;
         var zip = Zip("G/a.yml");
-        BinaryPrimitives.WriteInt32LittleEndian(zip.AsSpan(zip.AsSpan().IndexOf("PK\x01\x02"u8) + OffsetOfSize), Export.BytesMax + 1);
+        BinaryPrimitives.WriteInt32LittleEndian(
+            zip.AsSpan(zip.AsSpan().IndexOf("PK\x01\x02"u8) + OffsetOfSize),
+            Export.BytesMax + 1
+        );
 
-        Assert.Contains("too large", Assert.Throws<MigrationException>(() => Open(zip)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "too large",
+            Assert.Throws<MigrationException>(() => Open(zip)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
     [InlineData("../a.yml")]
     [InlineData("a.yml", "a.yml")]
-    public void Ambiguous_names_are_refused(params string[] names) => Assert.Throws<MigrationException>(() => Open(Zip(names)));
+    public void Ambiguous_names_are_refused(params string[] names) =>
+        Assert.Throws<MigrationException>(() => Open(Zip(names)));
 
     private static byte[] Zip(params string[] names)
     {

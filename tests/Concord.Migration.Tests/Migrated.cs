@@ -15,7 +15,10 @@ internal sealed class Migrated
 
     public Migrated(string system, MigrationOptions options, params (string Path, string Text)[] files)
     {
-        var export = new Export("orders", [.. files.Select(static file => new ExportFile(file.Path, () => Encoding.UTF8.GetBytes(file.Text)))]);
+        var export = new Export(
+            "orders",
+            [.. files.Select(static file => new ExportFile(file.Path, () => Encoding.UTF8.GetBytes(file.Text)))]
+        );
         Source = SourceSystems.Read(system, export, options);
         Plan = Planner.Plan(Source, State);
     }
@@ -32,7 +35,13 @@ internal sealed class Migrated
 
     /// <summary>What a service gets, as KEY=VALUE in the order of the keys.</summary>
     public string this[string path] =>
-        string.Join(' ', State.Effective(PathOf(path)).OrderBy(static one => one.Key, StringComparer.Ordinal).Select(static one => $"{one.Key}={one.Value.Text}"));
+        string.Join(
+            ' ',
+            State
+                .Effective(PathOf(path))
+                .OrderBy(static one => one.Key, StringComparer.Ordinal)
+                .Select(static one => $"{one.Key}={one.Value.Text}")
+        );
 
     public static ConfigPath PathOf(string path) => ConfigPath.Find(path) ?? ConfigPath.Parse(path + "/application");
 

@@ -35,7 +35,11 @@ public sealed class RandomExportTests
     }
 
     [Theory]
-    [InlineData("spring", "orders.yml", "a: &a {b.c: [1, {d: on}]} # c\ne: *a\n---\nspring.profiles: '!(x|y)'\nf[0]: 1")]
+    [InlineData(
+        "spring",
+        "orders.yml",
+        "a: &a {b.c: [1, {d: on}]} # c\ne: *a\n---\nspring.profiles: '!(x|y)'\nf[0]: 1"
+    )]
     [InlineData("spring", "orders.properties", "# c\na.b[0]=\\u00e4\\\n x\nc[d.e]:1\n#---\nspring.profiles=dev\na=1")]
     [InlineData("nacos", "G/orders", "[a]\nb = [1, 2] # c")]
     [InlineData("apollo", "a+b+c.properties", """[{"key":"a[0].b","value":"\ud83d\ude00","comment":"c"}]""")]
@@ -48,7 +52,8 @@ public sealed class RandomExportTests
         {
             var random = new Random(seed);
             var at = random.Next(text.Length - 3);
-            var mistyped = text.Remove(at, random.Next(4)).Insert(at, random.GetString("[]{}:,.\"\\/-0 \n", random.Next(3)));
+            var mistyped = text.Remove(at, random.Next(4))
+                .Insert(at, random.GetString("[]{}:,.\"\\/-0 \n", random.Next(3)));
 
             var failure = Record.Exception(() => new Migrated(system, (file, mistyped)));
 

@@ -48,14 +48,17 @@ public sealed class SourceTests
     [Fact]
     public void Nacos_has_applications_by_data_id_and_types_in_its_metadata()
     {
-        var migrated = new Migrated("nacos", new MigrationOptions { Shared = ["common"] },
+        var migrated = new Migrated(
+            "nacos",
+            new MigrationOptions { Shared = ["common"] },
             (".metadata.yml", "metadata:\n- {dataId: billing, group: DEFAULT_GROUP, type: properties}"),
             ("DEFAULT_GROUP/common-prod.yml", "a: common\nc: 1"),
             ("DEFAULT_GROUP/shop.yaml", "a: 1\nb: 1"),
             ("DEFAULT_GROUP/shop-prod.yaml", "b: 2"),
             ("DEFAULT_GROUP/billing", "rate 5"),
             ("DEFAULT_GROUP/flow.json", "[{\"count\": 50}]"),
-            ("orders/limits.yaml", "n: 1"));
+            ("orders/limits.yaml", "n: 1")
+        );
 
         Assert.Equal(("a=1 b=2 c=1", "rate=5"), (migrated["shop/prod"], migrated["billing/dev"]));
         Assert.Equal(("application=[{\"count\": 50}]", "n=1"), (migrated["flow/prod"], migrated["orders/prod/limits"]));
@@ -74,14 +77,16 @@ public sealed class SourceTests
     [Fact]
     public void Apollo_has_public_namespaces_and_clusters_that_replace_the_default_one()
     {
-        var migrated = new Migrated("apollo",
+        var migrated = new Migrated(
+            "apollo",
             ("infra+T.db.appnamespace.metadata", """{"name": "T.db", "appId": "infra", "isPublic": true}"""),
             ("ann/infra/PRO/infra+default+T.db.properties", "host=h\npool=1"),
             ("ann/infra/PRO/infra+EU+T.db.properties", "host=eu\npool=2"),
             ("ann/orders/PRO/orders+default+T.db.properties", "# why\npool=9"),
             ("ann/orders/PRO/orders+EU+T.db.properties", "[]"),
             ("ann/orders/PRO/orders+default+application.properties", "a=1\nb=1"),
-            ("ann/orders/PRO/orders+EU+application.properties", "a=2"));
+            ("ann/orders/PRO/orders+EU+application.properties", "a=2")
+        );
 
         Assert.Equal("host=eu pool=9", migrated["orders/prod/t.db@cluster=EU"]);
         Assert.Equal("# why\npool: \"9\"\n", migrated.At("orders/prod/t.db").Document.Content);
@@ -98,7 +103,10 @@ public sealed class SourceTests
     [InlineData("orders/prod/config", """{"a": 1}""", "a=1")]
     public void Consul_has_documents_and_single_keys(string key, string value, string expected)
     {
-        var migrated = new Migrated("consul", ("kv.json", Dump(("config/orders/", ""), ("config/application/s", "1"), (key, value))));
+        var migrated = new Migrated(
+            "consul",
+            ("kv.json", Dump(("config/orders/", ""), ("config/application/s", "1"), (key, value)))
+        );
 
         Assert.Equal((expected + " s=1", "s=1"), (migrated["orders/prod"], migrated["orders/dev"]));
     }
@@ -116,9 +124,12 @@ public sealed class SourceTests
     [Fact]
     public void Azure_has_settings_files_with_prefixes()
     {
-        var migrated = new Migrated("azure", new MigrationOptions { Applications = ["orders", "billing"] },
+        var migrated = new Migrated(
+            "azure",
+            new MigrationOptions { Applications = ["orders", "billing"] },
             ("all.json", """{"S": 1, "Orders:A": 2, "FeatureManagement": {"Beta": true}}"""),
-            ("prod.json", """{"Billing": {"Key": {"uri": "https://x.vault.azure.net/secrets/k"}}}"""));
+            ("prod.json", """{"Billing": {"Key": {"uri": "https://x.vault.azure.net/secrets/k"}}}""")
+        );
 
         Assert.Equal("A=2 S=1", migrated["orders/prod"]);
         Assert.Contains("Beta:enabled=true", migrated["billing/prod/flags"], StringComparison.Ordinal);
@@ -128,7 +139,10 @@ public sealed class SourceTests
     [Fact]
     public void Consul_has_prefixes_of_teams_and_profiles_as_folders()
     {
-        var migrated = new Migrated("consul", ("kv.json", Dump(("shop/config/a/default/data", "x: 1\ny: 1"), ("shop/config/a/eu/data", "x: 2\nz: 2"))));
+        var migrated = new Migrated(
+            "consul",
+            ("kv.json", Dump(("shop/config/a/default/data", "x: 1\ny: 1"), ("shop/config/a/eu/data", "x: 2\nz: 2")))
+        );
 
         Assert.Equal(("x=1 y=1", "x=2 z=2"), (migrated["a/no-profile"], migrated["a/eu"]));
     }
@@ -156,7 +170,13 @@ public sealed class SourceTests
     [Fact]
     public void A_solution_gives_only_its_settings_files()
     {
-        var migrated = new Migrated("dotnet", ("src/api/Shop.Api.csproj", ""), ("src/api/appsettings.json", """{"A.B": 1}"""), ("src/api/bin/appsettings.json", "{"), ("src/api/bundleconfig.json", "[]"));
+        var migrated = new Migrated(
+            "dotnet",
+            ("src/api/Shop.Api.csproj", ""),
+            ("src/api/appsettings.json", """{"A.B": 1}"""),
+            ("src/api/bin/appsettings.json", "{"),
+            ("src/api/bundleconfig.json", "[]")
+        );
 
         Assert.Equal("A.B=1", migrated["shop.api/prod"]);
         Assert.Single(migrated.Plan.Documents);
@@ -165,7 +185,11 @@ public sealed class SourceTests
     [Fact]
     public void The_check_sees_the_layers_that_concord_has_already()
     {
-        var source = new Migrated("nacos", new MigrationOptions { Environment = "prod" }, ("orders.yml", "a: 1")).Source;
+        var source = new Migrated(
+            "nacos",
+            new MigrationOptions { Environment = "prod" },
+            ("orders.yml", "a: 1")
+        ).Source;
         var state = new TargetState();
         state.Put(Migrated.PathOf("orders/default"), new(ConfigFormat.Yaml, "a: 0\ndebug: true"));
 
@@ -175,5 +199,12 @@ public sealed class SourceTests
     }
 
     internal static string Dump(params (string Key, string Value)[] pairs) =>
-        JsonSerializer.Serialize(pairs.Select(static one => new { key = one.Key, flags = 0, value = Encoding.UTF8.GetBytes(one.Value) }));
+        JsonSerializer.Serialize(
+            pairs.Select(static one => new
+            {
+                key = one.Key,
+                flags = 0,
+                value = Encoding.UTF8.GetBytes(one.Value),
+            })
+        );
 }

@@ -34,12 +34,14 @@ public sealed class SpringTests
     [Fact]
     public void A_shared_profile_wins_over_the_main_file_of_a_service()
     {
-        var migrated = new Migrated("spring",
+        var migrated = new Migrated(
+            "spring",
             ("application.yml", "a: 1\nb: 1\nc: 1\nd: 1"),
             ("orders.yml", "b: 2\nc: 2\nd: 2" + On + "prod\nc: inner"),
             ("application-prod.yml", "c: 3\nd: 3"),
             ("orders-prod.yml", "d: 4"),
-            ("orders-prod.properties", "d=twice\nd=5\n#---\nspring.config.activate.on-profile=eu\nd=6"));
+            ("orders-prod.properties", "d=twice\nd=5\n#---\nspring.config.activate.on-profile=eu\nd=6")
+        );
 
         Assert.Equal("a=1 b=2 c=3 d=5", migrated["orders/prod"]);
         Assert.Equal("a=1 b=2 c=2 d=2", migrated["orders/dev"]);
@@ -57,8 +59,14 @@ public sealed class SpringTests
     [Fact]
     public void Groups_and_combinations_bring_their_profiles()
     {
-        var migrated = new Migrated("spring", new MigrationOptions { Profiles = ["prod,eu"] },
-            ("orders.yml", "spring.profiles.group.prod: db"), ("orders-prod.yml", "a: prod"), ("orders-db.yml", "a: db\nb: db"), ("orders-eu.yml", "b: eu"));
+        var migrated = new Migrated(
+            "spring",
+            new MigrationOptions { Profiles = ["prod,eu"] },
+            ("orders.yml", "spring.profiles.group.prod: db"),
+            ("orders-prod.yml", "a: prod"),
+            ("orders-db.yml", "a: db\nb: db"),
+            ("orders-eu.yml", "b: eu")
+        );
 
         Assert.StartsWith("a=db b=db ", migrated["orders/prod"], StringComparison.Ordinal);
         Assert.StartsWith("a=db b=eu ", migrated["orders/prod.eu"], StringComparison.Ordinal);
@@ -80,7 +88,10 @@ public sealed class SpringTests
     [Fact]
     public void An_import_of_one_application_leaves_out_its_sibling()
     {
-        var set = SpringReader.ReadApplication([File("orders.yml", "k: 1"), File("orders-eu.yml", "k: 2"), File("orders-report.yml", "k: 2" + On + "dev")], "orders");
+        var set = SpringReader.ReadApplication(
+            [File("orders.yml", "k: 1"), File("orders-eu.yml", "k: 2"), File("orders-report.yml", "k: 2" + On + "dev")],
+            "orders"
+        );
 
         Assert.Equal(["default", "eu"], set.Views.Select(static view => view.Path.Environment));
         Assert.Equal("orders-report.yml", Assert.Single(set.LeftOut).Source);
@@ -91,7 +102,10 @@ public sealed class SpringTests
     [Fact]
     public void Comments_survive()
     {
-        var migrated = new Migrated("spring", ("orders.yml", "# why\nb:   1\na: 2" + On + "dev\nb: 2 # because\ndb.host: x\n"));
+        var migrated = new Migrated(
+            "spring",
+            ("orders.yml", "# why\nb:   1\na: 2" + On + "dev\nb: 2 # because\ndb.host: x\n")
+        );
 
         Assert.Equal("# why\nb:   1\na: 2\n", migrated.At("orders/default").Document.Content);
         Assert.Contains("b: 2 # because", migrated.At("orders/dev").Document.Content, StringComparison.Ordinal);
@@ -99,7 +113,10 @@ public sealed class SpringTests
 
     [Fact]
     public void Comments_move_with_their_keys_if_no_edit_is_possible() =>
-        Assert.Equal("# one\na: 1\n# two\n\"a:b\": 2\n", new Migrated("spring", ("orders.yml", "# one\na: 1\na.b: 2 # two")).At("orders/default").Document.Content);
+        Assert.Equal(
+            "# one\na: 1\n# two\n\"a:b\": 2\n",
+            new Migrated("spring", ("orders.yml", "# one\na: 1\na.b: 2 # two")).At("orders/default").Document.Content
+        );
 
     [Fact]
     public void What_cannot_be_kept_is_reported_without_credentials()
@@ -107,7 +124,10 @@ public sealed class SpringTests
         var migrated = new Migrated("spring", ("orders.yml", "key: '{cipher}0a'\nPassword: one\npassword: two"));
 
         Assert.Equal("orders/default/application key, orders/default/application Password", migrated.Differences);
-        Assert.Equal(("(secret)", "(secret)"), (migrated.Plan.Differences[1].Before, migrated.Plan.Differences[1].After));
+        Assert.Equal(
+            ("(secret)", "(secret)"),
+            (migrated.Plan.Differences[1].Before, migrated.Plan.Differences[1].After)
+        );
         Assert.Equal(["password"], migrated.At("orders/default").Credentials);
     }
 }

@@ -108,7 +108,10 @@ internal static class DocumentFiles
 
             if (reading.Encoding is null && DocumentBytes.FallsBackToLatin1(bytes.Span, DocumentFormats.NameOf(format)))
             {
-                call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), $"{Visible.Of(file)}: {DocumentBytes.Latin1Note} --encoding gbk");
+                call.ErrorScreen.Line(
+                    new Ink("note: ", Palette.Warning),
+                    $"{Visible.Of(file)}: {DocumentBytes.Latin1Note} --encoding gbk"
+                );
             }
 
             return new(format, text)

@@ -37,7 +37,13 @@ internal static class FileSettings
         try
         {
             return document.Format is DocumentFormat.Json or DocumentFormat.Yaml or DocumentFormat.Properties
-                ? [.. Contents.Read("", document.Content, document.ToModel().Format, isJava: false).SelectMany(static one => one.Settings).Select(Of)]
+                ?
+                [
+                    .. Contents
+                        .Read("", document.Content, document.ToModel().Format, isJava: false)
+                        .SelectMany(static one => one.Settings)
+                        .Select(Of),
+                ]
                 : [];
         }
         catch (MigrationException)

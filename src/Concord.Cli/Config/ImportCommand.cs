@@ -153,12 +153,17 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
             {
                 var ofFile = reading with { Format = file.Format, IsOneOfSeveral = files.Found.Count > 1 };
                 await TryAsync(file.File, async () =>
-                    read.AddRange(YamlParts.Of(file, await DocumentFiles.ReadAsync(call, file.File, ofFile, stop), scope))
+                    read.AddRange(
+                        YamlParts.Of(file, await DocumentFiles.ReadAsync(call, file.File, ofFile, stop), scope)
+                    )
                 );
             }
 
             read = await SpringCloudFolder.RecogniseAsync(call, source, scope, YamlParts.JoinVariables(read), stop);
-            return (read.ConvertAll(part => part.WithNotes(SpringDocument.RelaxedSpellings(part, read))), files.Skipped);
+            return (
+                read.ConvertAll(part => part.WithNotes(SpringDocument.RelaxedSpellings(part, read))),
+                files.Skipped
+            );
         }
 
         // The import continues after a bad file, so people learn about all bad files at once.

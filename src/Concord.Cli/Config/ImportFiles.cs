@@ -66,7 +66,9 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
     {
         var found = new List<ImportFile>();
         var skipped = SkippedFolders(directory, scope);
-        var isProject = Directory.EnumerateFiles(directory, "*.??proj").Any() || File.Exists(Path.Join(directory, "appsettings.json"));
+        var isProject =
+            Directory.EnumerateFiles(directory, "*.??proj").Any()
+            || File.Exists(Path.Join(directory, "appsettings.json"));
         if (ExportIn(directory) is { } advice)
         {
             call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), advice);
@@ -99,7 +101,12 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
             }
 
             var target = await ImportTarget.FindAsync(call, file, scope, stop);
-            if (isProject && !target.IsExported && ToolFile().IsMatch(Path.GetFileName(file)) && !await ReplacedDocument.ExistsAsync(call, target.Path, stop))
+            if (
+                isProject
+                && !target.IsExported
+                && ToolFile().IsMatch(Path.GetFileName(file))
+                && !await ReplacedDocument.ExistsAsync(call, target.Path, stop)
+            )
             {
                 skipped.Add(new(file, "it belongs to a build tool; to import it anyway, name the file alone"));
                 continue;

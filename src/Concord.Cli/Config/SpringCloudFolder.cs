@@ -17,7 +17,12 @@ internal static partial class SpringCloudFolder
 {
     /// <summary>Migrates one application of the folder.</summary>
     public static async Task<(List<ImportPart> Parts, IReadOnlyList<SkippedFile> Skipped)> ReadAsync(
-        Invocation call, string directory, DocumentReadOptions reading, Scope scope, CancellationToken stop)
+        Invocation call,
+        string directory,
+        DocumentReadOptions reading,
+        Scope scope,
+        CancellationToken stop
+    )
     {
         var skipped = new List<SkippedFile>();
         var source = SpringReader.ReadApplication(Find(directory, reading, scope, skipped), scope.Application!);
@@ -25,7 +30,11 @@ internal static partial class SpringCloudFolder
         var notes = plan
             .Notes.Concat(plan.Differences.Select(static one => new Remark(one.Path, $"'{one.Key}': {one.Reason}")))
             .ToLookup(static one => one.Source, static one => one.Text);
-        var keys = source.Views.SelectMany(static view => view.Own).SelectMany(static one => one.Settings).Select(static one => one.Key).ToHashSet(KeyText.Identity);
+        var keys = source
+            .Views.SelectMany(static view => view.Own)
+            .SelectMany(static one => one.Settings)
+            .Select(static one => one.Key)
+            .ToHashSet(KeyText.Identity);
         var parts = new List<ImportPart>();
         foreach (var (planned, document, sources) in plan.Documents)
         {
@@ -33,28 +42,47 @@ internal static partial class SpringCloudFolder
             var path = (isOwn ? planned with { Application = scope.Application! } : planned).ToClient();
 
             // Concord can fill in a key, but only Spring knows variables and defaults.
-            var needsSpring = Placeholder().Matches(document.Content).Any(one => !keys.Contains(KeyText.Normalise(one.Groups[1].Value)));
-            var stored = document.ToClient() with { KeepsReferences = reading.KeepsReferences ?? (needsSpring ? true : null) };
+            var needsSpring = Placeholder()
+                .Matches(document.Content)
+                .Any(one => !keys.Contains(KeyText.Normalise(one.Groups[1].Value)));
+            var stored = document.ToClient() with
+            {
+                KeepsReferences = reading.KeepsReferences ?? (needsSpring ? true : null),
+            };
             var file = sources.Count > 0 ? string.Join(" and ", sources) : directory;
-            var part = new ImportPart(file, file, new(path, path, false), stored).WithNotes(sources.Append(planned.Text).SelectMany(name => notes[name]));
+            var part = new ImportPart(file, file, new(path, path, false), stored).WithNotes(
+                sources.Append(planned.Text).SelectMany(name => notes[name])
+            );
             parts.Add(planned.IsImports ? await WithPresentImportsAsync(call, part, stop) : part);
         }
 
         return (parts, [.. skipped, .. source.LeftOut.Select(static one => new SkippedFile(one.Source, one.Text))]);
     }
 
-    private static async Task<ImportPart> WithPresentImportsAsync(Invocation call, ImportPart part, CancellationToken stop)
+    private static async Task<ImportPart> WithPresentImportsAsync(
+        Invocation call,
+        ImportPart part,
+        CancellationToken stop
+    )
     {
         var path = part.Target.Path;
-        var present =
-            await ReplacedDocument.PresentAsync(call, path, stop)
-            ?? await ReplacedDocument.PresentAsync(call, new(path.Application, ConfigurationPath.DefaultEnvironment, path.Name), stop);
+        var present = await ReplacedDocument.PresentAsync(call, path, stop)
+            ?? await ReplacedDocument.PresentAsync(
+                call,
+                new(path.Application, ConfigurationPath.DefaultEnvironment, path.Name),
+                stop
+            );
         return present is null || present.Content == part.Document.Content
             ? part
             : (part with { Document = present }).WithNotes([$"{path} keeps its list. It must have '{Names.Shared}'."]);
     }
 
-    private static List<ExportFile> Find(string directory, DocumentReadOptions reading, Scope scope, List<SkippedFile> skipped)
+    private static List<ExportFile> Find(
+        string directory,
+        DocumentReadOptions reading,
+        Scope scope,
+        List<SkippedFile> skipped
+    )
     {
         if (
             !Directory.Exists(directory)
@@ -74,7 +102,13 @@ internal static partial class SpringCloudFolder
         skipped.AddRange(ImportFiles.SkippedFolders(directory, scope));
         foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
         {
-            if ((ImportTarget.ProfileOf(file, scope.Application!) ?? ImportTarget.ProfileOf(file, ConfigurationPath.DefaultName)) is not null)
+            if (
+                (
+                    ImportTarget.ProfileOf(file, scope.Application!)
+                    ?? ImportTarget.ProfileOf(file, ConfigurationPath.DefaultName)
+                )
+                is not null
+            )
             {
                 found.Add(Export.OfFile(file) with { Encoding = reading.Encoding });
             }

@@ -30,14 +30,19 @@ internal static partial class SpringDocument
             .Where(static profile => profile.Length > 0)
             .Distinct()
             .ToArray();
-        if (document.Format == DocumentFormat.Properties && profiles.Length > 0 && JavaProperties.Split(document.Content).Count > 1)
+        if (
+            document.Format == DocumentFormat.Properties
+            && profiles.Length > 0
+            && JavaProperties.Split(document.Content).Count > 1
+        )
         {
             // Spring begins a new document at a line #---, where the server reads a comment.
             throw new CommandException(
                 ExitCode.Usage,
                 $"{label} holds documents for several Spring profiles.",
                 "Divide it at the lines #--- into application.properties and application-PROFILE.properties, "
-                    + "and import again. " + UseMigrate
+                    + "and import again. "
+                    + UseMigrate
             );
         }
 
@@ -49,7 +54,8 @@ internal static partial class SpringDocument
                 $"{label} is for the profile 'default', which Spring uses only if no other profile is active. "
                     + "Concord's defaults apply to all environments.",
                 "Rename the profile to the environment that it is for, such as dev, and import again. "
-                    + "If the settings are for all environments, move them to the document without a profile. " + UseMigrate
+                    + "If the settings are for all environments, move them to the document without a profile. "
+                    + UseMigrate
             );
         }
 

@@ -23,7 +23,8 @@ internal sealed partial class StoreImport
     public Option<string?> Separator { get; } =
         SeparatorOption.Create("For a store: the separator between the parts of a setting's name");
 
-    public Option<bool> Force { get; } = new("--force") { Description = "Overwrite everything, including drafts by others" };
+    public Option<bool> Force { get; } =
+        new("--force") { Description = "Overwrite everything, including drafts by others" };
 
     public Option<bool> DryRun { get; } =
         new("--dry-run") { Description = "For a store: show what the draft would contain, and write nothing" };

@@ -27,7 +27,8 @@ internal sealed record ImportPart(string Source, string File, ImportTarget Targe
 /// </summary>
 internal static partial class YamlParts
 {
-    private const string UseMigrate = "'concord migrate --from kubernetes PATH' also reads Lists, Secrets and workloads.";
+    private const string UseMigrate =
+        "'concord migrate --from kubernetes PATH' also reads Lists, Secrets and workloads.";
 
     /// <exception cref="CommandException">Two parts would become the same configuration, or it is not clear where a
     /// part belongs.</exception>
@@ -81,7 +82,8 @@ internal static partial class YamlParts
                 ExitCode.Usage,
                 $"{string.Join(" and ", twice.Select(part => part.File).Distinct())} "
                     + $"would both become {twice.First().Target.Path}.",
-                $"Merge them into one document, or use 'concord migrate --from {(hasConfigMap ? "kubernetes" : "spring")} PATH'."
+                "Merge them into one document, or use "
+                    + $"'concord migrate --from {(hasConfigMap ? "kubernetes" : "spring")} PATH'."
             );
     }
 
@@ -89,12 +91,24 @@ internal static partial class YamlParts
     public static List<ImportPart> JoinVariables(List<ImportPart> parts) =>
         [
             .. parts
-                .GroupBy(static part => part is { IsOfConfigMap: true, Document.Format: DocumentFormat.Env } ? part.Target.Identity : new object())
-                .Select(static same => same.Aggregate(static (all, next) => all.WithNotes(next.Notes) with
-                {
-                    File = $"{all.File} and {next.File}",
-                    Document = all.Document with { Content = $"{all.Document.Content}\n{next.Document.Content}" },
-                })),
+                .GroupBy(static part =>
+                    part is { IsOfConfigMap: true, Document.Format: DocumentFormat.Env }
+                        ? part.Target.Identity
+                        : new object()
+                )
+                .Select(static same =>
+                    same.Aggregate(
+                        static (all, next) =>
+                            all.WithNotes(next.Notes) with
+                            {
+                                File = $"{all.File} and {next.File}",
+                                Document = all.Document with
+                                {
+                                    Content = $"{all.Document.Content}\n{next.Document.Content}",
+                                },
+                            }
+                    )
+                ),
         ];
 
     /// <summary>A manifest and its kind, or null. kubectl also writes JSON, which is valid YAML.</summary>

@@ -12,7 +12,10 @@ namespace Concord.Cli.Migrate;
 
 internal sealed class MigrateCommand : CliCommand
 {
-    private readonly Argument<string> _path = new("PATH") { Description = "The export: a folder, a zip archive or a file" };
+    private readonly Argument<string> _path = new("PATH")
+    {
+        Description = "The export: a folder, a zip archive or a file",
+    };
 
     private readonly Option<string> _from = new("--from")
     {
@@ -28,10 +31,26 @@ internal sealed class MigrateCommand : CliCommand
         Description = "The environment of settings that name none, such as a Nacos namespace. Default: default",
     };
 
-    private readonly Option<string[]> _applications = Several("--application", "NAME", "An application that the export does not name clearly");
-    private readonly Option<string[]> _profiles = Several("--profile", "NAME", "A profile that is not recognised, or a combination such as prod,mysql");
-    private readonly Option<string[]> _shared = Several("--shared", "NAME", "Settings that all services read besides 'application'; later ones win");
-    private readonly Option<string[]> _exclude = Several("--exclude", "PATTERN", "Leave out this file or folder; * stands for any text");
+    private readonly Option<string[]> _applications = Several(
+        "--application",
+        "NAME",
+        "An application that the export does not name clearly"
+    );
+    private readonly Option<string[]> _profiles = Several(
+        "--profile",
+        "NAME",
+        "A profile that is not recognised, or a combination such as prod,mysql"
+    );
+    private readonly Option<string[]> _shared = Several(
+        "--shared",
+        "NAME",
+        "Settings that all services read besides 'application'; later ones win"
+    );
+    private readonly Option<string[]> _exclude = Several(
+        "--exclude",
+        "PATTERN",
+        "Leave out this file or folder; * stands for any text"
+    );
     private readonly Option<string?> _prefix = new("--prefix")
     {
         HelpName = "FOLDER",
@@ -39,9 +58,18 @@ internal sealed class MigrateCommand : CliCommand
     };
 
     private readonly Option<string?> _encoding = DocumentFiles.EncodingOption();
-    private readonly Option<bool> _secrets = new("--secrets") { Description = "Store the values that look like credentials as secrets" };
-    private readonly Option<bool> _force = new("--force") { Description = "Replace configurations that exist with other content" };
-    private readonly Option<bool> _exitCode = new("--exit-code") { Description = "Exit with 7 if a service gets another value than before" };
+    private readonly Option<bool> _secrets = new("--secrets")
+    {
+        Description = "Store the values that look like credentials as secrets",
+    };
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Replace configurations that exist with other content",
+    };
+    private readonly Option<bool> _exitCode = new("--exit-code")
+    {
+        Description = "Exit with 7 if a service gets another value than before",
+    };
 
     public MigrateCommand()
         : base("migrate", "Make drafts from another system's export, and check that each service keeps its values.")
@@ -61,6 +89,8 @@ internal sealed class MigrateCommand : CliCommand
         Add(_exitCode);
         Add(Question.YesOption("Do not ask about credentials"));
         Add(OutputOption.TableOrJson());
+        OnlyFor(_prefix, "consul");
+        OnlyFor(_shared, "spring", "nacos", "consul");
     }
 
     public override IReadOnlyList<string> Examples { get; } =
@@ -76,13 +106,24 @@ internal sealed class MigrateCommand : CliCommand
         var credentials = plan.Documents.Sum(static one => one.Credentials.Count);
         var encrypts =
             call.Get(_secrets)
-            || (credentials > 0 && !call.Get(_dryRun) && Question.CanAsk(call)
-                && await Question.AskAsync(call, $"Store the values that look like credentials ({credentials}) as secrets?", stop));
+            || (
+                credentials > 0
+                && !call.Get(_dryRun)
+                && Question.CanAsk(call)
+                && await Question.AskAsync(
+                    call,
+                    $"Store the values that look like credentials ({credentials}) as secrets?",
+                    stop
+                )
+            );
         var drafts = await WriteAsync(call, plan, encrypts, stop);
         var report = MigrationReport.Of(source, plan, drafts, encrypts) with { DryRun = call.Get(_dryRun) };
         if (!report.DryRun && drafts.Any(static one => one.Effect != DraftEffect.AlreadyPublished))
         {
-            report = report with { PublishCommand = $"concord config publish --all -m 'Migrate from {call.Get(_from)}'" };
+            report = report with
+            {
+                PublishCommand = $"concord config publish --all -m 'Migrate from {call.Get(_from)}'",
+            };
             var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
             report = report.WithNotesOnOwnDrafts(own, drafts);
         }
@@ -101,6 +142,15 @@ internal sealed class MigrateCommand : CliCommand
 
     private static Option<string[]> Several(string name, string value, string description) =>
         new(name) { HelpName = value, Description = $"{description}. May be given several times" };
+
+    private void OnlyFor(Option option, params string[] systems) =>
+        Validators.Add(result =>
+        {
+            if (result.GetResult(option) is not null && result.GetResult(_from) is { Tokens: [var from] } && !systems.Contains(from.Value))
+            {
+                result.AddError($"{option.Name} is only for --from {string.Join('|', systems)}");
+            }
+        });
 
     private SourceSet Read(Invocation call, CancellationToken stop)
     {
@@ -128,7 +178,10 @@ internal sealed class MigrateCommand : CliCommand
         var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
         var state = new TargetState();
         var drafted = present.Drafts.Select(static one => (one.Path, one.Document));
-        var published = present.Applications.SelectMany(static one => one.Documents, static (_, one) => (Path: one.Key, Document: (ConfigurationDocument?)one.Value));
+        var published = present.Applications.SelectMany(
+            static one => one.Documents,
+            static (_, one) => (Path: one.Key, Document: (ConfigurationDocument?)one.Value)
+        );
         foreach (var (path, document) in drafted.UnionBy(published, static one => one.Path))
         {
             if (document is not null)
@@ -145,15 +198,29 @@ internal sealed class MigrateCommand : CliCommand
         });
     }
 
-    private async Task<IReadOnlyList<BulkDraft>> WriteAsync(Invocation call, MigrationPlan plan, bool encrypts, CancellationToken stop)
+    private async Task<IReadOnlyList<BulkDraft>> WriteAsync(
+        Invocation call,
+        MigrationPlan plan,
+        bool encrypts,
+        CancellationToken stop
+    )
     {
         var documents = plan.Documents.ToDictionary(
             static one => one.Path.ToClient(),
-            one => one.Document.ToClient() with { SecretKeys = encrypts ? [.. one.Secrets, .. one.Credentials] : one.Secrets }
+            one =>
+                one.Document.ToClient() with
+                {
+                    SecretKeys = encrypts ? [.. one.Secrets, .. one.Credentials] : one.Secrets,
+                }
         );
         using var progress = new Progress(call.Host, "Sending");
         progress.Show($"{documents.Count} documents");
-        var options = new DraftingOptions { Author = call.Author, DryRun = call.Get(_dryRun), Force = call.Get(_force) };
+        var options = new DraftingOptions
+        {
+            Author = call.Author,
+            DryRun = call.Get(_dryRun),
+            Force = call.Get(_force),
+        };
         return await call.PatientClient.Bulk.PutDraftsAsync(documents, options, stop);
     }
 }

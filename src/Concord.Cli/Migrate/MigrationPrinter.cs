@@ -15,18 +15,33 @@ internal static class MigrationPrinter
         PrintApplications(screen, report);
         PrintRemarks(screen, "Left out", report.LeftOut);
         PrintRemarks(screen, "Notes", report.Notes);
-        PrintRemarks(screen, "Credentials",
+        PrintRemarks(
+            screen,
+            "Credentials",
             from document in report.Documents
             from key in document.Credentials
-            select new Remark($"{document.Path}  {key}", "These look like credentials. Add --secrets to encrypt them."));
-        PrintRemarks(screen, "Existing configurations",
+            select new Remark($"{document.Path}  {key}", "These look like credentials. Add --secrets to encrypt them.")
+        );
+        PrintRemarks(
+            screen,
+            "Existing configurations",
             from document in report.Documents
             where document.Effect == "changed"
-            select new Remark(document.Path.ToString(), report.DryRun ? "These have other content. Replacing it needs --force." : "The drafts replace other content."));
+            select new Remark(
+                document.Path.ToString(),
+                report.DryRun
+                    ? "These have other content. Replacing it needs --force."
+                    : "The drafts replace other content."
+            )
+        );
         PrintDifferences(screen, report);
         var drafts = report.Documents.Count(static one => one.Effect is "created" or "changed");
         var unchanged = report.Documents.Count > drafts ? $", {report.Documents.Count - drafts} unchanged" : "";
-        screen.Line(report.DryRun ? $"Dry run: {Counted(drafts, "draft")} to make{unchanged}." : $"{Counted(drafts, "draft")} made{unchanged}.");
+        screen.Line(
+            report.DryRun
+                ? $"Dry run: {Counted(drafts, "draft")} to make{unchanged}."
+                : $"{Counted(drafts, "draft")} made{unchanged}."
+        );
         if (report.PublishCommand is { } command)
         {
             screen.Line("Publish:  ", Ink.Strong(command));
@@ -35,7 +50,12 @@ internal static class MigrationPrinter
 
     private static void PrintApplications(Screen screen, MigrationReport report)
     {
-        var table = new TableView(new("APPLICATION", KeepWidth: true), new("ENVIRONMENTS"), new("CONFIGURATIONS"), new("SECRETS", Right: true));
+        var table = new TableView(
+            new("APPLICATION", KeepWidth: true),
+            new("ENVIRONMENTS"),
+            new("CONFIGURATIONS"),
+            new("SECRETS", Right: true)
+        );
         var applications = report.Documents.GroupBy(static one => one.Path.Application).ToList();
         foreach (var documents in applications.Take(ApplicationsShown))
         {
@@ -90,7 +110,9 @@ internal static class MigrationPrinter
 
         screen.Line(
             $"Compared {Counted(report.ComparedValues, "value")}: ",
-            report.Differences.Count == 0 ? new Ink("no differences.", Palette.Added) : new($"{Counted(report.Differences.Count, "difference")}.", Palette.Warning)
+            report.Differences.Count == 0
+                ? new Ink("no differences.", Palette.Added)
+                : new($"{Counted(report.Differences.Count, "difference")}.", Palette.Warning)
         );
 
         static string Shown(string? value) => Visible.Of(ConfigNames.Shorten(value ?? "-"));

@@ -31,38 +31,67 @@ internal sealed record MigrationReport(
     public string? PublishCommand { get; init; }
 
     /// <param name="drafts">The server's answer for each document of the plan, in the same order.</param>
-    public static MigrationReport Of(SourceSet source, MigrationPlan plan, IReadOnlyList<BulkDraft> drafts, bool encrypts)
+    public static MigrationReport Of(
+        SourceSet source,
+        MigrationPlan plan,
+        IReadOnlyList<BulkDraft> drafts,
+        bool encrypts
+    )
     {
-        var documents = plan.Documents.Zip(drafts, (planned, draft) => new MigratedDocument(
-            draft.Path,
-            JsonNamingPolicy.CamelCase.ConvertName(draft.Effect.ToString()),
-            planned.Sources,
-            encrypts ? [.. planned.Secrets, .. planned.Credentials] : planned.Secrets,
-            encrypts ? [] : planned.Credentials
-        ));
+        var documents = plan.Documents.Zip(drafts, (planned, draft) =>
+            new MigratedDocument(
+                draft.Path,
+                JsonNamingPolicy.CamelCase.ConvertName(draft.Effect.ToString()),
+                planned.Sources,
+                encrypts ? [.. planned.Secrets, .. planned.Credentials] : planned.Secrets,
+                encrypts ? [] : planned.Credentials
+            )
+        );
         var placeholders = plan
             .Documents.Where(static one => one.Document.Content.Contains("${", StringComparison.Ordinal))
-            .Select(static one => new Remark(one.Path.Text, "Its ${…} stay as they are. The service fills them in, as before."));
+            .Select(static one => new Remark(
+                one.Path.Text,
+                "Its ${…} stay as they are. The service fills them in, as before."
+            ));
         return new(
             [.. documents.OrderBy(static one => one.Path.ToString(), StringComparer.Ordinal)],
             plan.Compared,
             plan.Differences,
             [.. source.LeftOut],
-            [.. plan.Notes, .. placeholders, .. drafts.SelectMany(static one => one.Notes, static (one, note) => new Remark(one.Path.ToString(), note))]
+            [
+                .. plan.Notes,
+                .. placeholders,
+                .. drafts.SelectMany(
+                    static one => one.Notes,
+                    static (one, note) => new Remark(one.Path.ToString(), note)
+                ),
+            ]
         );
     }
 
-    /// <summary>'publish --all' takes the author's own drafts, which may be more or fewer than the migrated ones.</summary>
+    /// <summary>'publish --all' takes the author's own drafts, which may differ from the migrated ones.</summary>
     public MigrationReport WithNotesOnOwnDrafts(IReadOnlyList<ConfigurationPath> own, IReadOnlyList<BulkDraft> drafts)
     {
-        var migrated = drafts.Where(static one => one.Effect != DraftEffect.AlreadyPublished).Select(static one => one.Path).ToList();
+        var migrated = drafts
+            .Where(static one => one.Effect != DraftEffect.AlreadyPublished)
+            .Select(static one => one.Path)
+            .ToList();
         return this with
         {
             Notes =
             [
                 .. Notes,
-                .. own.Except(migrated).Select(static path => new Remark(path.ToString(), "You drafted this earlier. The publish command includes it.")),
-                .. migrated.Except(own).Select(static path => new Remark(path.ToString(), "Somebody else drafted this. The publish command leaves it out.")),
+                .. own.Except(migrated)
+                    .Select(static path => new Remark(
+                        path.ToString(),
+                        "You drafted this earlier. The publish command includes it."
+                    )),
+                .. migrated
+                    .Except(own)
+                    .Select(static path => new Remark(
+                        path.ToString(),
+                        "Somebody else drafted this. The publish command leaves it out."
+                    )),
             ],
         };
     }

@@ -159,7 +159,11 @@ public sealed class ImportLayersTests : CliTests
     public async Task Files_of_build_tools_are_skipped_and_a_guessed_encoding_gets_a_note()
     {
         using var directory = Folder(("appsettings.json", "{}"), ("bundleconfig.json", "[]"), ("package.json", "{}"));
-        await File.WriteAllBytesAsync(Path.Combine(directory.Path, "texts.properties"), [.. "a="u8, 0xB6, 0xA9], TestContext.Current.CancellationToken);
+        await File.WriteAllBytesAsync(
+            Path.Combine(directory.Path, "texts.properties"),
+            [.. "a="u8, 0xB6, 0xA9],
+            TestContext.Current.CancellationToken
+        );
 
         var run = await RunAsync("config", "import", directory.Path, "orders/default");
 
@@ -171,7 +175,10 @@ public sealed class ImportLayersTests : CliTests
     public async Task Config_maps_beside_other_manifests_give_one_document()
     {
         const string Map = "apiVersion: v1\nkind: ConfigMap\ndata: ";
-        using var directory = Folder(("a.yaml", Map + "{A: 1}\n---\napiVersion: v1\nkind: Service\n"), ("b.yaml", Map + "{B: 2}"));
+        using var directory = Folder(
+            ("a.yaml", Map + "{A: 1}\n---\napiVersion: v1\nkind: Service\n"),
+            ("b.yaml", Map + "{B: 2}")
+        );
 
         var run = await RunAsync("config", "import", directory.Path, "orders/prod");
 

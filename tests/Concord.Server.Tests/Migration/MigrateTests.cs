@@ -54,7 +54,11 @@ public sealed class MigrateTests : SecretServers
         await RunAsync(server, "config publish --all -m moved");
         await RunAsync(server, "config delete shared/default");
 
-        Assert.Contains("billing", await RunAsync(server, "config publish shared/default -m gone", (int)ExitCode.Usage), StringComparison.Ordinal);
+        Assert.Contains(
+            "billing",
+            await RunAsync(server, "config publish shared/default -m gone", (int)ExitCode.Usage),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -65,7 +69,10 @@ public sealed class MigrateTests : SecretServers
         await RunAsync(server, "config publish orders/prod -m numbers");
         using var http = new HttpClient();
 
-        var json = await http.GetStringAsync(new Uri(server.ClientUrls[0], "/v1/apps/orders/prod/effective?format=json"), TestContext.Current.CancellationToken);
+        var json = await http.GetStringAsync(
+            new Uri(server.ClientUrls[0], "/v1/apps/orders/prod/effective?format=json"),
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal("""{"a":[31,420,-0.5,"0x1F"]}""", string.Concat(json.Split()));
     }

@@ -184,8 +184,13 @@ internal static partial class DraftReferences
     {
         var imported = state
             .Drafts(path.Application)
-            .Where(draft => draft is { Path.IsImports: true, Record.Document: not null } && state.Rights.MayReadDraft(draft.Path))
-            .SelectMany(draft => Imports.Parse(draft.Record.Document!, path.Application), static (_, one) => one.Application);
+            .Where(draft =>
+                draft is { Path.IsImports: true, Record.Document: not null } && state.Rights.MayReadDraft(draft.Path)
+            )
+            .SelectMany(
+                draft => Imports.Parse(draft.Record.Document!, path.Application),
+                static (_, one) => one.Application
+            );
         var planned = imported
             .Append(path.Application)
             .Distinct()

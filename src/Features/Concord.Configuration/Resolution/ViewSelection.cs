@@ -43,7 +43,8 @@ public sealed class ViewSelection
 
     /// <summary>False if there are no layers, or only imports beside configurations that do not exist.</summary>
     public bool HasOwnLayers =>
-        Key.Names.Any(Layers.IsServedByImports) || Layers.Layers.Any(layer =>
+        Key.Names.Any(Layers.IsServedByImports)
+        || Layers.Layers.Any(layer =>
             layer.Head.Path.Application == Key.Application && Key.Names.Contains(layer.Head.Path.Name)
         );
 

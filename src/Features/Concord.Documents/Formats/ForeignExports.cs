@@ -19,12 +19,20 @@ public static partial class ForeignExports
             ConfigFormat.Text => null,
             _ when hasItems && (Has("label") || Has("content_type")) => Advice("an export of Azure", "azure"),
             _ when hasItems && Has("flags") => Advice("an export of Consul", "consul"),
-            _ when hasItems && (Has("lineNum") || document.Format == ConfigFormat.Properties) =>
-                Advice("a JSON export of Apollo", "apollo"),
-            ConfigFormat.Yaml or ConfigFormat.Json when Manifest().Match(start) is { Success: true } kind =>
-                Advice($"a {kind.Groups[1]} of Kubernetes", "kubernetes"),
-            ConfigFormat.Yaml when start.StartsWith("metadata:", StringComparison.Ordinal) && start.Contains(" dataId:", StringComparison.Ordinal) =>
-                Advice("the index of a Nacos export", "nacos"),
+            _ when hasItems && (Has("lineNum") || document.Format == ConfigFormat.Properties) => Advice(
+                "a JSON export of Apollo",
+                "apollo"
+            ),
+            ConfigFormat.Yaml or ConfigFormat.Json when Manifest().Match(start) is { Success: true } kind => Advice(
+                $"a {kind.Groups[1]} of Kubernetes",
+                "kubernetes"
+            ),
+            ConfigFormat.Yaml
+                when start.StartsWith("metadata:", StringComparison.Ordinal)
+                    && start.Contains(" dataId:", StringComparison.Ordinal) => Advice(
+                "the index of a Nacos export",
+                "nacos"
+            ),
             _ => null,
         };
 
@@ -47,7 +55,12 @@ public static partial class ForeignExports
             (KeyOf(UnknownEscape()), "loses a backslash in this format", "Apollo's text view", "apollo"),
             (KeyOf(DotInBrackets()), "is split at the dots in its brackets", "a file of Spring", "spring"),
             (settings.Find(IsConsulDocument).Key, "holds a document as one text", "a key of Consul", "consul"),
-            (settings.Find(IsVaultReference).Key, "is a Key Vault address, not the secret", "an export of Azure", "azure"),
+            (
+                settings.Find(IsVaultReference).Key,
+                "is a Key Vault address, not the secret",
+                "an export of Azure",
+                "azure"
+            ),
         ];
         return findings
             .Where(static one => !string.IsNullOrEmpty(one.Key))
@@ -80,7 +93,10 @@ public static partial class ForeignExports
     [GeneratedRegex(@"^([\w.-]+:[\w.:-]+) *=", RegexOptions.Multiline)]
     private static partial Regex ColonInKey();
 
-    [GeneratedRegex(@"^([\w.-]+) *=(?>[^\\\n]+|\\[\\tnrfu:=#! $""'])*\\[^\\tnrfu:=#! $""'\r\n]", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^([\w.-]+) *=(?>[^\\\n]+|\\[\\tnrfu:=#! $""'])*\\[^\\tnrfu:=#! $""'\r\n]",
+        RegexOptions.Multiline
+    )]
     private static partial Regex UnknownEscape();
 
     [GeneratedRegex(@"^([\w.-]+\[[\w-]+\.[\w.-]+\])", RegexOptions.Multiline)]

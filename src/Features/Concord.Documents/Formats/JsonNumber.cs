@@ -14,7 +14,9 @@ public static partial class JsonNumber
         {
             _ when IsMatch(text) => text,
             _ when !YamlNumber().IsMatch(text) => null,
-            ['0', var radix, .. var digits] => Convert.ToUInt64(digits, radix == 'x' ? 16 : 8).ToString(CultureInfo.InvariantCulture),
+            ['0', var radix, .. var digits] => Convert
+                .ToUInt64(digits, radix == 'x' ? 16 : 8)
+                .ToString(CultureInfo.InvariantCulture),
             _ => text.Replace(".", "0.", StringComparison.Ordinal),
         };
 

@@ -21,14 +21,21 @@ public static partial class Contents
         };
         return
         [
-            .. texts.Select((one, i) =>
-                ReadOne(texts.Count == 1 ? origin : $"{origin} (document {i + 1})", new(format, one), isJava)),
+            .. texts.Select(
+                (one, i) =>
+                    ReadOne(texts.Count == 1 ? origin : $"{origin} (document {i + 1})", new(format, one), isJava)
+            ),
         ];
     }
 
     /// <summary>For systems that deliver any content. What has no settings is kept as a text.</summary>
     internal static IReadOnlyList<SourceDocument> ReadOrKeep(
-        SourceSet set, string origin, string text, ConfigFormat format, bool isJava = true)
+        SourceSet set,
+        string origin,
+        string text,
+        ConfigFormat format,
+        bool isJava = true
+    )
     {
         try
         {
@@ -103,10 +110,7 @@ public static partial class Contents
     private static List<Setting> Limited(string origin, IEnumerable<Setting> settings) =>
         settings.Take(ConfigLimits.KeysPerView + 1).ToList() is { Count: <= ConfigLimits.KeysPerView } all
             ? all
-            : throw MigrationException.Malformed(
-                origin,
-                $"it has more than {ConfigLimits.KeysPerDocument} keys."
-            );
+            : throw MigrationException.Malformed(origin, $"it has more than {ConfigLimits.KeysPerDocument} keys.");
 
     private static ConfigNode Parse(string origin, ConfigDocument document)
     {

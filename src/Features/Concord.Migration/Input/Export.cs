@@ -14,8 +14,7 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
     public const int FilesMax = 100_000;
 
     /// <exception cref="MigrationException">It is missing, damaged or too large.</exception>
-    public static Export Open(string path) =>
-        Reading(path, () =>
+    public static Export Open(string path) => Reading(path, () =>
         {
             if (Directory.Exists(path))
             {
@@ -26,24 +25,30 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
             return new(
                 Path.GetFileNameWithoutExtension(path),
                 bytes is [0x1F, 0x8B, ..]
-                    ? throw new MigrationException($"'{path}' is a gzip archive.", "Unpack it, and name the result.")
-                : bytes is [0x50, 0x4B, 3, 4, ..] || path.EndsWith(".zip", StringComparison.OrdinalIgnoreCase)
-                    ? OfArchive(path, bytes)
-                : [new(Path.GetFileName(path), () => bytes)]
+                        ? throw new MigrationException(
+                            $"'{path}' is a gzip archive.",
+                            "Unpack it, and name the result."
+                        )
+                    : bytes is [0x50, 0x4B, 3, 4, ..] || path.EndsWith(".zip", StringComparison.OrdinalIgnoreCase)
+                        ? OfArchive(path, bytes)
+                    : [new(Path.GetFileName(path), () => bytes)]
             );
         });
 
-    public static ExportFile OfFile(string path) => new(path.Replace('\\', '/'), () => Reading(path, () => ReadFile(path)));
+    public static ExportFile OfFile(string path) =>
+        new(path.Replace('\\', '/'), () => Reading(path, () => ReadFile(path)));
 
     /// <param name="patterns">Paths or names of files and folders, with <c>*</c> for any text.</param>
     public Export Without(IReadOnlyList<string> patterns) =>
-        this with { Files = [.. Files.Where(file => !patterns.Any(pattern => Matches(pattern, file)))] };
+        this with
+        {
+            Files = [.. Files.Where(file => !patterns.Any(pattern => Matches(pattern, file)))],
+        };
 
     private static bool Matches(string pattern, ExportFile file) =>
         FileSystemName.MatchesSimpleExpression($"*/{pattern.Replace('\\', '/').Trim('/')}/*", $"/{file.Path}/");
 
-    private static bool IsOfTools(ReadOnlySpan<char> folder) =>
-        folder is ['.', _, ..] or "node_modules" or "__MACOSX";
+    private static bool IsOfTools(ReadOnlySpan<char> folder) => folder is ['.', _, ..] or "node_modules" or "__MACOSX";
 
     private static List<ExportFile> OfFolder(string folder)
     {

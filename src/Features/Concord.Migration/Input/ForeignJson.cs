@@ -17,7 +17,12 @@ internal static class ForeignJson
         {
             var top = JsonElement.Parse(
                 string.IsNullOrWhiteSpace(text) ? "null" : text,
-                new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = DepthMax }
+                new()
+                {
+                    AllowTrailingCommas = true,
+                    CommentHandling = JsonCommentHandling.Skip,
+                    MaxDepth = DepthMax,
+                }
             );
 
             // The parser leaves escapes unchecked until their text is used.
@@ -38,7 +43,8 @@ internal static class ForeignJson
     /// <summary>Ignores case, because the command line and the API of a system often differ in it.</summary>
     public static JsonElement At(this JsonElement node, params string[] path) =>
         path.Aggregate(node, static (parent, name) =>
-            parent.Members().LastOrDefault(one => Names.Comparer.Equals(one.Name, name)).Value);
+            parent.Members().LastOrDefault(one => Names.Comparer.Equals(one.Name, name)).Value
+        );
 
     public static string? Text(this JsonElement node, params string[] path) =>
         node.At(path) switch
@@ -60,7 +66,9 @@ internal static class ForeignJson
             JsonValueKind.Object when node.GetPropertyCount() > 0 => node.Members()
                 .SelectMany(one => one.Value.Flatten([.. key, .. split(one.Name)], split)),
             JsonValueKind.Array when node.GetArrayLength() > 0 => node.Items()
-                .SelectMany((one, i) => one.Flatten([.. key, new(i.ToString(CultureInfo.InvariantCulture), true)], split)),
+                .SelectMany(
+                    (one, i) => one.Flatten([.. key, new(i.ToString(CultureInfo.InvariantCulture), true)], split)
+                ),
             _ when key is [] => [],
             JsonValueKind.Object => [new(key, "", ScalarKind.EmptyObject)],
             JsonValueKind.Array => [new(key, "", ScalarKind.EmptyList)],

@@ -45,7 +45,10 @@ internal static partial class ForeignKeys
 
         var keys = settings.SelectMany(static one => one.Groups().Append(one.Key)).ToHashSet(KeyText.Identity);
         return settings.ConvertAll(one =>
-            one with { Parts = [.. one.Parts.Select((part, at) => part with { IsIndex = IsInList(one, at) })] }
+            one with
+            {
+                Parts = [.. one.Parts.Select((part, at) => part with { IsIndex = IsInList(one, at) })],
+            }
         );
 
         bool IsInList(Setting one, int at) =>

@@ -129,7 +129,8 @@ public sealed partial class ForeignYaml
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
             // Spring's users often leave out the quotes around a key such as [/**], which makes it a list.
-            var name = _parser.TryConsume<Scalar>(out var key) ? key.Value
+            var name =
+                _parser.TryConsume<Scalar>(out var key) ? key.Value
                 : JsonElement.Parse(ReadNode(depth + 1)).Items().ToList() is [var only] ? $"[{only}]"
                 : throw Fault("A key is not a text.");
             var value = ReadNode(depth + 1);
@@ -154,7 +155,7 @@ public sealed partial class ForeignYaml
         var isTyped = scalar.Tag switch
         {
             { IsEmpty: true } => scalar.Style == ScalarStyle.Plain,
-            { IsNonSpecific: false, IsLocal: true } => throw Fault($"The tag '{scalar.Tag}' is not supported."),
+            { IsNonSpecific: false, IsLocal: true } => throw Fault("A value that begins with '!' needs quotes."),
             var tag => tag.Value.Split(':')[^1] is "int" or "float" or "bool" or "null",
         };
         return (isTyped ? Literal(scalar.Value) : null) ?? YamlText.Quote(scalar.Value);

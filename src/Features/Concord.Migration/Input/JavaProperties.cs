@@ -17,15 +17,15 @@ public static partial class JavaProperties
     private static string Unescape(string text) =>
         Escape()
             .Replace(text, static match => match.Value[1..] switch
-            {
-                ['\r' or '\n', ..] => "",
-                ['u', _, ..] => $"{(char)Convert.ToUInt16(match.Value[2..], 16)}",
-                "t" => "\t",
-                "n" => "\n",
-                "r" => "\r",
-                "f" => "\f",
-                var other => other,
-            });
+                {
+                    ['\r' or '\n', ..] => "",
+                    ['u', _, ..] => $"{(char)Convert.ToUInt16(match.Value[2..], 16)}",
+                    "t" => "\t",
+                    "n" => "\n",
+                    "r" => "\r",
+                    "f" => "\f",
+                    var other => other,
+                });
 
     /// <summary>A comment or a setting. A backslash at the end of a line continues a setting, but no comment.</summary>
     [GeneratedRegex(

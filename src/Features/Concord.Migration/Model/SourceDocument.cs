@@ -30,5 +30,8 @@ public sealed record SourceDocument(string Origin, IReadOnlyList<Setting> Settin
         new(origin, [new([new("")], text)]) { Original = new(ConfigFormat.Text, text) };
 
     internal SourceDocument Select(Func<Setting, Setting> change) =>
-        this with { Settings = [.. Settings.Select(change)] };
+        this with
+        {
+            Settings = [.. Settings.Select(change)],
+        };
 }

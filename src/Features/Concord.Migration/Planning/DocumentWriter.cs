@@ -17,22 +17,32 @@ internal static partial class DocumentWriter
         var originals = view.Own.Select(static one => one.Original).OfType<ConfigDocument>().ToList();
 
         // Only values are encrypted, so a secret file must not keep its comments.
-        var isSecret = view.Own.Any(static one => one is { IsText: false, Original: not null, Settings: [{ IsSecret: true }, ..] });
+        var isSecret = view.Own.Any(static one =>
+            one is { IsText: false, Original: not null, Settings: [{ IsSecret: true }, ..] }
+        );
         var original = isSecret ? null : originals.MaxBy(static one => one.Content.Length);
         var adapted = original is null ? null : Adapt(original with { KeepsReferences = true }, view.Path.Name, tree);
-        var commented = adapted is null && original is not null && HasComments(original) ? YamlComments.Attach(original, settings) : null;
+        var commented =
+            adapted is null && original is not null && HasComments(original)
+                ? YamlComments.Attach(original, settings)
+                : null;
         var kept = adapted is null && commented is null ? null : original;
         losesComments = originals.Exists(one => one != kept && HasComments(one));
         try
         {
-            var document = adapted ?? new(ConfigFormat.Yaml, YamlWriter.Write(tree, commented ?? settings)) { KeepsReferences = true };
+            var document = adapted
+                ?? new(ConfigFormat.Yaml, YamlWriter.Write(tree, commented ?? settings)) { KeepsReferences = true };
             ConfigDocument.CheckSize(KeyText.Bytes(document.Content));
             document.Parse(view.Path.Name, isNew: true);
             return document;
         }
         catch (ConfigException e)
         {
-            throw new MigrationException($"{view.Stack[^1].Origin} cannot become {view.Path}: {e.Message}", e.Error.Remedy, e);
+            throw new MigrationException(
+                $"{view.Stack[^1].Origin} cannot become {view.Path}: {e.Message}",
+                e.Error.Remedy,
+                e
+            );
         }
     }
 
@@ -64,7 +74,10 @@ internal static partial class DocumentWriter
         {
             list.IsList = Enumerable
                 .Range(0, list.Children.Count)
-                .All(i => list.TryGet(i.ToString(CultureInfo.InvariantCulture), out var element) && (element.Value is null || element.Children.Count == 0));
+                .All(i =>
+                    list.TryGet(i.ToString(CultureInfo.InvariantCulture), out var element)
+                    && (element.Value is null || element.Children.Count == 0)
+                );
         }
 
         return root;
@@ -90,8 +103,17 @@ internal static partial class DocumentWriter
             }
 
             var values = Contents.SettingsOf(present, []).ToDictionary(static one => one.Key, KeyText.Identity);
-            var set = Contents.SettingsOf(wanted, []).Where(one => !ValueCheck.IsIn(one, values)).Select(static one => KeyValuePair.Create(one.Key, one.Text));
-            var edited = DocumentEditor.EditUnchecked(original, name, [.. set], [.. Surplus(present, wanted, null)], null);
+            var set = Contents
+                .SettingsOf(wanted, [])
+                .Where(one => !ValueCheck.IsIn(one, values))
+                .Select(static one => KeyValuePair.Create(one.Key, one.Text));
+            var edited = DocumentEditor.EditUnchecked(
+                original,
+                name,
+                [.. set],
+                [.. Surplus(present, wanted, null)],
+                null
+            );
             return AreEqual(edited.Parse(name, isNew: true), wanted) ? edited : null;
         }
         catch (ConfigException)
@@ -103,10 +125,14 @@ internal static partial class DocumentWriter
 
     private static IEnumerable<string> Surplus(ConfigNode present, ConfigNode wanted, string? key) =>
         present.Children.SelectMany(child =>
-            wanted.TryGet(child.Name, out var kept) ? Surplus(child, kept, KeyText.Join(key, child.Name)) : [KeyText.Join(key, child.Name)]);
+            wanted.TryGet(child.Name, out var kept)
+                ? Surplus(child, kept, KeyText.Join(key, child.Name))
+                : [KeyText.Join(key, child.Name)]
+        );
 
     private static bool AreEqual(ConfigNode a, ConfigNode b) =>
-        (a.IsList, a.Value?.Text, a.Value?.IsNull, a.Children.Count) == (b.IsList, b.Value?.Text, b.Value?.IsNull, b.Children.Count)
+        (a.IsList, a.Value?.Text, a.Value?.IsNull, a.Children.Count)
+            == (b.IsList, b.Value?.Text, b.Value?.IsNull, b.Children.Count)
         && a.Children.All(child => b.TryGet(child.Name, out var other) && AreEqual(child, other));
 
     [GeneratedRegex(@"(?<!\S)(?:#|//|/\*)")]

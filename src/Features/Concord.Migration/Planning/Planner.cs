@@ -51,7 +51,13 @@ public sealed class Planner
     /// <summary>An environment needs its own list only if it imports more than the defaults.</summary>
     private void AddImports(IEnumerable<SourceView> views)
     {
-        var lists = views.GroupBy(static view => view.Path with { Name = ConfigNames.ImportsName, Selector = Labels.Empty });
+        var lists = views.GroupBy(static view =>
+            view.Path with
+            {
+                Name = ConfigNames.ImportsName,
+                Selector = Labels.Empty,
+            }
+        );
         foreach (var list in lists.OrderBy(static list => list.Key.Environment != ConfigNames.DefaultEnvironment))
         {
             var (needed, present) = (list.SelectMany(static view => view.Imports).ToList(), _state.ImportsOf(list.Key));
@@ -65,17 +71,26 @@ public sealed class Planner
 
     private void AddDocument(SourceView view, List<Setting> expected)
     {
-        var written = Named(view.Own, view.Path).SelectMany(static one => one.Settings).Select(static one => one.Key).ToHashSet(KeyText.Identity);
+        var written = Named(view.Own, view.Path)
+            .SelectMany(static one => one.Settings)
+            .Select(static one => one.Key)
+            .ToHashSet(KeyText.Identity);
         var settings = Select(view.Path, expected, written);
         if (settings.Count == 0 && view.Own.Count == 0)
         {
             return;
         }
 
-        var copied = settings.Where(one => !written.Contains(one.Key)).Select(static one => $"'{one.ListOrKey}'").Distinct().ToList();
+        var copied = settings
+            .Where(one => !written.Contains(one.Key))
+            .Select(static one => $"'{one.ListOrKey}'")
+            .Distinct()
+            .ToList();
         if (copied.Count > 0)
         {
-            var keys = string.Join(", ", copied.Take(KeysShown)) + (copied.Count > KeysShown ? $" and {copied.Count - KeysShown} more" : "");
+            var keys =
+                string.Join(", ", copied.Take(KeysShown))
+                + (copied.Count > KeysShown ? $" and {copied.Count - KeysShown} more" : "");
             _notes.Add(new(view.Path.Text, $"It repeats {keys} from other layers, to keep the old precedence."));
         }
 
@@ -85,21 +100,35 @@ public sealed class Planner
             _notes.Add(new(view.Path.Text, "It is written anew, without the comments of its source."));
         }
 
-        var sensitive = settings.Where(ValueCheck.IsSensitive).ToLookup(static one => one.IsSecret, static one => one.Key);
-        Add(new(view.Path, document, [.. view.Own.Select(static one => one.Origin).Distinct()])
-        {
-            Secrets = [.. sensitive[true]],
-            Credentials = [.. sensitive[false]],
-        });
+        var sensitive = settings
+            .Where(ValueCheck.IsSensitive)
+            .ToLookup(static one => one.IsSecret, static one => one.Key);
+        Add(
+            new(view.Path, document, [.. view.Own.Select(static one => one.Origin).Distinct()])
+            {
+                Secrets = [.. sensitive[true]],
+                Credentials = [.. sensitive[false]],
+            }
+        );
     }
 
     /// <summary>Adds the values that come out wrong, until none is left. A copied value can hide another one.</summary>
     private List<Setting> Select(ConfigPath path, List<Setting> expected, HashSet<string> written)
     {
-        var storable = expected.GroupBy(static one => one.Key, static (_, same) => same.Last(), KeyText.Identity).ToList();
-        var lists = storable.Where(static one => one.Parts.Any(static part => part.IsIndex)).Select(static one => one.ListOrKey).ToHashSet(KeyText.Identity);
-        var units = storable.ConvertAll(one => (Setting: one, Unit: one.Groups().FirstOrDefault(lists.Contains, one.Key)));
-        var chosen = units.Where(one => written.Contains(one.Setting.Key)).Select(static one => one.Unit).ToHashSet(KeyText.Identity);
+        var storable = expected
+            .GroupBy(static one => one.Key, static (_, same) => same.Last(), KeyText.Identity)
+            .ToList();
+        var lists = storable
+            .Where(static one => one.Parts.Any(static part => part.IsIndex))
+            .Select(static one => one.ListOrKey)
+            .ToHashSet(KeyText.Identity);
+        var units = storable.ConvertAll(one =>
+            (Setting: one, Unit: one.Groups().FirstOrDefault(lists.Contains, one.Key))
+        );
+        var chosen = units
+            .Where(one => written.Contains(one.Setting.Key))
+            .Select(static one => one.Unit)
+            .ToHashSet(KeyText.Identity);
         while (true)
         {
             var settings = units.Where(one => chosen.Contains(one.Unit)).Select(static one => one.Setting).ToList();

@@ -12,7 +12,10 @@ public sealed class TargetState
     private readonly Dictionary<ConfigPath, (ConfigDocument Document, Lazy<ConfigNode> Tree)> _documents = [];
 
     public void Put(ConfigPath path, ConfigDocument document) =>
-        _documents[path with { Environment = Names.Environment(path.Environment) }] = (document, new(() => document.Parse(path.Name)));
+        _documents[path with { Environment = Names.Environment(path.Environment) }] = (
+            document,
+            new(() => document.Parse(path.Name))
+        );
 
     /// <summary>The settings of a service that asks for this configuration, with these labels.</summary>
     /// <param name="own">Replaces the document at the path itself.</param>
@@ -30,7 +33,10 @@ public sealed class TargetState
     internal Dictionary<string, Setting> ImportedForOthers(ConfigPath path) =>
         Merge(Imported(path).Where(import => import.Name != path.Name), TreeOf);
 
-    private static Dictionary<string, Setting> Merge(IEnumerable<ConfigPath> paths, Func<ConfigPath, ConfigNode?> treeOf)
+    private static Dictionary<string, Setting> Merge(
+        IEnumerable<ConfigPath> paths,
+        Func<ConfigPath, ConfigNode?> treeOf
+    )
     {
         var merged = new ConfigNode("");
         foreach (var tree in paths.SelectMany(LayersOf).Select(treeOf).OfType<ConfigNode>())
@@ -44,7 +50,19 @@ public sealed class TargetState
     private static IEnumerable<ConfigPath> LayersOf(ConfigPath path)
     {
         var defaults = path with { Environment = ConfigNames.DefaultEnvironment };
-        ConfigPath[] layers = [defaults with { Selector = Labels.Empty }, path with { Selector = Labels.Empty }, defaults, path];
+        ConfigPath[] layers =
+        [
+            defaults with
+            {
+                Selector = Labels.Empty,
+            },
+            path with
+            {
+                Selector = Labels.Empty,
+            },
+            defaults,
+            path,
+        ];
         return layers.Distinct();
     }
 

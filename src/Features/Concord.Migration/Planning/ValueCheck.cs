@@ -7,7 +7,8 @@ namespace Concord.Migration.Planning;
 internal static class ValueCheck
 {
     public static bool IsSensitive(Setting setting) =>
-        setting is { HasText: true, Caveat: null } && (setting.IsSecret || Credentials.LooksLikeOne(setting.Key, setting.Text));
+        setting is { HasText: true, Caveat: null }
+        && (setting.IsSecret || Credentials.LooksLikeOne(setting.Key, setting.Text));
 
     public static bool IsIn(Setting setting, Dictionary<string, Setting> actual) =>
         actual.GetValueOrDefault(setting.Key)?.Text == setting.Text;
@@ -25,15 +26,26 @@ internal static class ValueCheck
             }
             else if (!IsIn(setting, actual))
             {
-                var reason = byKey[setting.Key].Count() > 1
-                    ? "Keys that differ only in case are one key in Concord."
-                    : "Another layer in Concord decides this key.";
-                yield return new(path, setting.Key, Shown(setting), Shown(actual.GetValueOrDefault(setting.Key)), reason);
+                var reason =
+                    byKey[setting.Key].Count() > 1
+                        ? "Keys that differ only in case are one key in Concord."
+                        : "Another layer in Concord decides this key.";
+                yield return new(
+                    path,
+                    setting.Key,
+                    Shown(setting),
+                    Shown(actual.GetValueOrDefault(setting.Key)),
+                    reason
+                );
             }
         }
 
         var forOthers = state.ImportedForOthers(view.Path);
-        foreach (var (key, added) in actual.Where(one => one.Value.HasText && !byKey.Contains(one.Key) && !forOthers.ContainsKey(one.Key)))
+        foreach (
+            var (key, added) in actual.Where(one =>
+                one.Value.HasText && !byKey.Contains(one.Key) && !forOthers.ContainsKey(one.Key)
+            )
+        )
         {
             yield return new(path, key, null, Shown(added), "The service inherits this key in Concord.");
         }

@@ -13,7 +13,9 @@ internal static class YamlComments
     public static List<Setting>? Attach(ConfigDocument original, List<Setting> settings)
     {
         var keys = settings.Select(static one => Dotted(one.Key)).ToHashSet();
-        var values = new Queue<FlatSetting>(ValuesOf(original).Where(one => keys.Contains(Dotted(one.Key))).OrderBy(static one => one.Value.Line));
+        var values = new Queue<FlatSetting>(
+            ValuesOf(original).Where(one => keys.Contains(Dotted(one.Key))).OrderBy(static one => one.Value.Line)
+        );
         if (values.Count == 0)
         {
             return null;

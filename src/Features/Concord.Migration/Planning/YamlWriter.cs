@@ -10,7 +10,9 @@ internal sealed class YamlWriter(ILookup<string, string> comments)
 {
     public static string Write(ConfigNode tree, IEnumerable<Setting> settings)
     {
-        var comments = settings.Where(static one => !string.IsNullOrEmpty(one.Comment)).ToLookup(static one => one.Key, static one => one.Comment!, KeyText.Identity);
+        var comments = settings
+            .Where(static one => !string.IsNullOrEmpty(one.Comment))
+            .ToLookup(static one => one.Key, static one => one.Comment!, KeyText.Identity);
         return string.Concat(new YamlWriter(comments).Members(tree, null, "").Select(static line => line + "\n"));
     }
 
@@ -44,7 +46,9 @@ internal sealed class YamlWriter(ILookup<string, string> comments)
         }
 
         var inner = node.IsList
-            ? node.Children.OrderBy(static one => int.Parse(one.Name, CultureInfo.InvariantCulture)).SelectMany(one => Entry("-", one, KeyText.Join(key, one.Name)))
+            ? node
+                .Children.OrderBy(static one => int.Parse(one.Name, CultureInfo.InvariantCulture))
+                .SelectMany(one => Entry("-", one, KeyText.Join(key, one.Name)))
             : Members(node, key, "");
         return start == "-"
             ? inner.Select(static (line, i) => (i == 0 ? "- " : "  ") + line)

@@ -33,14 +33,22 @@ internal static partial class ApolloReader
             var inherited = owner == id ? [] : all[owner];
             if (owner != id && !inherited.Any())
             {
-                set.Note(id.Name, $"The export lacks this public namespace of {owner.Application} in {id.Environment}.");
+                set.Note(
+                    id.Name,
+                    $"The export lacks this public namespace of {owner.Application} in {id.Environment}."
+                );
             }
 
             // Apollo creates each namespace in every cluster. An empty one has no release, so clients skip it.
             var clusters = own.Concat(inherited).Where(static one => one.HasItems).Select(static one => one.Cluster);
             foreach (var cluster in clusters.Prepend(DefaultCluster).Distinct())
             {
-                var path = new ConfigPath(set.Application(id.Application), id.Environment, NameOf(id), LabelsOf(cluster));
+                var path = new ConfigPath(
+                    set.Application(id.Application),
+                    id.Environment,
+                    NameOf(id),
+                    LabelsOf(cluster)
+                );
                 List<SourceDocument> stack = [.. Served(inherited, cluster), .. Served(own, cluster)];
                 Import[] imports = inherited.Any() ? [new(Names.Application(owner.Application), NameOf(owner))] : [];
                 if (stack.Count > 0)
@@ -62,7 +70,15 @@ internal static partial class ApolloReader
     private static Labels LabelsOf(string cluster) =>
         cluster == DefaultCluster
             ? Labels.Empty
-            : Labels.From([new("cluster", Names.Valid(cluster) is var valid && Names.Comparer.Equals(valid, cluster) ? cluster : valid)], "cluster");
+            : Labels.From(
+                [
+                    new(
+                        "cluster",
+                        Names.Valid(cluster) is var valid && Names.Comparer.Equals(valid, cluster) ? cluster : valid
+                    ),
+                ],
+                "cluster"
+            );
 
     private static IReadOnlyList<SourceDocument> Served(IEnumerable<Namespace> clusters, string cluster) =>
         (In(clusters, cluster) is { HasItems: true } own ? own : In(clusters, DefaultCluster))?.Documents ?? [];
@@ -84,16 +100,23 @@ internal static partial class ApolloReader
         {
             [var id, var ofCluster, var rest] => (id, ofCluster, rest),
             var parts => (
-                options.OnlyApplication ?? file.Folders.LastOrDefault(static one => !Names.IsUsualEnvironment(one)) ?? export.Name,
+                options.OnlyApplication
+                    ?? file.Folders.LastOrDefault(static one => !Names.IsUsualEnvironment(one))
+                    ?? export.Name,
                 DefaultCluster,
                 string.Join('+', parts)
             ),
         };
-        var folder = file.Folders is [.., var above, not "config-cache"] && above == application
-            ? file.Folders[^1]
-            : file.Folders.LastOrDefault(Names.IsUsualEnvironment);
+        var folder =
+            file.Folders is [.., var above, not "config-cache"] && above == application
+                ? file.Folders[^1]
+                : file.Folders.LastOrDefault(Names.IsUsualEnvironment);
         var environment = Names.Environment(folder ?? options.Environment ?? ConfigNames.DefaultEnvironment);
-        return new(new(application, environment == "pro" ? "prod" : environment, name), cluster, Parse(file, name, set));
+        return new(
+            new(application, environment == "pro" ? "prod" : environment, name),
+            cluster,
+            Parse(file, name, set)
+        );
     }
 
     private static IReadOnlyList<SourceDocument> Parse(ExportFile file, string name, SourceSet set)
@@ -102,7 +125,8 @@ internal static partial class ApolloReader
         var format = Contents.FormatOf(Path.GetExtension(name));
         var items =
             ExportedItems().IsMatch(text) && (format is null || ContentItem().IsMatch(text)) ? Items(file.Path, text)
-            : JavaHeader().IsMatch(text) ? JavaProperties.Read(text).Select(static one => new Item(one.Key, one.Value, null))
+            : JavaHeader().IsMatch(text)
+                ? JavaProperties.Read(text).Select(static one => new Item(one.Key, one.Value, null))
             : file.Extension == "properties" ? TextView(file.Path, text)
             : [new("content", text, null)];
         var settings = Settings(items);
@@ -129,16 +153,21 @@ internal static partial class ApolloReader
     }
 
     private static IEnumerable<Item> Items(string origin, string json) =>
-        ForeignJson.Parse(origin, json).Items().Select(static one => new Item(one.Text("key") ?? "", one.Text("value") ?? "", one.Text("comment")));
+        ForeignJson
+            .Parse(origin, json)
+            .Items()
+            .Select(static one => new Item(one.Text("key") ?? "", one.Text("value") ?? "", one.Text("comment")));
 
     /// <summary>A key ends at the first '=', and <c>\n</c> is the only escape.</summary>
     private static IEnumerable<Item> TextView(string origin, string text) =>
         text.Split(["\r\n", "\n", "\r"], StringSplitOptions.TrimEntries)
-            .Select((line, i) =>
-                line is "" or ['#' or '!', ..] ? new Item("", "", line)
-                : line.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value]
-                    ? new(key, value.Replace("\\n", "\n", StringComparison.Ordinal), null)
-                : throw MigrationException.Malformed(origin, $"line {i + 1} has no '='."));
+            .Select(
+                (line, i) =>
+                    line is "" or ['#' or '!', ..] ? new Item("", "", line)
+                    : line.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value]
+                        ? new(key, value.Replace("\\n", "\n", StringComparison.Ordinal), null)
+                    : throw MigrationException.Malformed(origin, $"line {i + 1} has no '='.")
+            );
 
     [GeneratedRegex(@"\A\s*\[\s*[{\]]")]
     private static partial Regex ExportedItems();
@@ -156,6 +185,7 @@ internal static partial class ApolloReader
 
     private sealed record Namespace(NamespaceId Id, string Cluster, IReadOnlyList<SourceDocument> Documents)
     {
-        public bool HasItems => Documents.Any(static one => one.IsText ? one.Settings[0].Text.Length > 0 : one.Settings.Count > 0);
+        public bool HasItems =>
+            Documents.Any(static one => one.IsText ? one.Settings[0].Text.Length > 0 : one.Settings.Count > 0);
     }
 }

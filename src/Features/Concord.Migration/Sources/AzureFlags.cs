@@ -19,16 +19,21 @@ internal static class AzureFlags
             .SelectMany(one =>
                 one.Name == "feature_flags"
                     ? one.Value.Items().Select(flag => Of(origin, label, "", flag))
-                    : [Of(origin, label, one.Name, Converted(one.Value))]);
+                    : [Of(origin, label, one.Name, Converted(one.Value))]
+            );
 
     public static Layer Of(string origin, string? label, string name, JsonElement flag)
     {
         name = flag.Text("id") ?? name;
-        var settings = flag.Flatten(ForeignKeys.DotNet(name), ForeignKeys.DotNet).Where(static one => one.Kind != ScalarKind.Null).Prepend(new(ForeignKeys.DotNet($"{name}:id"), name));
+        var settings = flag.Flatten(ForeignKeys.DotNet(name), ForeignKeys.DotNet)
+            .Where(static one => one.Kind != ScalarKind.Null)
+            .Prepend(new(ForeignKeys.DotNet($"{name}:id"), name));
         if (!flag.At("conditions", "client_filters").Items().Any())
         {
             // Without the empty list, an environment would inherit the filters of the defaults.
-            settings = settings.Append(new(ForeignKeys.DotNet($"{name}:conditions:client_filters"), "", ScalarKind.EmptyList));
+            settings = settings.Append(
+                new(ForeignKeys.DotNet($"{name}:conditions:client_filters"), "", ScalarKind.EmptyList)
+            );
         }
 
         return new("", label, new(origin, ForeignKeys.Normalise(settings)) { Rule = OverrideRule.ByGroup })
@@ -63,7 +68,9 @@ internal static class AzureFlags
             new()
             {
                 ["name"] = filter.Text("name"),
-                ["parameters"] = filter.At("parameters") is { ValueKind: JsonValueKind.Object } parameters ? JsonObject.Create(parameters) : null,
+                ["parameters"] = filter.At("parameters") is { ValueKind: JsonValueKind.Object } parameters
+                    ? JsonObject.Create(parameters)
+                    : null,
             };
     }
 }

@@ -17,9 +17,17 @@ internal static class AzureReader
     public static void Read(Export export, MigrationOptions options, SourceSet set)
     {
         var files = export
-            .Files.Where(file => export.Files.Count == 1 || Contents.FormatOf(file.Extension) is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Properties)
+            .Files.Where(file =>
+                export.Files.Count == 1
+                || Contents.FormatOf(file.Extension)
+                    is ConfigFormat.Json
+                        or ConfigFormat.Yaml
+                        or ConfigFormat.Properties
+            )
             .ToList();
-        var read = files.SelectMany(file => ReadFile(file, LabelOf(file, files, options), set)).ToLookup(static one => one.Name);
+        var read = files
+            .SelectMany(file => ReadFile(file, LabelOf(file, files, options), set))
+            .ToLookup(static one => one.Name);
         RefuseTwoValues(read.SelectMany(static layers => layers));
         var applications = options.Applications.Count > 0 ? options.Applications : [export.Name];
         if (options.Applications.Count == 0)
@@ -30,7 +38,9 @@ internal static class AzureReader
         var settings =
             from layer in read[ConfigNames.DefaultName]
             from setting in layer.Document.Settings
-            let owned = applications is [var only] ? (Application: only, Setting: setting) : ByPrefix(setting, applications)
+            let owned = applications is [var only]
+                ? (Application: only, Setting: setting)
+                : ByPrefix(setting, applications)
             group owned.Setting by (owned.Application, layer.Profile, layer.Document.Origin) into one
             select new Layer(one.Key.Application, one.Key.Profile, new(one.Key.Origin, ForeignKeys.Normalise(one)));
         var flags = applications.SelectMany(name => read[Names.Flags].Select(one => one with { Application = name }));
@@ -41,7 +51,8 @@ internal static class AzureReader
     private static string? LabelOf(ExportFile file, List<ExportFile> all, MigrationOptions options)
     {
         var words = WordsOf(file);
-        return words.LastOrDefault(IsLabel) ?? all.Select(WordsOf).Select(InPlaceOfLabel).OfType<string>().FirstOrDefault();
+        return words.LastOrDefault(IsLabel)
+            ?? all.Select(WordsOf).Select(InPlaceOfLabel).OfType<string>().FirstOrDefault();
 
         static string[] WordsOf(ExportFile one) => [.. one.Folders, .. one.Stem.Split('.', '-', '_')];
 
@@ -52,7 +63,17 @@ internal static class AzureReader
             && words.Length == other.Length
             && words.Zip(other).Where(static pair => pair.First != pair.Second).ToList() is [var (own, known)]
             && IsLabel(known)
-            && own is not ("default" or "base" or "common" or "shared" or "all" or "nolabel" or "unlabelled" or "unlabeled")
+            && own
+                is not (
+                    "default"
+                    or "base"
+                    or "common"
+                    or "shared"
+                    or "all"
+                    or "nolabel"
+                    or "unlabelled"
+                    or "unlabeled"
+                )
                 ? own
                 : null;
     }
@@ -66,10 +87,13 @@ internal static class AzureReader
             group (layer.Document.Origin, setting.Text) by (layer.Name, layer.Profile, setting.Key);
         foreach (var same in values)
         {
-            if (same.DistinctBy(static one => one.Origin).DistinctBy(static one => one.Text).ToList() is [var first, var second, ..])
+            if (
+                same.DistinctBy(static one => one.Origin).DistinctBy(static one => one.Text).ToList()
+                is [var first, var second, ..]
+            )
             {
                 throw new MigrationException(
-                    $"{first.Origin} and {second.Origin} have different values for '{same.Key.Key}' with the same label.",
+                    $"{first.Origin} and {second.Origin} have the same label, but differ in '{same.Key.Key}'.",
                     "Put the label into the name of each file, and give it with --profile."
                 );
             }
@@ -91,7 +115,9 @@ internal static class AzureReader
         var (text, format) = (file.Text(set), Contents.FormatOf(file.Extension));
         if (format == ConfigFormat.Properties)
         {
-            return Contents.Read(file.Path, text, format.Value, isJava: false).Select(one => new Layer("", label, one.Select(WithReference)));
+            return Contents
+                .Read(file.Path, text, format.Value, isJava: false)
+                .Select(one => new Layer("", label, one.Select(WithReference)));
         }
 
         var top = format == ConfigFormat.Yaml ? ForeignYaml.Parse(file.Path, text) : ForeignJson.Parse(file.Path, text);
@@ -106,27 +132,47 @@ internal static class AzureReader
             throw MigrationException.Malformed(file.Path, "it has neither settings nor items with a 'key'.");
         }
 
-        var settings = top.Flatten([], ForeignKeys.DotNet).Where(static one => !AzureFlags.IsSection(one.Parts[0].Name));
-        return AzureFlags.InSections(file.Path, label, top).Prepend(new("", label, new(file.Path, [.. settings.Select(WithReference)])));
+        var settings = top.Flatten([], ForeignKeys.DotNet)
+            .Where(static one => !AzureFlags.IsSection(one.Parts[0].Name));
+        return AzureFlags
+            .InSections(file.Path, label, top)
+            .Prepend(new("", label, new(file.Path, [.. settings.Select(WithReference)])));
     }
 
     private static IEnumerable<Layer> ReadItem(string file, JsonElement item, SourceSet set)
     {
         var (key, value) = (item.Text("key")!, item.Text("value"));
         var label = item.Text("label") is { } named and not ("" or "\0") ? named : null;
-        var type = (item.Text("content_type") ?? item.Text("contentType") ?? "").Split(';')[0].Trim().ToLowerInvariant();
+        var type = (item.Text("content_type") ?? item.Text("contentType") ?? "")
+            .Split(';')[0]
+            .Trim()
+            .ToLowerInvariant();
         if (key.StartsWith(FlagPrefix, StringComparison.Ordinal))
         {
-            return [AzureFlags.Of(file, label, key[FlagPrefix.Length..], ForeignJson.Parse($"{file}, {key}", value ?? ""))];
+            return
+            [
+                AzureFlags.Of(file, label, key[FlagPrefix.Length..], ForeignJson.Parse($"{file}, {key}", value ?? "")),
+            ];
         }
 
-        var setting = new Setting(ForeignKeys.DotNet(key), value ?? "", value is null ? ScalarKind.Null : ScalarKind.Text);
+        var setting = new Setting(
+            ForeignKeys.DotNet(key),
+            value ?? "",
+            value is null ? ScalarKind.Null : ScalarKind.Text
+        );
         IEnumerable<Setting> settings = type switch
         {
             "application/vnd.microsoft.appconfig.keyvaultref+json" =>
-                [Reference(setting.Parts, ForeignJson.Parse($"{file}, {key}", setting.Text).Text("uri"))],
+            [
+                Reference(setting.Parts, ForeignJson.Parse($"{file}, {key}", setting.Text).Text("uri")),
+            ],
             _ when type.Contains("snapshot", StringComparison.Ordinal) =>
-                [setting with { Caveat = "It refers to a snapshot, whose settings are not in the export." }],
+            [
+                setting with
+                {
+                    Caveat = "It refers to a snapshot, whose settings are not in the export.",
+                },
+            ],
             _ when type.EndsWith("json", StringComparison.Ordinal) => Expanded(setting, set),
             _ => [setting],
         };
@@ -150,7 +196,10 @@ internal static class AzureReader
     private static Setting WithReference(Setting setting) =>
         ForeignExports.KeyVaultSecret().Match(setting.Text) switch
         {
-            { Success: true } uri when setting.Parts is [_, .., { Name: "uri" }] => Reference([.. setting.Parts.SkipLast(1)], uri.Value),
+            { Success: true } uri when setting.Parts is [_, .., { Name: "uri" }] => Reference(
+                [.. setting.Parts.SkipLast(1)],
+                uri.Value
+            ),
             { Success: true } uri when setting.Text is ['{', ..] => Reference(setting.Parts, uri.Value),
             _ => setting,
         };

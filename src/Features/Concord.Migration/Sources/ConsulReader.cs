@@ -13,16 +13,23 @@ internal static partial class ConsulReader
 {
     public static void Read(Export export, MigrationOptions options, SourceSet set)
     {
-        var pairs = export.Files.Where(file => file.Extension == "json" || export.Files.Count == 1).SelectMany(file => Pairs(file, set)).ToList();
+        var pairs = export
+            .Files.Where(file => file.Extension == "json" || export.Files.Count == 1)
+            .SelectMany(file => Pairs(file, set))
+            .ToList();
         var prefix = options.Prefix?.Split('/', StringSplitOptions.RemoveEmptyEntries) ?? TeamPrefix(pairs);
         var entries = new List<Entry>();
         foreach (var values in pairs.Distinct().GroupBy(static one => one.Key, static one => one.Value))
         {
             var path = values.Key.Split('/', StringSplitOptions.RemoveEmptyEntries);
-            var start = prefix ?? (path is ["config" or "configs" or "configuration" or "configurations", _, ..] ? path[..1] : []);
+            var start = prefix
+                ?? (path is ["config" or "configs" or "configuration" or "configurations", _, ..] ? path[..1] : []);
             if (values.Count() > 1)
             {
-                throw new MigrationException($"The key {values.Key} has two values.", "Migrate one export at a time, each with its --environment.");
+                throw new MigrationException(
+                    $"The key {values.Key} has two values.",
+                    "Migrate one export at a time, each with its --environment."
+                );
             }
 
             if (path.Length > start.Length && path.AsSpan().StartsWith(start))
@@ -51,7 +58,10 @@ internal static partial class ConsulReader
         foreach (var item in items)
         {
             var key = item.Text("key")!;
-            if (Base64Text.Decode(set, $"{file.Path}, {key}", item.Text("value")) is { } value && (value.Length > 0 || !key.EndsWith('/')))
+            if (
+                Base64Text.Decode(set, $"{file.Path}, {key}", item.Text("value")) is { } value
+                && (value.Length > 0 || !key.EndsWith('/'))
+            )
             {
                 yield return (key, value);
             }
@@ -62,7 +72,11 @@ internal static partial class ConsulReader
     private static string[]? TeamPrefix(List<(string Key, string Value)> pairs) =>
         pairs.Count > 1
         && pairs[0].Key.Split('/') is [var team, "config", _, ..]
-        && pairs.TrueForAll(one => one.Key.StartsWith($"{team}/config/", StringComparison.Ordinal) && IsDocument(one.Value) && !one.Key.Contains("/config/appsettings", StringComparison.OrdinalIgnoreCase))
+        && pairs.TrueForAll(one =>
+            one.Key.StartsWith($"{team}/config/", StringComparison.Ordinal)
+            && IsDocument(one.Value)
+            && !one.Key.Contains("/config/appsettings", StringComparison.OrdinalIgnoreCase)
+        )
             ? [team, "config"]
             : null;
 
@@ -82,7 +96,8 @@ internal static partial class ConsulReader
         return context.Groups["explicit"].Success || (IsProfile(profile) && !options.Applications.Contains(first))
                 ? new(key, name, profile, path[1..], value)
             : folders > 1 && IsProfile(first) ? new(key, Contents.StemOf(path[1]), first, path[2..], value)
-            : folders > 1 && (IsProfile(Contents.StemOf(path[1])) || (isDocument && path is [_, _, "data"])) ? new(key, first, Contents.StemOf(path[1]), path[2..], value)
+            : folders > 1 && (IsProfile(Contents.StemOf(path[1])) || (isDocument && path is [_, _, "data"]))
+                ? new(key, first, Contents.StemOf(path[1]), path[2..], value)
             : new(key, first, null, path[1..], value);
 
         bool IsProfile(string text) => Names.IsUsualEnvironment(text) || options.Profiles.Contains(text);
@@ -101,7 +116,10 @@ internal static partial class ConsulReader
         {
             KeyPart[] parts = [.. rest.SelectMany(ForeignKeys.Java)];
             var format = Contents.FormatOf(Path.GetExtension(key)) ?? Contents.Guess(value);
-            var isJava = rest is ["data"] || key.StartsWith("config/", StringComparison.Ordinal) || Contents.HasSpringKeys(value);
+            var isJava =
+                rest is ["data"]
+                || key.StartsWith("config/", StringComparison.Ordinal)
+                || Contents.HasSpringKeys(value);
             var isWhole = rest is [] || (rest is ["data"] && format != ConfigFormat.Text);
             if (rest is [.., var file] && EmbeddedFiles.IsFile(file, value))
             {
@@ -110,9 +128,13 @@ internal static partial class ConsulReader
             }
             else if (isWhole || (rest is [_] && folder.Count == 1 && IsDocument(value)))
             {
-                layers.AddRange(SpringLayers.Of(set, application, profile, Contents.ReadOrKeep(set, key, value, format, isJava)));
+                layers.AddRange(
+                    SpringLayers.Of(set, application, profile, Contents.ReadOrKeep(set, key, value, format, isJava))
+                );
             }
-            else if (IsDocument(value) && Contents.ReadOrKeep(set, key, value, format, isJava) is [{ IsText: false } inner])
+            else if (
+                IsDocument(value) && Contents.ReadOrKeep(set, key, value, format, isJava) is [{ IsText: false } inner]
+            )
             {
                 set.Note(key, "It holds a document. Services get its settings below this key, not its text.");
                 settings.AddRange(inner.Settings.Select(one => one with { Parts = [.. parts, .. one.Parts] }));
@@ -127,7 +149,13 @@ internal static partial class ConsulReader
         {
             var first = folder[0];
             var origin = string.Join('/', first.Key.Split('/').SkipLast(first.Rest.Length)) + "/";
-            layers.Add(new(first.Application, first.Profile, new(origin, ForeignKeys.Normalise(settings)) { Rule = OverrideRule.Spring }));
+            layers.Add(
+                new(
+                    first.Application,
+                    first.Profile,
+                    new(origin, ForeignKeys.Normalise(settings)) { Rule = OverrideRule.Spring }
+                )
+            );
         }
 
         return layers;

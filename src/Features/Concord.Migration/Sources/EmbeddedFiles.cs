@@ -15,7 +15,13 @@ internal static partial class EmbeddedFiles
     /// <summary>The files that frameworks load become 'application'. The others keep their names.</summary>
     /// <param name="siblings">The names of all files beside it, with its own.</param>
     public static IEnumerable<Layer> Layers(
-        SourceSet set, string application, string origin, string name, string content, IEnumerable<string> siblings)
+        SourceSet set,
+        string application,
+        string origin,
+        string name,
+        string content,
+        IEnumerable<string> siblings
+    )
     {
         var format = Contents.FormatOf(Path.GetExtension(name)) ?? ConfigFormat.Text;
         var isJava = name.StartsWith("application", StringComparison.Ordinal) || Contents.HasSpringKeys(content);
@@ -29,7 +35,10 @@ internal static partial class EmbeddedFiles
         }
 
         var isUnique = stem != "application" && siblings.Count(other => Contents.StemOf(other) == stem) == 1;
-        return documents.Select(one => new Layer(application, null, one) { Name = Names.Configuration(isUnique ? stem : name) });
+        return documents.Select(one => new Layer(application, null, one)
+        {
+            Name = Names.Configuration(isUnique ? stem : name),
+        });
     }
 
     [GeneratedRegex(

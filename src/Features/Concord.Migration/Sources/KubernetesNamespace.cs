@@ -11,7 +11,12 @@ namespace Concord.Migration.Sources;
 /// </summary>
 internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOptions options, List<Manifest> manifests)
 {
-    private static readonly string[] ProfileVariables = ["SPRING_PROFILES_ACTIVE", "DOTNET_ENVIRONMENT", "ASPNETCORE_ENVIRONMENT"];
+    private static readonly string[] ProfileVariables =
+    [
+        "SPRING_PROFILES_ACTIVE",
+        "DOTNET_ENVIRONMENT",
+        "ASPNETCORE_ENVIRONMENT",
+    ];
 
     private readonly Dictionary<(string Kind, string? Name), Map> _maps = manifests
         .Where(static one => one.HasData)
@@ -22,32 +27,56 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
         var containers = manifests.Where(static one => !one.HasData).SelectMany(ContainersOf).ToList();
         var names = containers.Select(static one => one.Name).ToHashSet();
         var users = containers
-            .SelectMany(static one => one.Uses.Where(static use => use.IsWhole), static (one, use) => (use.Map, one.Name))
+            .SelectMany(
+                static one => one.Uses.Where(static use => use.IsWhole),
+                static (one, use) => (use.Map, one.Name)
+            )
             .Distinct()
             .ToLookup(static one => one.Map, static one => one.Name);
         foreach (var maps in _maps.Values.Where(map => users[map].Count() != 1).GroupBy(OwnerOf))
         {
-            Add(maps.Key, maps.OrderBy(static map => map.IsSecret).SelectMany(map => LayersOf(maps.Key, new(map, map.Data))), null);
+            Add(
+                maps.Key,
+                maps.OrderBy(static map => map.IsSecret).SelectMany(map => LayersOf(maps.Key, new(map, map.Data))),
+                null
+            );
         }
 
         foreach (var container in containers)
         {
-            var variables = container.Uses.Where(static use => !use.IsMounted).SelectMany(static use => use.Entries).ToLookup(static one => one.Name);
-            var layers = container.Uses.SelectMany((use, i) =>
-                LayersOf(container.Name, use).Select(layer => layer with
-                {
-                    Rank = use.IsMounted ? 0 : i + 1,
+            var variables = container
+                .Uses.Where(static use => !use.IsMounted)
+                .SelectMany(static use => use.Entries)
+                .ToLookup(static one => one.Name);
+            var layers = container.Uses.SelectMany(
+                (use, i) =>
+                    LayersOf(container.Name, use)
+                        .Select(layer =>
+                            layer with
+                            {
+                                Rank = use.IsMounted ? 0 : i + 1,
 
-                    // An import applies to all configurations of a service, so shared files are copied instead.
-                    Application = use.IsWhole && layer.Document.Original is null ? OwnerOf(use.Map) : container.Name,
-                }));
-            Add(container.Name, layers, ProfileVariables.Select(name => variables[name].LastOrDefault()?.Value).OfType<string>().FirstOrDefault());
+                                // Files are copied, because an import reaches all configurations.
+                                Application =
+                                    use.IsWhole && layer.Document.Original is null ? OwnerOf(use.Map) : container.Name,
+                            }
+                        )
+            );
+            Add(
+                container.Name,
+                layers,
+                ProfileVariables
+                    .Select(name => variables[name].LastOrDefault()?.Value)
+                    .OfType<string>()
+                    .FirstOrDefault()
+            );
         }
 
         string OwnerOf(Map map) =>
             users[map].Count() == 1 ? users[map].First()
             : containers.Count == 0 && options.OnlyApplication is { } only ? only
-            : names.Contains(map.Manifest.Name) || (map.IsSecret && containers.Count > 0 && _maps.ContainsKey(("ConfigMap", map.Manifest.Name)))
+            : names.Contains(map.Manifest.Name)
+            || (map.IsSecret && containers.Count > 0 && _maps.ContainsKey(("ConfigMap", map.Manifest.Name)))
                 ? $"{map.Manifest.Name}-{map.Manifest.Kind}"
             : map.Manifest.Name;
     }
@@ -56,7 +85,15 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
     {
         // Without a variable, the environment stands for the profile.
         profiles ??= options.Environment is { } environment
-            ? string.Join(',', layers.Select(static one => one.Profile).OfType<string>().Where(one => Names.Environment(one) == Names.Environment(environment)).Append(environment).Concat(options.Profiles))
+            ? string.Join(
+                ',',
+                layers
+                    .Select(static one => one.Profile)
+                    .OfType<string>()
+                    .Where(one => Names.Environment(one) == Names.Environment(environment))
+                    .Append(environment)
+                    .Concat(options.Profiles)
+            )
             : null;
         new ProfileViews(set, options) { OnlyProfiles = profiles }.Add(application, layers);
     }
@@ -64,11 +101,21 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
     private static List<Entry> DataOf(SourceSet set, Manifest manifest)
     {
         var isSecret = manifest.Kind == "Secret";
-        var encoded = manifest.Top.At(isSecret ? "data" : "binaryData").Members()
-            .Select(one => (one.Name, Value: Base64Text.Decode(set, $"{manifest.Origin}, {one.Name}", one.Value.Text())));
-        var plain = manifest.Top.At(isSecret ? "stringData" : "data").Members()
+        var encoded = manifest
+            .Top.At(isSecret ? "data" : "binaryData")
+            .Members()
+            .Select(one =>
+                (one.Name, Value: Base64Text.Decode(set, $"{manifest.Origin}, {one.Name}", one.Value.Text()))
+            );
+        var plain = manifest
+            .Top.At(isSecret ? "stringData" : "data")
+            .Members()
             .Select(static one => (one.Name, Value: (string?)(one.Value.Text() ?? "")));
-        var data = plain.UnionBy(encoded, static one => one.Name).Where(static one => one.Value is not null).Select(one => new Entry(one.Name, one.Value!, isSecret)).ToList();
+        var data = plain
+            .UnionBy(encoded, static one => one.Name)
+            .Where(static one => one.Value is not null)
+            .Select(one => new Entry(one.Name, one.Value!, isSecret))
+            .ToList();
         if (data.Count == 0)
         {
             set.LeaveOut(manifest.Origin, "It has no text in 'data'.");
@@ -106,18 +153,28 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
         let items = found.Reference.At("items").Items().ToList()
         let entries = items.Count == 0
             ? found.Map.Data
-            : items.Join(found.Map.Data, item => item.Text("key"), one => one.Name, (item, one) => one with { Name = item.Text("path") ?? one.Name })
+            : items.Join(
+                found.Map.Data,
+                item => item.Text("key"),
+                one => one.Name,
+                (item, one) => one with { Name = item.Text("path") ?? one.Name }
+            )
         select new Use(found.Map, [.. mounts.SelectMany(mount => Mounted(mount, entries)).Distinct()], IsMounted: true);
 
     private static IEnumerable<Entry> Mounted(JsonElement mount, IEnumerable<Entry> entries) =>
         mount.Text("subPath") is { Length: > 0 } only
-            ? entries.Where(one => one.Name == only).Select(one => one with { Name = Path.GetFileName(mount.Text("mountPath") ?? only) })
+            ? entries
+                .Where(one => one.Name == only)
+                .Select(one => one with { Name = Path.GetFileName(mount.Text("mountPath") ?? only) })
             : entries;
 
     private IEnumerable<Use> EnvFrom(Manifest workload, JsonElement container) =>
         from source in container.At("envFrom").Items()
         from found in Find(workload, source, "Ref")
-        select new Use(found.Map, found.Map.Data.ConvertAll(one => one with { Name = source.Text("prefix") + one.Name }));
+        select new Use(
+            found.Map,
+            found.Map.Data.ConvertAll(one => one with { Name = source.Text("prefix") + one.Name })
+        );
 
     private List<Entry> Env(Manifest workload, JsonElement container, List<Use> below)
     {
@@ -147,11 +204,16 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
     private static Entry? Expand(string value, IEnumerable<Entry> known)
     {
         var used = new List<Entry?>();
-        var text = Reference().Replace(value, match =>
-        {
-            used.Add(match.Value == "$$" ? new("", "$", false) : known.LastOrDefault(one => one.Name == match.Groups[1].Value));
-            return used[^1]?.Value ?? "";
-        });
+        var text = Reference()
+            .Replace(value, match =>
+            {
+                used.Add(
+                    match.Value == "$$"
+                        ? new("", "$", false)
+                        : known.LastOrDefault(one => one.Name == match.Groups[1].Value)
+                );
+                return used[^1]?.Value ?? "";
+            });
         return used.Contains(null) ? null : new("", text, used.Exists(static one => one!.IsSecret));
     }
 
@@ -179,11 +241,28 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
         var isFile = use.Entries.ToLookup(static one => EmbeddedFiles.IsFile(one.Name, one.Value));
         var files =
             from file in isFile[true]
-            from layer in EmbeddedFiles.Layers(set, application, $"{origin}, {file.Name}", file.Name, file.Value, isFile[true].Select(one => one.Name))
-            select layer with { Document = layer.Document.Select(one => one with { IsSecret = file.IsSecret }) };
+            from layer in EmbeddedFiles.Layers(
+                set,
+                application,
+                $"{origin}, {file.Name}",
+                file.Name,
+                file.Value,
+                isFile[true].Select(one => one.Name)
+            )
+            select layer with
+            {
+                Document = layer.Document.Select(one => one with { IsSecret = file.IsSecret }),
+            };
         var variables = ForeignKeys.Normalise(
-            isFile[false].Select(static one =>
-                new Setting(ForeignKeys.DotNet(one.Name.Replace("__", ":", StringComparison.Ordinal)), one.Value) { IsSecret = one.IsSecret }));
+            isFile[false]
+                .Select(static one => new Setting(
+                    ForeignKeys.DotNet(one.Name.Replace("__", ":", StringComparison.Ordinal)),
+                    one.Value
+                )
+                {
+                    IsSecret = one.IsSecret,
+                })
+        );
         return variables.Count == 0 ? files : files.Append(new(application, null, new(origin, variables)) { Rank = 1 });
     }
 

@@ -46,20 +46,27 @@ internal static class KubernetesReader
         var namespaces = manifests[null].ToLookup(one => NamespaceOf(one) ?? (named is [var only] ? only : "default"));
         foreach (var objects in namespaces)
         {
-            var environment = namespaces.Count == 1
-                ? options.Environment ?? objects.Key.Split('-').LastOrDefault(Names.IsUsualEnvironment)
-                : objects.Key == ConfigNames.DefaultEnvironment ? "default-namespace" : objects.Key;
+            var environment =
+                namespaces.Count == 1
+                    ? options.Environment ?? objects.Key.Split('-').LastOrDefault(Names.IsUsualEnvironment)
+                : objects.Key == ConfigNames.DefaultEnvironment ? "default-namespace"
+                : objects.Key;
             new KubernetesNamespace(set, options with { Environment = environment }, Distinct(objects)).Read();
         }
     }
 
     private static string? NamespaceOf(Manifest manifest) =>
         manifest.Top.Text("metadata", "namespace")
-        ?? manifest.File.Folders.LastOrDefault(static one => Names.IsUsualEnvironment(one) && one is not ("k8s" or "kubernetes" or "docker"));
+        ?? manifest.File.Folders.LastOrDefault(static one =>
+            Names.IsUsualEnvironment(one) && one is not ("k8s" or "kubernetes" or "docker")
+        );
 
     private static string? ReasonToLeave(Manifest manifest) =>
         manifest.Name == "kube-root-ca.crt"
-        || manifest.Top.Text("type") is "kubernetes.io/service-account-token" or "helm.sh/release.v1" or "kubernetes.io/dockerconfigjson"
+        || manifest.Top.Text("type")
+            is "kubernetes.io/service-account-token"
+                or "helm.sh/release.v1"
+                or "kubernetes.io/dockerconfigjson"
             ? "It belongs to the cluster, not to a service."
         : manifest.HasData ? null
         : manifest.Kind == "Kustomization" ? "Kustomize is not run. Migrate the output of 'kubectl kustomize' instead."
@@ -76,15 +83,19 @@ internal static class KubernetesReader
                     same.FirstOrDefault(one => !JsonElement.DeepEquals(one.Top, same.First().Top)) is { } other
                         ? throw new MigrationException(
                             $"{same.First().Origin} is also in {other.File.Path}, with other content.",
-                            "Leave one out with --exclude, or migrate the output of 'kubectl get' or 'kubectl kustomize'."
+                            "Leave one out with --exclude, or migrate the output of 'kubectl kustomize'."
                         )
-                        : same.First()),
+                        : same.First()
+                ),
         ];
 
     private static IEnumerable<Manifest> ManifestsOf(ExportFile file, SourceSet set)
     {
         var text = file.Text(set);
-        if (!text.Contains("apiVersion", StringComparison.Ordinal) || (text.Contains("{{", StringComparison.Ordinal) && file.Folders.Contains("templates")))
+        if (
+            !text.Contains("apiVersion", StringComparison.Ordinal)
+            || (text.Contains("{{", StringComparison.Ordinal) && file.Folders.Contains("templates"))
+        )
         {
             set.LeaveOut(file.Path, "It is not a manifest. For a chart, migrate the output of 'helm template'.");
             return [];
@@ -92,10 +103,18 @@ internal static class KubernetesReader
 
         return ForeignYaml
             .Split(text)
-            .Select((one, i) => file.Extension == "json" ? ForeignJson.Parse(file.Path, one) : ForeignYaml.Parse($"{file.Path} (document {i + 1})", one))
+            .Select(
+                (one, i) =>
+                    file.Extension == "json"
+                        ? ForeignJson.Parse(file.Path, one)
+                        : ForeignYaml.Parse($"{file.Path} (document {i + 1})", one)
+            )
             .SelectMany(top =>
                 top.Text("kind") is [.. var kind, 'L', 'i', 's', 't']
-                    ? top.At("items").Items().Select(item => new Manifest(file, item) { Kind = item.Text("kind") ?? kind })
-                    : [new(file, top)]);
+                    ? top.At("items")
+                        .Items()
+                        .Select(item => new Manifest(file, item) { Kind = item.Text("kind") ?? kind })
+                    : [new(file, top)]
+            );
     }
 }

@@ -18,16 +18,24 @@ internal static class NacosReader
     {
         var types = Types(export, set);
         var namespaces = export
-            .Files.Where(file => types.Count > 0 ? types.ContainsKey(file.Path) || (file.Folders is not [] && IsDataId(file)) : IsDataId(file))
+            .Files.Where(file =>
+                types.Count > 0
+                    ? types.ContainsKey(file.Path) || (file.Folders is not [] && IsDataId(file))
+                    : IsDataId(file)
+            )
             .GroupBy(static file => string.Join('/', file.Folders.SkipLast(1)))
             .ToList();
         foreach (var files in namespaces)
         {
             var layers = LayersOf(files.ToList(), types, options, set);
             var environment = files.Key.Length == 0 ? "public" : files.Key.Split('/')[^1];
-            var views = namespaces.Count == 1
-                ? new ProfileViews(set, options)
-                : new(set, options with { Environment = environment }) { OnlyProfiles = string.Join(',', options.Profiles.Append(environment)) };
+            var views =
+                namespaces.Count == 1
+                    ? new ProfileViews(set, options)
+                    : new(set, options with { Environment = environment })
+                    {
+                        OnlyProfiles = string.Join(',', options.Profiles.Append(environment)),
+                    };
             views.AddWithShared(layers);
         }
 
@@ -62,9 +70,16 @@ internal static class NacosReader
     }
 
     private static List<Layer> LayersOf(
-        List<ExportFile> files, Dictionary<string, ConfigFormat?> types, MigrationOptions options, SourceSet set)
+        List<ExportFile> files,
+        Dictionary<string, ConfigFormat?> types,
+        MigrationOptions options,
+        SourceSet set
+    )
     {
-        var read = files.ToDictionary(static file => file, file => Parse(file, types.GetValueOrDefault(file.Path), set));
+        var read = files.ToDictionary(
+            static file => file,
+            file => Parse(file, types.GetValueOrDefault(file.Path), set)
+        );
         var names = new ProfileNames(set, options, [.. read.Values.SelectMany(static one => one)]);
         var (layers, taken) = (new List<Layer>(), new HashSet<string>());
         var groups = files.GroupBy(static file => file.Folders.LastOrDefault(DefaultGroup));
@@ -73,7 +88,9 @@ internal static class NacosReader
             var stems = group.ToLookup(static file => Contents.StemOf(file.Name));
             var isOfTeam =
                 group.Key.EndsWith("GROUP", StringComparison.OrdinalIgnoreCase)
-                || stems.Any(stem => names.IsProfile(stem.Key.Split('-')[^1]) || options.Applications.Contains(stem.Key));
+                || stems.Any(stem =>
+                    names.IsProfile(stem.Key.Split('-')[^1]) || options.Applications.Contains(stem.Key)
+                );
             var namesApplications = isOfTeam && !stems.Any(stem => taken.Contains(stem.Key));
             foreach (var file in group)
             {
@@ -86,8 +103,20 @@ internal static class NacosReader
                     set.Note(file.Path, $"Services read {first.Name}. This one is a configuration with its own name.");
                 }
 
-                var name = Names.Configuration(!isMain ? file.Name : namesApplications ? ConfigNames.DefaultName : stem);
-                layers.AddRange(read[file].Select(one => (namesApplications ? names.Split(one) : one with { Application = group.Key }) with { Name = name }));
+                var name = Names.Configuration(
+                    !isMain ? file.Name
+                    : namesApplications ? ConfigNames.DefaultName
+                    : stem
+                );
+                layers.AddRange(
+                    read[file]
+                        .Select(one =>
+                            (namesApplications ? names.Split(one) : one with { Application = group.Key }) with
+                            {
+                                Name = name,
+                            }
+                        )
+                );
             }
 
             if (namesApplications)
@@ -95,7 +124,11 @@ internal static class NacosReader
                 taken.UnionWith(stems.Select(static stem => stem.Key));
                 if (group.Key != DefaultGroup)
                 {
-                    set.Note(group.Key, "Its dataIds are applications. For Nacos clients, the server needs " + $"--nacos-names {group.Key}={DefaultGroup}");
+                    set.Note(
+                        group.Key,
+                        "Its dataIds are applications. For Nacos clients, the server needs "
+                            + $"--nacos-names {group.Key}={DefaultGroup}"
+                    );
                 }
             }
         }
@@ -110,6 +143,14 @@ internal static class NacosReader
     {
         var text = file.Text(set);
         var format = Contents.FormatOf(file.Extension) ?? type ?? Contents.Guess(text);
-        return [.. SpringLayers.Of(set, Contents.StemOf(file.Name), null, Contents.ReadOrKeep(set, file.Path, text, format))];
+        return
+        [
+            .. SpringLayers.Of(
+                set,
+                Contents.StemOf(file.Name),
+                null,
+                Contents.ReadOrKeep(set, file.Path, text, format)
+            ),
+        ];
     }
 }

@@ -21,12 +21,18 @@ internal sealed class ProfileNames
     {
         _set = set;
         _stems = layers.Select(static one => one.Application).ToHashSet(Names.Comparer);
-        _applications = layers.Where(DeclaresItsName).Select(static one => one.Application).Concat(options.Applications).ToHashSet(Names.Comparer);
+        _applications = layers
+            .Where(DeclaresItsName)
+            .Select(static one => one.Application)
+            .Concat(options.Applications)
+            .ToHashSet(Names.Comparer);
         _profiles = new(
             [
                 "default",
                 .. options.Profiles.SelectMany(static one => one.Split(',', StringSplitOptions.TrimEntries)),
-                .. layers.SelectMany(static one => one.NamedProfiles.Concat(one.Activates.Select(static added => added.Profile))),
+                .. layers.SelectMany(static one =>
+                    one.NamedProfiles.Concat(one.Activates.Select(static added => added.Profile))
+                ),
                 .. _stems
                     .Except(_applications, Names.Comparer)
                     .Where(static stem => stem.StartsWith(SharedPrefix, StringComparison.OrdinalIgnoreCase))
@@ -41,7 +47,8 @@ internal sealed class ProfileNames
 
     public bool IsApplication(string stem) => _applications.Contains(stem);
 
-    public bool IsProfile(string name) => name.Length > 0 && (_profiles.Contains(name) || Names.IsUsualEnvironment(name));
+    public bool IsProfile(string name) =>
+        name.Length > 0 && (_profiles.Contains(name) || Names.IsUsualEnvironment(name));
 
     public Layer Split(Layer layer)
     {
@@ -57,7 +64,10 @@ internal sealed class ProfileNames
 
         if (Cuts(layer.Application).LastOrDefault(cut => IsKnown(cut.Start)) is ({ } other, var suffix))
         {
-            _set.Note(layer.Application, $"It becomes an application. If it is a profile of {other}: --profile {suffix}");
+            _set.Note(
+                layer.Application,
+                $"It becomes an application. If it is a profile of {other}: --profile {suffix}"
+            );
         }
 
         return layer;
@@ -65,8 +75,8 @@ internal sealed class ProfileNames
 
     private static bool DeclaresItsName(Layer layer) =>
         layer.Document.Settings.Any(one =>
-            Names.Comparer.Equals(one.Text, layer.Application) && one.Key == "spring:application:name")
-        && !Names.IsUsualEnvironment(layer.Application.Split('-')[^1]);
+            Names.Comparer.Equals(one.Text, layer.Application) && one.Key == "spring:application:name"
+        ) && !Names.IsUsualEnvironment(layer.Application.Split('-')[^1]);
 
     private static IEnumerable<(string Start, string End)> Cuts(string stem) =>
         stem.Index().Where(static c => c is (> 0, '-')).Select(c => (stem[..c.Index], stem[(c.Index + 1)..]));

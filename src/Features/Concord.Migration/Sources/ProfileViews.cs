@@ -28,7 +28,13 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
             : Names.Shared;
         var byOwner = layers
             .Select(one =>
-                Names.Comparer.Equals(one.Application, ConfigNames.DefaultName) ? one with { Application = common } : one)
+                Names.Comparer.Equals(one.Application, ConfigNames.DefaultName)
+                    ? one with
+                    {
+                        Application = common,
+                    }
+                    : one
+            )
             .ToLookup(static one => one.Application, Names.Comparer);
         if (options.Shared.FirstOrDefault(name => !byOwner.Contains(name)) is { } unknown)
         {
@@ -40,11 +46,16 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
 
         string[] owners = [.. options.Shared.Prepend(common).Distinct(Names.Comparer)];
         var shared = owners
-.SelectMany((name, i) => byOwner[name].Select(one => one with { Rank = ProfileWinsOverOwner ? 0 : i - owners.Length }))
-.Where(IsOfSettings).ToList();
+            .SelectMany(
+                (name, i) =>
+                    byOwner[name].Select(one => one with { Rank = ProfileWinsOverOwner ? 0 : i - owners.Length })
+            )
+            .Where(IsOfSettings)
+            .ToList();
         foreach (var name in byOwner.Select(static one => one.Key).Union(options.Applications, Names.Comparer))
         {
-            var isService = !owners.Contains(name, Names.Comparer) && (!byOwner.Contains(name) || byOwner[name].Any(IsOfSettings));
+            var isService =
+                !owners.Contains(name, Names.Comparer) && (!byOwner.Contains(name) || byOwner[name].Any(IsOfSettings));
             Add(name, isService ? [.. shared, .. byOwner[name]] : byOwner[name]);
         }
 
@@ -62,28 +73,41 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
                 var stack = Stack([.. configuration], profiles);
                 var hasDefaults = _base == ConfigNames.DefaultEnvironment && environment != _base;
                 var own = stack.Where(one => IsOwn(one) && !(hasDefaults && one.IsUnconditional));
-                var imports = stack.Where(one => !IsOwn(one)).Select(static one => new Import(Names.Application(one.Application), one.Name));
+                var imports = stack
+                    .Where(one => !IsOwn(one))
+                    .Select(static one => new Import(Names.Application(one.Application), one.Name));
                 unused.ExceptWith(stack);
                 if (stack.Count > 0)
                 {
-                    var path = new ConfigPath(set.Application(application), environment, configuration.Key, Labels.Empty);
+                    var path = new ConfigPath(
+                        set.Application(application),
+                        environment,
+                        configuration.Key,
+                        Labels.Empty
+                    );
                     set.Add(new(path, DocumentsOf(stack), DocumentsOf(own), [.. imports.Distinct()]));
                 }
             }
 
             foreach (var layer in unused)
             {
-                set.LeaveOut(layer.Document.Origin, "No environment activates its profiles. See 'concord migrate --profile'.");
+                set.LeaveOut(
+                    layer.Document.Origin,
+                    "No environment activates its profiles. See 'concord migrate --profile'."
+                );
             }
         }
 
         bool IsOwn(Layer layer) => Names.Comparer.Equals(layer.Application, application);
 
-        static List<SourceDocument> DocumentsOf(IEnumerable<Layer> some) => [.. some.Select(static one => one.Document)];
+        static List<SourceDocument> DocumentsOf(IEnumerable<Layer> some) =>
+            [.. some.Select(static one => one.Document)];
     }
 
     private static string EnvironmentOf(string profiles) =>
-        Names.Comparer.Equals(profiles, DefaultProfile) ? Names.NoProfile : Names.Environment(profiles.Replace(',', '.'));
+        Names.Comparer.Equals(profiles, DefaultProfile)
+            ? Names.NoProfile
+            : Names.Environment(profiles.Replace(',', '.'));
 
     /// <summary>Each environment with its active profiles. The defaults have none, not even 'default'.</summary>
     private IEnumerable<(string Environment, string? Profiles)> Environments(IEnumerable<Layer> layers)
@@ -96,7 +120,10 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
         var named = layers.SelectMany(static one => one.NamedProfiles).Concat(options.Profiles);
         foreach (var negated in layers.Where(static one => one.Profile is null && one.Condition?.Matches([]) is true))
         {
-            set.Note(negated.Document.Origin, "It applies to the known profiles. Name others: 'concord migrate --profile'.");
+            set.Note(
+                negated.Document.Origin,
+                "It applies to the known profiles. Name others: 'concord migrate --profile'."
+            );
             named = named.Append(DefaultProfile);
         }
 
@@ -114,8 +141,12 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
     {
         var active = Activate(layers, profiles?.Split(',', StringSplitOptions.TrimEntries) ?? []);
         var applying = layers.Where(one =>
-            one.AppliesTo(active) && (profiles is not null || one.Condition?.Matches([]) is not true));
-        return [.. applying.OrderBy(one => (one.Rank, active.FindIndex(name => Names.Comparer.Equals(name, one.Profile))))];
+            one.AppliesTo(active) && (profiles is not null || one.Condition?.Matches([]) is not true)
+        );
+        return
+        [
+            .. applying.OrderBy(one => (one.Rank, active.FindIndex(name => Names.Comparer.Equals(name, one.Profile)))),
+        ];
     }
 
     /// <summary>Included profiles come before the requested ones, and the members of a group after it.</summary>

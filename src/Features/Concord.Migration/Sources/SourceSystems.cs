@@ -26,7 +26,10 @@ public static class SourceSystems
     public static SourceSet Read(string system, Export export, MigrationOptions options, Action<int>? progress = null)
     {
         var (set, opened) = (new SourceSet(), new HashSet<string>());
-        var files = export.Files.OrderBy(static file => file.Path, StringComparer.Ordinal).Select(file => file with { Read = () => Open(file) }).ToList();
+        var files = export
+            .Files.OrderBy(static file => file.Path, StringComparer.Ordinal)
+            .Select(file => file with { Read = () => Open(file) })
+            .ToList();
         Readers[system].Read(export with { Files = files }, options, set);
         foreach (var file in files.Where(file => !opened.Contains(file.Path)))
         {

@@ -7,12 +7,17 @@ namespace Concord.Migration.Sources;
 internal static partial class SpringLayers
 {
     public static IEnumerable<Layer> Of(
-        SourceSet set, string application, string? profile, IEnumerable<SourceDocument> documents)
+        SourceSet set,
+        string application,
+        string? profile,
+        IEnumerable<SourceDocument> documents
+    )
     {
         foreach (var document in documents)
         {
             var byRole = document.Settings.ToLookup(static one =>
-                ControlKey().Match(Precedence.Relaxed(one.ListOrKey)).Groups["role"].Value);
+                ControlKey().Match(Precedence.Relaxed(one.ListOrKey)).Groups["role"].Value
+            );
             if (byRole.Contains("oncloudplatform"))
             {
                 set.LeaveOut(document.Origin, "It depends on 'on-cloud-platform'. Give it a profile to migrate it.");
@@ -44,7 +49,10 @@ internal static partial class SpringLayers
 
     private static Setting WithCaveat(Setting setting) =>
         setting.Text.StartsWith("{cipher}", StringComparison.Ordinal)
-            ? setting with { Caveat = "Concord does not decrypt {cipher} values. Put the clear value as a secret." }
+            ? setting with
+            {
+                Caveat = "Concord does not decrypt {cipher} values. Put the clear value as a secret.",
+            }
             : setting;
 
     /// <summary><c>spring.profiles</c> is the condition of Spring Boot before 2.4.</summary>

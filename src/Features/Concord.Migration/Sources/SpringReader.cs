@@ -32,7 +32,10 @@ public static partial class SpringReader
             else if (!names.IsApplication(owner) && file.All(static one => one.IsUnconditional))
             {
                 var profile = owner[(application.Length + 1)..];
-                set.Note(file.Key.Path, $"It becomes the profile '{profile}'. If it is a service, use 'concord migrate'.");
+                set.Note(
+                    file.Key.Path,
+                    $"It becomes the profile '{profile}'. If it is a service, use 'concord migrate'."
+                );
                 layers.AddRange(file.Select(one => one with { Application = application, Profile = profile }));
             }
             else
@@ -47,7 +50,10 @@ public static partial class SpringReader
 
     internal static void Read(Export export, MigrationOptions options, SourceSet set)
     {
-        var read = Parse(set, export.Files.Where(static file => Extensions.Contains(file.Extension) && !OfTools().IsMatch(file.Path)));
+        var read = Parse(
+            set,
+            export.Files.Where(static file => Extensions.Contains(file.Extension) && !OfTools().IsMatch(file.Path))
+        );
         var names = new ProfileNames(set, options, [.. read.SelectMany(static file => file)]);
         var folders = read.GroupBy(static file => file.Key.Folder).ToList();
         var layers = new List<Layer>();
@@ -55,7 +61,9 @@ public static partial class SpringReader
         {
             // Search paths such as {application} and {profile} give the folders their meaning.
             var path = folder.First().Key.Folders;
-            var isTop = folders.TrueForAll(other => $"{other.Key}/".StartsWith($"{folder.Key}/", StringComparison.Ordinal));
+            var isTop = folders.TrueForAll(other =>
+                $"{other.Key}/".StartsWith($"{folder.Key}/", StringComparison.Ordinal)
+            );
             var owner = path.LastOrDefault(one => !names.IsProfile(one) && !NeutralFolder().IsMatch(one));
             var profile = isTop ? null : path.LastOrDefault(names.IsProfile);
             var own = folder.SelectMany(static file => file).Select(names.Split).ToList();
@@ -65,7 +73,13 @@ public static partial class SpringReader
                 && own.TrueForAll(one => one.Application == ConfigNames.DefaultName || one.Application == owner);
             layers.AddRange(
                 own.OrderBy(static one => one.Application != ConfigNames.DefaultName)
-                    .Select(one => one with { Application = isOfOwner ? owner! : one.Application, Profile = one.Profile ?? profile })
+                    .Select(one =>
+                        one with
+                        {
+                            Application = isOfOwner ? owner! : one.Application,
+                            Profile = one.Profile ?? profile,
+                        }
+                    )
             );
         }
 
@@ -77,14 +91,22 @@ public static partial class SpringReader
         files
             .OrderBy(static file => (file.Folders.Length, Array.IndexOf(Extensions, file.Extension)))
             .SelectMany(
-                file => SpringLayers.Of(set, file.Stem, null, Contents.Read(file.Path, file.Text(set), Contents.FormatOf(file.Extension)!.Value, isJava: true)),
+                file =>
+                    SpringLayers.Of(
+                        set,
+                        file.Stem,
+                        null,
+                        Contents.Read(file.Path, file.Text(set), Contents.FormatOf(file.Extension)!.Value, isJava: true)
+                    ),
                 static (file, layer) => (file, layer)
             )
             .ToLookup(static one => one.file, static one => one.layer);
 
     private static void NoteSearchOrder(SourceSet set, List<Layer> layers)
     {
-        foreach (var same in layers.GroupBy(static one => (one.Application, one.Profile), static one => one.Document.Origin))
+        foreach (
+            var same in layers.GroupBy(static one => (one.Application, one.Profile), static one => one.Document.Origin)
+        )
         {
             if (same.DistinctBy(static origin => Path.GetDirectoryName(origin)).ToList() is [var lower, .., var upper])
             {
@@ -93,7 +115,9 @@ public static partial class SpringReader
         }
     }
 
-    [GeneratedRegex(@"(?:\A|/)(?:\.|(?:docker-)?compose[.-]|bootstrap[.-]|gradle[.-]|target/|build/resources/|src/test/)")]
+    [GeneratedRegex(
+        @"(?:\A|/)(?:\.|(?:docker-)?compose[.-]|bootstrap[.-]|gradle[.-]|target/|build/resources/|src/test/)"
+    )]
     private static partial Regex OfTools();
 
     [GeneratedRegex(@"\A(?:src|main|resources|shared|common|global|application|config(?:s|urations?|-repo\w*)?)\z")]

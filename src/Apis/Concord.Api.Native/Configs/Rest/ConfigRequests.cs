@@ -81,7 +81,10 @@ internal static class ConfigRequests
             var charset = Microsoft.Net.Http.Headers.MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
                 ? type.Charset.Value?.Trim('"')
                 : null;
-            if (string.IsNullOrEmpty(charset) && Concord.Routing.DocumentBytes.FallsBackToLatin1(bytes.Span, kind.Word()))
+            if (
+                string.IsNullOrEmpty(charset)
+                && Concord.Routing.DocumentBytes.FallsBackToLatin1(bytes.Span, kind.Word())
+            )
             {
                 notes?.Add($"{Concord.Routing.DocumentBytes.Latin1Note} Content-Type: …; charset=gbk.");
             }

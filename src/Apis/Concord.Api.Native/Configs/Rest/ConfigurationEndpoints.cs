@@ -162,17 +162,16 @@ internal static class ConfigurationEndpoints
         var path = ConfigRequests.Path(app, env, name, selector);
         var notes = new List<string>();
         var document = await ConfigRequests.DocumentAsync(request, format, references, cancellation, notes);
-        var draft =
-            await access
-                .Drafts(request.HttpContext)
-                .PutAsync(
-                    path,
-                    document,
-                    RestRequests.Author(request),
-                    cancellation,
-                    ConfigRequests.Match(request),
-                    marks: new(secret ?? [], [])
-                );
+        var draft = await access
+            .Drafts(request.HttpContext)
+            .PutAsync(
+                path,
+                document,
+                RestRequests.Author(request),
+                cancellation,
+                ConfigRequests.Match(request),
+                marks: new(secret ?? [], [])
+            );
         return Answer(request, draft with { Notes = [.. notes, .. draft.Notes] });
     }
 
