@@ -22,7 +22,7 @@ public static partial class DocumentBytes
     /// </summary>
     public const int EncodedMax = (4 * TextMax) + 4;
 
-    /// <summary>The start of a note for <see cref="FallsBackToLatin1"/>. An example of naming one must follow.</summary>
+    /// <summary>The start of a note for <see cref="FallsBackToLatin1"/>. An example must follow.</summary>
     public const string Latin1Note =
         "It is not UTF-8, so it is read as ISO 8859-1. If its letters are garbled, name its encoding:";
 

@@ -11,8 +11,8 @@ public sealed class MigrateTests : SecretServers
     public MigrateTests()
     {
         Directory.CreateDirectory(Path.Combine(Files.Path, "in"));
-        Files.Write("in/application.yml", "host: ${DB_HOST:db}");
-        Files.Write("in/application-prod.yml", "limit: 2");
+        Files.Write("in/application.yml", "host: ${DB_HOST:db}\ntoken: hunter-0");
+        Files.Write("in/application-prod.yml", "limit: 2\ntoken: hunter");
         Files.Write("in/orders.yml", "db.password: hunter\nlimit: 1");
     }
 
@@ -26,8 +26,8 @@ public sealed class MigrateTests : SecretServers
         await RunAsync(server, "config publish --all -m moved");
 
         Assert.EndsWith("0 drafts made, 6 unchanged.\n", await RunAsync(server, Migrate), StringComparison.Ordinal);
-        Assert.Equal("db:password=hunter host=${DB_HOST:db} limit=2", await SettingsAsync(server, "orders"));
-        Assert.Equal("host=${DB_HOST:db} limit=2", await SettingsAsync(server, "billing"));
+        Assert.Equal("db:password=hunter host=${DB_HOST:db} limit=2 token=hunter", await SettingsAsync(server, "orders"));
+        Assert.Equal("host=${DB_HOST:db} limit=2 token=hunter", await SettingsAsync(server, "billing"));
         await RunAsync(server, "kv get / --prefix");
         Assert.DoesNotContain("hunter", Shown.ToString(), StringComparison.Ordinal);
     }

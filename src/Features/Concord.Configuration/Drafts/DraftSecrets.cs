@@ -140,7 +140,7 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
     /// <param name="isEdit">Only marked keys change, because the writer has not sent the other values.</param>
     public ConfigDocument Seal(ConfigDocument document, bool isEdit)
     {
-        if (marks.Secret.Count == 0 && (isEdit || SecretBefore.Count == 0))
+        if (marks.Secret.Count == 0 && (isEdit || path.IsImports || SecretBefore.Count == 0))
         {
             return document;
         }

@@ -8,7 +8,7 @@ public static partial class JsonNumber
 {
     public static bool IsMatch(string text) => text.Length is > 0 and <= 64 && Number().IsMatch(text);
 
-    /// <summary>JSON's spelling of a number of YAML, such as <c>0x1F</c>, <c>0o644</c> or <c>.5</c>; else null.</summary>
+    /// <summary>JSON's spelling of a YAML number such as <c>0x1F</c>, <c>0o644</c> or <c>.5</c>; else null.</summary>
     public static string? From(string text) =>
         text switch
         {
