@@ -57,6 +57,14 @@ public sealed class SpringTests
     }
 
     [Fact]
+    public void A_profile_that_may_be_combined_gets_a_note()
+    {
+        var migrated = new Migrated("spring", ("orders.yml", "k: 1" + On + "prod" + On + "mysql"));
+
+        Assert.Equal("mysql", Assert.Single(migrated.Plan.Notes).Source);
+    }
+
+    [Fact]
     public void Groups_and_combinations_bring_their_profiles()
     {
         var migrated = new Migrated(

@@ -146,7 +146,11 @@ internal sealed class MigrateCommand : CliCommand
     private void OnlyFor(Option option, params string[] systems) =>
         Validators.Add(result =>
         {
-            if (result.GetResult(option) is not null && result.GetResult(_from) is { Tokens: [var from] } && !systems.Contains(from.Value))
+            if (
+                result.GetResult(option) is not null
+                && result.GetResult(_from) is { Tokens: [var from] }
+                && !systems.Contains(from.Value)
+            )
             {
                 result.AddError($"{option.Name} is only for --from {string.Join('|', systems)}");
             }

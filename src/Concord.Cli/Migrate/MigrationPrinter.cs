@@ -20,7 +20,10 @@ internal static class MigrationPrinter
             "Credentials",
             from document in report.Documents
             from key in document.Credentials
-            select new Remark($"{document.Path}  {key}", $"These look like credentials. To encrypt them, add --secrets{(report.DryRun ? "" : " --force")}.")
+            select new Remark(
+                $"{document.Path}  {key}",
+                $"These look like credentials. To encrypt them, add --secrets{(report.DryRun ? "" : " --force")}."
+            )
         );
         PrintRemarks(
             screen,

@@ -49,7 +49,7 @@ public sealed class FullStoreTests
         var steps = 0;
 
         Assert.Throws<StoreException>(() =>
-            ConfigLists.Applications(store, store.State(centre.Keys, () => steps++), Page.All)
+            ConfigLists.Applications(store, store.State(centre.Keys, () => steps++), Page.All, withDeleted: false)
         );
 
         Assert.InRange(steps, 1, Many / 4);

@@ -26,7 +26,10 @@ public sealed class MigrateTests : SecretServers
         await RunAsync(server, "config publish --all -m moved");
 
         Assert.EndsWith("0 drafts made, 6 unchanged.\n", await RunAsync(server, Migrate), StringComparison.Ordinal);
-        Assert.Equal("db:password=hunter host=${DB_HOST:db} limit=2 token=hunter", await SettingsAsync(server, "orders"));
+        Assert.Equal(
+            "db:password=hunter host=${DB_HOST:db} limit=2 token=hunter",
+            await SettingsAsync(server, "orders")
+        );
         Assert.Equal("host=${DB_HOST:db} limit=2 token=hunter", await SettingsAsync(server, "billing"));
         await RunAsync(server, "kv get / --prefix");
         Assert.DoesNotContain("hunter", Shown.ToString(), StringComparison.Ordinal);
@@ -59,6 +62,18 @@ public sealed class MigrateTests : SecretServers
             await RunAsync(server, "config publish shared/default -m gone", (int)ExitCode.Usage),
             StringComparison.Ordinal
         );
+    }
+
+    [Fact]
+    public async Task Shared_settings_do_not_stand_in_for_withdrawn_ones()
+    {
+        await using var server = await StartAsync();
+        await RunAsync(server, Migrate);
+        await RunAsync(server, "config publish --all -m moved");
+        await RunAsync(server, "config delete orders/default/application");
+        await RunAsync(server, "config publish --all -m gone");
+
+        await RunAsync(server, "config get orders/dev", (int)ExitCode.NotFound);
     }
 
     [Fact]

@@ -33,6 +33,9 @@ public sealed class ViewLayers
     private readonly List<Labels> _selectors = [];
     private readonly List<Import> _imports = [];
 
+    /// <summary>Withdrawn ones count: a service must not start with only the shared part of its settings.</summary>
+    private bool _hasOwnHeads;
+
     private ViewLayers(ViewKey key) => _key = key;
 
     public IReadOnlyList<Layer> Layers => _layers;
@@ -84,7 +87,8 @@ public sealed class ViewLayers
     }
 
     /// <summary>A service that has only shared settings needs no empty document of its own.</summary>
-    internal bool IsServedByImports(string name) => name == ConfigNames.DefaultName && _imports.Count > 0;
+    internal bool IsServedByImports(string name) =>
+        name == ConfigNames.DefaultName && _imports.Count > 0 && !_hasOwnHeads;
 
     private void AddImports(ConfigState state)
     {
@@ -154,6 +158,8 @@ public sealed class ViewLayers
         var defaults = Named(state, application, ConfigNames.DefaultEnvironment, name);
         var environment =
             _key.Environment == ConfigNames.DefaultEnvironment ? [] : Named(state, application, _key.Environment, name);
+        _hasOwnHeads |=
+            lowest == LayerKind.Default && name == ConfigNames.DefaultName && defaults.Count + environment.Count > 0;
         AddPlain(defaults, lowest);
         AddPlain(environment, lowest + 1);
         AddOverlays(defaults, lowest + 2);

@@ -87,14 +87,11 @@ internal static class AzureReader
             group (layer.Document.Origin, setting.Text) by (layer.Name, layer.Profile, setting.Key);
         foreach (var same in values)
         {
-            if (
-                same.DistinctBy(static one => one.Origin).DistinctBy(static one => one.Text).ToList()
-                is [var first, var second, ..]
-            )
+            if (same.DistinctBy(static one => one.Text).ToList() is [var first, var second, ..])
             {
                 throw new MigrationException(
                     $"{first.Origin} and {second.Origin} have the same label, but differ in '{same.Key.Key}'.",
-                    "Put the label into the name of each file, and give it with --profile."
+                    "Export with labels, or put the label into the name of each file and give it with --profile."
                 );
             }
         }

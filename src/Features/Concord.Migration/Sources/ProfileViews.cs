@@ -132,6 +132,30 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
             .Distinct(Names.Comparer)
             .Select(static one => (Environment: EnvironmentOf(one), (string?)one))
             .ToList();
+        foreach (
+            var name in named
+                .Except(options.Profiles)
+                .Where(static one => !one.ToLowerInvariant().All(ConfigNames.IsNameCharacter))
+        )
+        {
+            set.Note(name, $"This name is not valid in Concord. Its environment is '{EnvironmentOf(name)}'.");
+        }
+
+        var isUsual = all.Select(static one => one.Environment)
+            .Where(static one => one != Names.NoProfile)
+            .ToLookup(Names.IsUsualEnvironment);
+        if (
+            options.Profiles.Count == 0
+            && isUsual.Contains(true)
+            && layers.Any(static one => one.Document.Rule == OverrideRule.Spring)
+        )
+        {
+            foreach (var other in isUsual[false])
+            {
+                set.Note(other, "It is an environment. If services add it to another profile: --profile prod,NAME");
+            }
+        }
+
         return all.Exists(one => one.Environment == _base)
             ? all
             : all.Prepend((_base, _base == ConfigNames.DefaultEnvironment ? null : _base));
