@@ -89,7 +89,7 @@ class Scenarios(unittest.TestCase):
 
     def listed(self, field):
         instances = json.loads(self.cluster.run(f"config instances {self.scope} -o json"))["instances"]
-        return [one[field] for one in sorted(instances, key=lambda one: one["host"])]
+        return [one.get(field) for one in sorted(instances, key=lambda one: one["host"])]
 
     def cached(self):
         return {name: json.loads(file.read_text())["settings"]["size"] for name, file in self.caches.items()}
