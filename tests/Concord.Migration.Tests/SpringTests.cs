@@ -65,6 +65,21 @@ public sealed class SpringTests
     }
 
     [Fact]
+    public void A_name_that_may_have_a_longer_profile_gets_a_note()
+    {
+        var migrated = new Migrated("spring", ("orders.yml", "k: 1"), ("orders-eu-prod.yml", "k: 2"));
+
+        Assert.EndsWith("--profile eu-prod", Assert.Single(migrated.Plan.Notes).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_default_of_a_placeholder_can_be_a_credential() =>
+        Assert.Equal(
+            ["token"],
+            new Migrated("spring", ("orders.yml", "token: ${T:x}\npassword: ${P}")).At("orders/default").Credentials
+        );
+
+    [Fact]
     public void Groups_and_combinations_bring_their_profiles()
     {
         var migrated = new Migrated(
@@ -84,6 +99,7 @@ public sealed class SpringTests
     [InlineData("orders-report.yml", "orders-report/default")]
     [InlineData("orders-report-production.yml", "orders-report/prod")]
     [InlineData("billing/application-dev.yml", "billing/dev")]
+    [InlineData("billing-dev-local.yml", "billing/dev-local")]
     [InlineData("dev/billing.yml", "billing/dev")]
     [InlineData("gateway.yml", "gateway-app/default")]
     public void A_file_finds_its_service(string file, string path)
@@ -97,11 +113,15 @@ public sealed class SpringTests
     public void An_import_of_one_application_leaves_out_its_sibling()
     {
         var set = SpringReader.ReadApplication(
-            [File("orders.yml", "k: 1"), File("orders-eu.yml", "k: 2"), File("orders-report.yml", "k: 2" + On + "dev")],
+            [
+                File("orders.yml", "k: 1"),
+                File("orders-eu-prod.yml", "k: 2"),
+                File("orders-report.yml", "k: 2" + On + "dev"),
+            ],
             "orders"
         );
 
-        Assert.Equal(["default", "eu"], set.Views.Select(static view => view.Path.Environment));
+        Assert.Equal(["default", "eu-prod"], set.Views.Select(static view => view.Path.Environment));
         Assert.Equal("orders-report.yml", Assert.Single(set.LeftOut).Source);
 
         static ExportFile File(string name, string text) => new(name, () => Encoding.UTF8.GetBytes(text));

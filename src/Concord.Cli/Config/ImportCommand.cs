@@ -126,7 +126,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
         var failed = new List<FailedFile>();
         var exitCode = ExitCode.Ok;
         var (parts, left) = isSpringCloud
-            ? await SpringCloudFolder.ReadAsync(call, source, reading, scope, stop)
+            ? await SpringCloudFolder.ReadAsync(call, source, reading, scope, call.Get(_store.Force), stop)
             : await ReadAsync(await ImportFiles.FindAsync(call, source, reading.Format, scope, stop));
         parts = await SecretKeysOption.MarkAsync(call, parts, stop);
         var imported = new List<ImportedFile>();

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Concord.Client.Configs;
 using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
@@ -21,6 +22,7 @@ internal static partial class SpringCloudFolder
         string directory,
         DocumentReadOptions reading,
         Scope scope,
+        bool force,
         CancellationToken stop
     )
     {
@@ -38,8 +40,7 @@ internal static partial class SpringCloudFolder
         var parts = new List<ImportPart>();
         foreach (var (planned, document, sources) in plan.Documents)
         {
-            var isOwn = planned.Application == Names.Application(scope.Application!);
-            var path = (isOwn ? planned with { Application = scope.Application! } : planned).ToClient();
+            var path = PathOf(planned);
 
             // Concord can fill in a key, but only Spring knows variables and defaults.
             var needsSpring = Placeholder()
@@ -56,7 +57,37 @@ internal static partial class SpringCloudFolder
             parts.Add(planned.IsImports ? await WithPresentImportsAsync(call, part, stop) : part);
         }
 
+        foreach (var path in source.Views.Where(static view => view.Own.Count == 0).Select(view => PathOf(view.Path)))
+        {
+            var copy = parts.Find(part => part.Target.Path.Equals(path))?.Document;
+            if (await ReplacedDocument.PresentAsync(call, path, stop) is not { } present)
+            {
+                continue;
+            }
+
+            if (copy is null)
+            {
+                parts[0] = parts[0].WithNotes([$"{path} has no file, and its settings override the imported ones."]);
+            }
+            else if (!force && copy.Content != present.Content)
+            {
+                throw new CommandException(
+                    ExitCode.Conflict,
+                    $"{path} has no file, but must repeat shared values that win in Spring. It has other content.",
+                    "Write its settings into a file for that profile, or replace it with --force."
+                );
+            }
+        }
+
         return (parts, [.. skipped, .. source.LeftOut.Select(static one => new SkippedFile(one.Source, one.Text))]);
+
+        // The user has chosen the name, so a reserved one stays.
+        ConfigurationPath PathOf(ConfigPath path) =>
+            new(
+                path.Application == Names.Application(scope.Application!) ? scope.Application! : path.Application,
+                path.Environment,
+                path.Name
+            );
     }
 
     private static async Task<ImportPart> WithPresentImportsAsync(

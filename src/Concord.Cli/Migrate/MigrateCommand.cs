@@ -181,7 +181,12 @@ internal sealed class MigrateCommand : CliCommand
     {
         var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
         var state = new TargetState();
-        var drafted = present.Drafts.Select(static one => (one.Path, one.Document));
+
+        // The publish command leaves out the drafts of others.
+        var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
+        var drafted = present
+            .Drafts.IntersectBy(own, static one => one.Path)
+            .Select(static one => (one.Path, one.Document));
         var published = present.Applications.SelectMany(
             static one => one.Documents,
             static (_, one) => (Path: one.Key, Document: (ConfigurationDocument?)one.Value)

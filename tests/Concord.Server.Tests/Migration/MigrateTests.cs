@@ -40,6 +40,7 @@ public sealed class MigrateTests : SecretServers
     {
         await using var server = await StartAsync();
         await RunAsync(server, "config put orders/prod limit=7");
+        await RunAsync(server, "config import ~/in orders/default --spring-cloud", (int)ExitCode.Conflict);
         await RunAsync(server, Migrate, (int)ExitCode.Conflict);
         Files.Write("in/zoo.yml", "a: [");
         await RunAsync(server, Migrate + " --force", (int)ExitCode.Usage);
@@ -74,6 +75,18 @@ public sealed class MigrateTests : SecretServers
         await RunAsync(server, "config publish --all -m gone");
 
         await RunAsync(server, "config get orders/dev", (int)ExitCode.NotFound);
+    }
+
+    [Fact]
+    public async Task The_drafts_of_others_do_not_count_as_published()
+    {
+        await using var server = await StartAsync();
+        await RunAsync(server, "config put billing/default/imports -f - --format yaml --author ann", input: "- shared");
+
+        await RunAsync(server, Migrate + " --exclude application.yml");
+        await RunAsync(server, "config publish --all -m moved");
+
+        Assert.Equal("limit=2 token=hunter", await SettingsAsync(server, "billing"));
     }
 
     [Fact]

@@ -60,8 +60,9 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
         };
         var files = new FileSystemEnumerable<string>(folder, static (ref entry) => entry.ToFullPath(), options)
         {
-            // A link to a folder can form a loop. It counts as a file, so the report lists it as left out.
-            ShouldIncludePredicate = static (ref entry) => !entry.IsDirectory || IsLink(entry.Attributes),
+            // Hidden folders and links, which can form a loop, count as files. So the report lists them as left out.
+            ShouldIncludePredicate = static (ref entry) =>
+                !entry.IsDirectory || IsLink(entry.Attributes) || entry.FileName is ['.', ..] and not ".git",
             ShouldRecursePredicate = static (ref entry) => !IsOfTools(entry.FileName) && !IsLink(entry.Attributes),
         }
             .Take(FilesMax + 1)

@@ -28,6 +28,12 @@ public sealed class Planner
         var lowestFirst = source
             .Views.OrderBy(view => !imported.Contains(new(view.Path.Application, view.Path.Name)))
             .ThenBy(static view => (view.Path.IsOverlay, view.Path.Environment != ConfigNames.DefaultEnvironment));
+        var migrated = source.Views.Select(static view => view.Path.Application).ToHashSet();
+        foreach (var importer in state.ImportersOf(migrated).Except(migrated))
+        {
+            planner._notes.Add(new(importer, "It is not in the export, but imports settings that the export changes."));
+        }
+
         planner.AddImports(source.Views);
         var expected = new List<(SourceView View, List<Setting> Settings)>();
         foreach (var view in lowestFirst)

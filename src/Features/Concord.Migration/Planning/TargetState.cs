@@ -22,6 +22,11 @@ public sealed class TargetState
     public Dictionary<string, Setting> Effective(ConfigPath path, ConfigNode? own = null) =>
         Merge([.. Imported(path), path], layer => (layer == path ? own : null) ?? TreeOf(layer));
 
+    internal IEnumerable<string> ImportersOf(IReadOnlySet<string> applications) =>
+        _documents
+            .Keys.Where(path => path.IsImports && ImportsOf(path).Any(one => applications.Contains(one.Application)))
+            .Select(static path => path.Application);
+
     internal bool Has(ConfigPath path) => _documents.ContainsKey(path);
 
     internal IReadOnlyList<Import> ImportsOf(ConfigPath path) =>

@@ -1,14 +1,18 @@
+using System.Text.RegularExpressions;
 using Concord.Documents.Formats;
 using Concord.Migration.Model;
 
 namespace Concord.Migration.Planning;
 
 /// <summary>Compares a service's old values with those that Concord reads from the final documents.</summary>
-internal static class ValueCheck
+internal static partial class ValueCheck
 {
     public static bool IsSensitive(Setting setting) =>
         setting is { HasText: true, Caveat: null }
-        && (setting.IsSecret || Credentials.LooksLikeOne(setting.Key, setting.Text));
+        && (
+            setting.IsSecret
+            || Credentials.LooksLikeOne(setting.Key, PlaceholderWithDefault().Replace(setting.Text, "$1"))
+        );
 
     public static bool IsIn(Setting setting, Dictionary<string, Setting> actual) =>
         actual.GetValueOrDefault(setting.Key)?.Text == setting.Text;
@@ -52,4 +56,7 @@ internal static class ValueCheck
 
         string? Shown(Setting? one) => one is not null && (hasSecrets || IsSensitive(one)) ? "(secret)" : one?.Text;
     }
+
+    [GeneratedRegex(@"\$\{[\w.-]+:([^{}]+)\}")]
+    private static partial Regex PlaceholderWithDefault();
 }

@@ -57,20 +57,21 @@ internal sealed class ProfileNames
             return layer;
         }
 
-        if (Divide(layer.Application) is ({ } application, var profile))
+        var (application, profile) = Divide(layer.Application);
+        var isCertain = application is not null && _stems.Contains(application);
+        if (
+            !isCertain
+            && Cuts(application ?? layer.Application).LastOrDefault(cut => IsKnown(cut.Start)).Start is { } other
+        )
         {
-            return layer with { Application = application, Profile = profile };
-        }
-
-        if (Cuts(layer.Application).LastOrDefault(cut => IsKnown(cut.Start)) is ({ } other, var suffix))
-        {
+            var suffix = layer.Application[(other.Length + 1)..];
             _set.Note(
                 layer.Application,
-                $"It becomes an application. If it is a profile of {other}: --profile {suffix}"
+                $"It is another application. If it is a profile of {other}: --profile {suffix}"
             );
         }
 
-        return layer;
+        return application is null ? layer : layer with { Application = application, Profile = profile };
     }
 
     private static bool DeclaresItsName(Layer layer) =>
@@ -85,5 +86,5 @@ internal sealed class ProfileNames
 
     /// <summary>Two nulls if the name has no profile.</summary>
     private (string? Application, string? Profile) Divide(string stem) =>
-        Cuts(stem).FirstOrDefault(cut => IsProfile(cut.End));
+        Cuts(stem).FirstOrDefault(cut => IsProfile(cut.End) || cut.End.Split('-').All(IsProfile));
 }

@@ -29,9 +29,12 @@ public static partial class SpringReader
             {
                 layers.AddRange(file.Select(names.Split));
             }
-            else if (!names.IsApplication(owner) && file.All(static one => one.IsUnconditional))
+            else if (
+                !(names.IsApplication(owner) && files.Any(one => one.Stem == owner))
+                && file.All(static one => one.IsUnconditional)
+            )
             {
-                var profile = owner[(application.Length + 1)..];
+                var profile = file.Key.Stem[(application.Length + 1)..];
                 set.Note(
                     file.Key.Path,
                     $"It becomes the profile '{profile}'. If it is a service, use 'concord migrate'."
@@ -69,7 +72,7 @@ public static partial class SpringReader
             var own = folder.SelectMany(static file => file).Select(names.Split).ToList();
             var isOfOwner =
                 owner is not null
-                && (!isTop || folders.Count == 1 && path[^1] == "resources")
+                && (!isTop || (folders.Count == 1 && path[^1] == "resources"))
                 && own.TrueForAll(one => one.Application == ConfigNames.DefaultName || one.Application == owner);
             layers.AddRange(
                 own.OrderBy(static one => one.Application != ConfigNames.DefaultName)
