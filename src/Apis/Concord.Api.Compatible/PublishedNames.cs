@@ -23,8 +23,7 @@ internal static class PublishedNames
         ConfigNames.IsName(application) && published.Published(application).Any();
 
     public static bool HasView(this ConfigSnapshot published, ViewKey key) =>
-        published.Select(new(key)).Layers is var layers
-        && (layers.IsComplete || (key.Names is [ConfigNames.DefaultName] && layers.FoundImports.Count > 0));
+        published.Select(new(key)).Layers.IsComplete;
 
     /// <summary>Whether the application, or something that it imports, has documents for this environment.</summary>
     public static bool HasEnvironment(this ConfigSnapshot published, string application, string environment)

@@ -1,0 +1,68 @@
+using Concord.Tests.Cli;
+
+namespace Concord.Tests.Compatible;
+
+/// <summary>After a migration, a client finds its settings under the names that it has always asked for.</summary>
+public sealed class MigratedServiceTests
+{
+    [Fact]
+    public async Task Spring_gets_shared_profiles_and_its_placeholders()
+    {
+        await using var host = await MigrateAsync(
+            "spring",
+            ("application-docker.yml", "db.host: docker"),
+            ("gateway.yml", "server.port: ${PORT:80}\nroutes: [a]")
+        );
+
+        (await host.SendAsync("spring", "GET /gateway/docker")).Is(
+            200,
+            """{"db.host":"docker","routes[0]":"a","server.port":"${PORT:80}"}"""
+        );
+        (await host.SendAsync("spring", "GET /new/docker")).Is(200, """{"db.host":"docker"}""");
+    }
+
+    [Fact]
+    public async Task Nacos_gets_profiles_and_verbatim_rules()
+    {
+        await using var host = await MigrateAsync(
+            "nacos",
+            ("DEFAULT_GROUP/Order-Service.yaml", "a: 1"),
+            ("DEFAULT_GROUP/Order-Service-prod.yaml", "b: 2"),
+            ("DEFAULT_GROUP/flow-rules", "[1, 2]")
+        );
+        using var client = await JavaClient.ConnectAsync(host);
+
+        await client.CallAsync("ConfigQueryRequest", new { dataId = "Order-Service-prod.yaml" }, 0, @"a: 1\nb: 2");
+        await client.CallAsync("ConfigQueryRequest", new { dataId = "flow-rules" }, 0, "\"[1, 2]\"");
+    }
+
+    [Fact]
+    public async Task Apollo_gets_its_cluster()
+    {
+        await using var host = await MigrateAsync(
+            "apollo",
+            ("ann/Orders/PRO/Orders+default+application.properties", "db.pool=1"),
+            ("ann/Orders/PRO/Orders+East+application.properties", "db.pool=2")
+        );
+
+        (await host.SendAsync("apollo", "GET /env/prod/configs/Orders/East/application")).Is(
+            200,
+            """{"db.pool":"2"}"""
+        );
+    }
+
+    private static async Task<AdapterHost> MigrateAsync(string system, params (string Name, string Text)[] files)
+    {
+        using var export = new TemporaryDirectory();
+        foreach (var (name, text) in files)
+        {
+            Directory.CreateDirectory(Path.Combine(export.Path, Path.GetDirectoryName(name)!));
+            export.Write(name, text);
+        }
+
+        var host = await AdapterHost.StartAsync();
+        await host.CliAsync("migrate", "--from", system, export.Path);
+        await host.CliAsync("config", "publish", "--all", "-m", "test");
+        return host;
+    }
+}
