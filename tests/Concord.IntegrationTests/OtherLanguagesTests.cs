@@ -5,7 +5,7 @@ namespace Concord.IntegrationTests;
 
 /// <summary>The Python and Node clients, installed from their packages outside the checkout.</summary>
 [SystemTest]
-[LinuxOnly]
+[LinuxOnly("its shell scripts")]
 public sealed class OtherLanguagesTests
 {
     private static readonly string Python = Environment.GetEnvironmentVariable("PYTHON") ?? "python3";
