@@ -56,7 +56,12 @@ class Cluster(contextlib.ExitStack):
     def run(self, command, stdin="", exit_code=0):
         """Returns the output of a `concord` command, with its errors if it is expected to fail."""
         done = subprocess.run(
-            [CLI, *command.split()], input=stdin, env=self._environment, capture_output=True, text=True, timeout=150
+            [CLI, *command.split(), "--timeout=1m"],
+            input=stdin,
+            env=self._environment,
+            capture_output=True,
+            text=True,
+            timeout=150,
         )
         assert done.returncode == exit_code, f"concord {command}: {done.stdout}{done.stderr}"
         return done.stdout + (done.stderr if exit_code else "")
