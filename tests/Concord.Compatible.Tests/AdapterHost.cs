@@ -153,12 +153,14 @@ internal sealed record Reply(int Status, string Text, HttpResponseHeaders Header
 {
     public JsonElement Json => JsonElement.Parse(Text);
 
+    public override string ToString() => $"{Status} {Text}";
+
     public string? Header(string name) => Headers.TryGetValues(name, out var values) ? values.First() : null;
 
     /// <summary>Asserts the status, and a part of the body.</summary>
     public Reply Is(int status, string part = "")
     {
-        Assert.True(Status == status && Text.Contains(part, StringComparison.Ordinal), $"{Status} {Text}");
+        Assert.True(Status == status && Text.Contains(part, StringComparison.Ordinal), ToString());
         return this;
     }
 }

@@ -8,15 +8,17 @@ internal static class JavaKeys
 {
     /// <summary>In byte order. If two keys get the same name, that of the higher layer wins.</summary>
     /// <param name="needsBrackets">Selects the nested names that are written like an index.</param>
+    /// <param name="tree">A part of the view's tree. Null is all of it.</param>
     public static IEnumerable<(string Name, ResolvedSetting Setting)> Of(
         ResolvedView view,
         char separator = '.',
-        Func<ConfigNode, bool>? needsBrackets = null
+        Func<ConfigNode, bool>? needsBrackets = null,
+        ConfigNode? tree = null
     )
     {
         var settings = view.Settings.ToDictionary(static one => one.Key, KeyText.Identity);
         var named = new SortedDictionary<string, ResolvedSetting>(KeyText.ByteOrder);
-        foreach (var root in view.Tree.Children)
+        foreach (var root in (tree ?? view.Tree).Children)
         {
             Add(root, root.Name, root.Name);
         }

@@ -13,7 +13,7 @@ public sealed class ConsulKeyTests(SecuredCluster cluster) : SecuredClusterTests
         await Host.CliAsync("role", "grant-config", "r", "read", "folders/prod");
 
         Assert.Equal("db/hosts[0]=a db/hosts[1]=b limit=1", Settings(await FolderAsync("folders")));
-        Assert.Equal("db/hosts[0]=a db/hosts[1]=b limit=2", Settings(await FolderAsync("folders,prod")));
+        Assert.Equal("limit=2", Settings(await FolderAsync("folders,prod")));
         foreach (var folder in (string[])["application", "application,prod", "folders,mysql"])
         {
             Assert.Equal("1", (await FolderAsync(folder)).Is(404).Header("X-Consul-Index"));
@@ -21,6 +21,35 @@ public sealed class ConsulKeyTests(SecuredCluster cluster) : SecuredClusterTests
 
         Task<Reply> FolderAsync(string name) =>
             SendAsync($"GET /v1/kv/config/{name}/?recurse&token=alice:alice", user: null);
+    }
+
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("properties")]
+    public async Task The_list_of_a_profile_has_only_what_it_adds(string format)
+    {
+        await using var host = await AdapterHost.StartAsync(configure: options =>
+            options with
+            {
+                Compatible = options.Compatible with { ConsulConfigFormat = format, Environment = "prod" },
+            }
+        );
+        await host.PublishAsync("orders/default", """{"host": "local", "pool": 1, "url": "at-${host}"}""");
+        await host.PublishAsync("orders/prod", """{"host": "db"}""");
+        await host.PublishAsync("orders/mysql", """{"flags": ["a", "b"], "pool": 1}""");
+
+        Assert.Equal("host=local pool=1 url=at-local", await ListAsync("orders"));
+        Assert.Equal("host=db url=at-db", await ListAsync("orders,prod"));
+        Assert.Equal("host=db url=at-db", await ListAsync("orders,default"));
+        Assert.Equal("flags[0]=a flags[1]=b pool=1", await ListAsync("orders,mysql"));
+        var key = format == "keys" ? "host" : "data";
+        (await host.SendAsync("consul", $"GET /v1/kv/config/orders,mysql/{key}?raw")).Is(200, "local");
+
+        async Task<string> ListAsync(string folder) =>
+            Settings(await host.SendAsync("consul", $"GET /v1/kv/config/{folder}/?recurse"))
+                .Replace("data=", "")
+                .Replace('\n', ' ')
+                .Trim();
     }
 
     [Fact]

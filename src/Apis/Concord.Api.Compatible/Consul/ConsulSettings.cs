@@ -13,6 +13,7 @@ namespace Concord.Api.Compatible.Consul;
 /// <summary>
 /// Serves published settings in the layout of Spring Cloud Consul: <c>config/APP,ENV/a/b[0]</c>. The index is the
 /// revision of the release that last changed the view, because Spring refreshes the application for each new index.
+/// A single key has its effective value. Lists are layers: the defaults, and a <see cref="ProfileLayer"/> for each ENV.
 /// </summary>
 internal sealed class ConsulSettings(
     ConfigReader configs,
@@ -43,21 +44,36 @@ internal sealed class ConsulSettings(
     public async Task ReadAsync(KeyRead read)
     {
         var folder = read.Key[Root.Length..].Split('/', 2)[0];
-        var view = await WaitAsync(read.Query, folder);
+        var view = await WaitAsync(read.Query, folder, read.IsPrefix);
         await read.RespondAsync(
             view?.Revision ?? ConsulQuery.FirstIndex,
             view is null ? null : SharedAnswers.Get(view, read.Question, () => Encode(view, folder, read))
         );
     }
 
+    private static InstanceIdentity Subscriber(HttpContext http) => InstanceIdentity.At(http.CallerAddress(), "consul");
+
+    private (string Name, string Value)[] SettingsOf(ResolvedView view, ConfigNode? part = null) =>
+        _document is not { } format
+            ? [.. JavaKeys.Of(view, '/', tree: part).Select(static one => (one.Name, one.Setting.Value))]
+        : part is null ? [("data", ViewRenderer.Render(view, format))]
+        : [("data", ViewRenderer.Render(part, view.Settings, format))];
+
+    /// <summary>The defaults are only compared, so the caller needs no right for their secrets.</summary>
+    private ConfigNode LayerOf(ResolvedView view, HttpContext http)
+    {
+        var published = configs.At(store.View, http.Context().Deadline);
+        var key = new ViewKey(view.Key.Application, ConfigNames.DefaultEnvironment, view.Key.Names, view.Key.Labels);
+        return ProfileLayer.Of(view, published.Get(published.Select(new(key, Subscriber(http)))));
+    }
+
     private byte[]? Encode(ResolvedView view, string folder, KeyRead read)
     {
         // Clients that read single keys ask too many questions to share answers, but they share the names.
-        var settings = SharedAnswers.Get<(string Name, string Value)[]>(view.Settings, Root, () =>
-            _document is { } format
-                ? [("data", ViewRenderer.Render(view, format))]
-                : [.. JavaKeys.Of(view, '/').Select(static one => (one.Name, one.Setting.Value))]
-        );
+        var settings =
+            read.IsPrefix && folder.Contains(',', StringComparison.Ordinal)
+                ? SettingsOf(view, LayerOf(view, read.Query.Http))
+                : SharedAnswers.Get(view.Settings, Root, () => SettingsOf(view));
         return read.Encode([
             .. from setting in settings
             let key = $"{Root}{folder}/{setting.Name}"
@@ -67,12 +83,16 @@ internal sealed class ConsulSettings(
     }
 
     /// <summary>The view as soon as its index differs from the client's. Null if the folder does not exist.</summary>
-    private async Task<ResolvedView?> WaitAsync(ConsulQuery asked, string folder)
+    private async Task<ResolvedView?> WaitAsync(ConsulQuery asked, string folder, bool isList)
     {
         var request = asked.Http.Context();
         var names = folder.Split(',', 2);
         var hasProfile = names is [_, not ConfigNames.DefaultEnvironment];
         var application = PublishedNames.Application(names[0]);
+        var environment =
+            hasProfile ? PublishedNames.Fold(names[1])
+            : isList && names.Length == 1 ? ConfigNames.DefaultEnvironment
+            : options.Environment;
         var query = QueryOf(application);
         var reader = configs.For(request);
         var wait = asked.Wait == SpringWait ? ShortenedWait : asked.Wait;
@@ -111,10 +131,7 @@ internal sealed class ConsulSettings(
             lifetime.ApplicationStopping.IsCancellationRequested ? default : wait - store.Time.GetElapsedTime(began);
 
         ConfigQuery QueryOf(string name) =>
-            new(
-                ViewKey.From(name, hasProfile ? PublishedNames.Fold(names[1]) : options.Environment, [], [], "key"),
-                InstanceIdentity.At(asked.Http.CallerAddress(), "consul")
-            )
+            new(ViewKey.From(name, environment, [], [], "key"), Subscriber(asked.Http))
             {
                 IsTyped = _document is ConfigFormat.Json or ConfigFormat.Yaml,
             };
@@ -138,7 +155,7 @@ internal sealed class ConsulSettings(
         }
     }
 
-    /// <summary>Any other profile must have no keys, or its defaults would override those of an earlier one.</summary>
+    /// <summary>Any other profile has no keys, and must not be listed as a subscription.</summary>
     private bool IsEnvironment(ResolvedView view, RequestContext request) =>
         view.Layers.Layers.Any(static one => one.Head.Path.Environment != ConfigNames.DefaultEnvironment)
         || configs.At(store.View, request.Deadline).HasEnvironment(view.Key.Application, view.Key.Environment);

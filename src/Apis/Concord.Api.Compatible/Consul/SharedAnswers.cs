@@ -11,25 +11,24 @@ internal static class SharedAnswers
     /// <summary>Clients choose the questions, so only the latest ones for each view are kept.</summary>
     private const int QuestionsMax = 4;
 
-    private static readonly ConditionalWeakTable<object, OrderedDictionary<object, object>> Views = [];
+    private static readonly ConditionalWeakTable<object, OrderedDictionary<object, object?>> Views = [];
 
     /// <param name="question">Everything besides the view that the answer depends on.</param>
     public static T Get<T>(object view, object question, Func<T> make)
     {
         var answers = Views.GetValue(view, static _ => []);
-        object? answer;
         lock (answers)
         {
-            if (!answers.TryGetValue(question, out answer))
+            if (!answers.TryGetValue(question, out var answer))
             {
-                answers.Add(question, answer = new Lazy<T>(make));
+                answers.Add(question, answer = make());
                 if (answers.Count > QuestionsMax)
                 {
                     answers.RemoveAt(0);
                 }
             }
-        }
 
-        return ((Lazy<T>)answer).Value;
+            return (T)answer!;
+        }
     }
 }
