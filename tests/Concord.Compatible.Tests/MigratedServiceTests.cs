@@ -32,7 +32,8 @@ public sealed class MigratedServiceTests
         );
         using var client = await JavaClient.ConnectAsync(host);
 
-        await client.CallAsync("ConfigQueryRequest", new { dataId = "Order-Service-prod.yaml" }, 0, @"a: 1\nb: 2");
+        await client.CallAsync("ConfigQueryRequest", new { dataId = "Order-Service-prod.yaml" }, 0, "\"b: 2");
+        await client.CallAsync("ConfigQueryRequest", new { dataId = "Order-Service.yaml" }, 0, "a: 1");
         await client.CallAsync("ConfigQueryRequest", new { dataId = "flow-rules" }, 0, "\"[1, 2]\"");
     }
 

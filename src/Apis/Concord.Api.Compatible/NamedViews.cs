@@ -2,6 +2,8 @@ using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using Concord.Store;
 
 namespace Concord.Api.Compatible;
@@ -83,13 +85,34 @@ internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader,
         (await ReadAsync(request, name, static (_, _) => true)).Position;
 
     /// <summary>Returns when the view may have changed. Meanwhile its instance is listed and can be a canary.</summary>
-    public Task WaitAsync(RequestContext request, ViewPosition position, CancellationToken cancellation) =>
-        position.Query is { } query
-            ? reader.For(request).WaitForChangeAsync(query, position.Point, cancellation)
-            : WaitForReleaseAsync(request, position, cancellation);
+    /// <remarks>A release that leaves the view as it is can still change a profile's layer, or an overlay.</remarks>
+    public async Task WaitAsync(RequestContext request, ViewPosition position, CancellationToken cancellation)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var released = WaitForReleaseAsync(request, position, ending.Token);
+        var changed = position.Query is { } query
+            ? reader.For(request).WaitForChangeAsync(query, position.Point, ending.Token)
+            : released;
+        var first = await Task.WhenAny(released, changed);
+        await ending.CancelAsync();
+        await Task.WhenAll(released, changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
+    }
+
+    /// <summary>The <see cref="ProfileLayer"/> of a view. The defaults are only compared with it.</summary>
+    public ConfigNode LayerOf(RequestContext request, ResolvedView view, InstanceIdentity instance)
+    {
+        var (published, key) = (reader.At(store.View(), request.Deadline), view.Key);
+        var defaults = new ViewKey(key.Application, ConfigNames.DefaultEnvironment, key.Names, key.Labels, key.Release);
+        return ProfileLayer.Of(view, published.Get(published.Select(new(defaults, instance))));
+    }
 
     /// <summary>Returns after any release of an application that the name depends on.</summary>
-    public async Task WaitForReleaseAsync(RequestContext request, ViewPosition position, CancellationToken cancellation)
+    private async Task WaitForReleaseAsync(
+        RequestContext request,
+        ViewPosition position,
+        CancellationToken cancellation
+    )
     {
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)

@@ -109,6 +109,23 @@ public sealed class NacosTests
     }
 
     [Fact]
+    public async Task A_profile_has_only_what_it_adds_and_its_listener_hears_when_that_changes()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await host.PublishAsync("orders/default", """{"a":1}""");
+        await host.PublishAsync("orders/mysql", """{"b":2}""");
+        using var client = await JavaClient.ConnectAsync(host);
+        var profile = new { dataId = "orders-mysql.yaml" };
+
+        await client.CallAsync(Query, profile, 0, "\"b: 2");
+        await client.CallAsync(Query, new { profile.dataId, tenant = "mysql" }, 0, @"a: 1\nb: 2");
+        await client.CallAsync("ConfigBatchListenRequest", new { configListenContexts = new[] { profile } });
+        await host.PublishAsync("orders/mysql", """{"a":1,"b":2}""");
+
+        await client.UntilPushedAsync(profile.dataId);
+    }
+
+    [Fact]
     public async Task A_listener_needs_its_right_and_hears_of_a_new_configuration()
     {
         await using var host = await AdapterHost.StartAsync(secure: true);

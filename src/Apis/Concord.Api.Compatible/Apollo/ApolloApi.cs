@@ -186,6 +186,8 @@ internal sealed class ApolloApi(
             foreach (var (index, (name, heldId)) in known.Index())
             {
                 positions[index] = await views.FindAsync(request, NamespaceOf(http, name));
+
+                // Clients send fewer labels with a poll than with a read.
                 var id = positions[index].RevisionForAnyLabels;
 
                 // A client that is ahead of the leader has its id from Apollo itself, or from before a restore.
@@ -213,13 +215,7 @@ internal sealed class ApolloApi(
             leader.Lost,
             lifetime.ApplicationStopping
         );
-
-        // Clients send fewer labels with a poll than with a read, so an overlay that does not match counts too.
-        Task[] waits =
-        [
-            .. positions.Select(one => views.WaitAsync(request, one, ending.Token)),
-            .. positions.Select(one => views.WaitForReleaseAsync(request, one, ending.Token)),
-        ];
+        var waits = Array.ConvertAll(positions, one => views.WaitAsync(request, one, ending.Token));
         var first = await Task.WhenAny([.. waits, Task.Delay(PollTime, time, ending.Token)]);
         await ending.CancelAsync();
         await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -26,7 +26,7 @@ internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, Compat
         var (_, content) = await views.ReadAsync(call.Context, name, (query, view) =>
         {
             reader.For(call.Context).NoteRead(query, view);
-            return Render(name, view);
+            return Render(call, name, view);
         });
         if (content is null)
         {
@@ -56,7 +56,9 @@ internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, Compat
             try
             {
                 var name = NameOf(call, key);
-                var (position, md5) = await views.ReadAsync(call.Context, name, (_, view) => Md5(Render(name, view)));
+                var (position, md5) = await views.ReadAsync(call.Context, name, (_, view) =>
+                    Md5(Render(call, name, view))
+                );
                 var differs = (md5 ?? "") != (held.Md5 ?? "");
                 connection.Subscribe(key, call.Context, (context, end) =>
                     FollowAsync(connection, key, position, differs && !isNewest, context, end)
@@ -81,10 +83,15 @@ internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, Compat
         Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(content)));
 
     /// <summary>Clients read a data id without an extension as properties.</summary>
-    private static string Render(NacosDataId name, ResolvedView view) =>
-        (name.Document.Extension.Length > 0 ? name.Document : name.Document with { Extension = "properties" }).Render(
-            view
+    private string Render(NacosCall call, NacosDataId name, ResolvedView view)
+    {
+        var document =
+            name.Document.Extension.Length > 0 ? name.Document : name.Document with { Extension = "properties" };
+        return document.Render(
+            view,
+            name.IsProfileOf(view.Key) ? views.LayerOf(call.Context, view, name.Instance) : null
         );
+    }
 
     /// <summary>The names exactly as the client has sent them, because they are the keys of its cache.</summary>
     private static JsonObject Echo(NacosListenContext key) =>

@@ -50,6 +50,13 @@ internal sealed record NacosDataId(
             ? new(key, Instance) { IsTyped = Document.IsTyped }
             : null;
 
+    /// <summary>True if the profile has chosen the located view. Spring lays such a document over others.</summary>
+    public bool IsProfileOf(ViewKey located) =>
+        Group is null
+        && PublishedNames.Application(_stem) != located.Application
+        && _stem != "application"
+        && !(NamesNamespace && located.Environment.Equals(Environment, StringComparison.OrdinalIgnoreCase));
+
     /// <summary>Reads <c>APP</c> or <c>APP-ENV</c>. The longest name of an application wins.</summary>
     private ViewKey? FindApplication(ConfigSnapshot published)
     {

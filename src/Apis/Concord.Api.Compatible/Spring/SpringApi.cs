@@ -53,14 +53,10 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
             _ => setting.Value,
         };
 
-    /// <param name="withDefaults">Only for the lowest profile. In a higher one, they would hide those below.</param>
-    private static JsonObject SourceOf(ResolvedView view, bool withDefaults) =>
+    private static JsonObject SourceOf(ResolvedView view, ConfigNode? part) =>
         new(
             JavaKeys
-                .Of(view, needsBrackets: NeedsBrackets)
-                .Where(one =>
-                    withDefaults || view.Layers.Layers[one.Setting.Raw.Layer].Head.Path.Environment != "default"
-                )
+                .Of(view, needsBrackets: NeedsBrackets, tree: part)
                 .Select(static one => KeyValuePair.Create<string, JsonNode?>(one.Name, ValueOf(one.Setting)))
         );
 
@@ -101,7 +97,10 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
                 var source = new JsonObject
                 {
                     ["name"] = $"{application}-{profiles} ({found.Key.Environment})",
-                    ["source"] = SourceOf(found, withDefaults: rank == 0),
+                    ["source"] = SourceOf(
+                        found,
+                        rank == 0 ? null : views.LayerOf(http.Context(), found, name.Instance)
+                    ),
                 };
                 sources.Insert(found.Key.Application == name.Application ? 0 : below, source);
                 release = Math.Max(release, found.Release);
