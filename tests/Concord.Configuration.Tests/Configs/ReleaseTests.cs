@@ -872,11 +872,11 @@ public sealed class ReleaseTests
     }
 
     /// <summary>
-    /// Aliases make forty thousand groups and values of a short text. A view may stack many of them.
+    /// Aliases make forty thousand groups and values of a short text. Not all such trees stay in memory.
     /// </summary>
     [ResourceTest]
     [Fact]
-    public async Task Short_drafts_that_are_large_together_are_refused()
+    public async Task Short_drafts_that_are_large_together_become_one_release()
     {
         await using var centre = new ConfigCentre();
         var some = string.Join(',', Enumerable.Repeat("{\"x:y:z\": 1}", 100));
@@ -886,8 +886,7 @@ public sealed class ReleaseTests
             await centre.PutAsync($"orders/prod/part{i}", ConfigFormat.Yaml, text);
         }
 
-        await ConfigErrors.Of(() => centre.PublishAsync("orders/prod"), ConfigErrorCode.TooLarge, "targets");
-        Assert.Equal(1, (await centre.PublishAsync("orders/prod/part1")).Plan.Number);
+        Assert.Equal(8, (await centre.PublishAsync("orders/prod")).Plan.Paths.Count);
     }
 
     [ResourceTest]
