@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Api.Compatible.Apollo;
 using Concord.Api.Compatible.Consul;
 using Concord.Api.Compatible.Dns;
@@ -43,6 +44,7 @@ public static class CompatibleSlice
         if (services.AddAdapter<NacosApi>("nacos", options, NacosApi.Policy))
         {
             services.AddSingleton<NacosCalls>().AddSingleton<NacosStreams>();
+            services.AddSingleton(static all => new AnonymousStreams(all.GetRequiredService<AdmissionControl>().Budget(MemoryPool.AnonymousStreams)));
             services.AddSingleton<NacosConfigs>().AddSingleton<NacosNaming>();
             services.AddHostedService(static all => all.GetRequiredService<NamedViews>());
         }

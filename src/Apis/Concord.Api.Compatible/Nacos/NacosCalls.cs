@@ -59,7 +59,7 @@ internal sealed class NacosCalls(
             else if (handle is not null)
             {
                 using var caller = await IdentifyAsync(http, request.Head!);
-                connection.Anonymous.TryResize(0);
+                connection.Anonymous?.Dispose();
                 var body = JsonSerializer.Deserialize(request.Json(), NacosJson.Default.NacosRequest);
                 await handle(new(connection, caller, body ?? throw new JsonException(), answer));
             }

@@ -44,8 +44,8 @@ internal sealed class NacosConnection(
 
     public required NacosInstances Instances { get; init; }
 
-    /// <summary>Charged until the first call of an identified user.</summary>
-    public required MemoryAccount Anonymous { get; init; }
+    /// <summary>Pending until the first call of an identified user. Null without access control.</summary>
+    public required AnonymousStreams.Entry? Anonymous { get; init; }
 
     /// <summary>Fails when a subscription cannot continue.</summary>
     public Task Failure => _failure.Task;

@@ -21,6 +21,7 @@ internal sealed class NacosStreams(
     AdapterRegistry registry,
     StreamServices services,
     AdmissionControl admission,
+    AnonymousStreams anonymousStreams,
     LeaderMonitor leader,
     IHostApplicationLifetime lifetime
 ) : BiRequestStream.BiRequestStreamBase
@@ -43,15 +44,10 @@ internal sealed class NacosStreams(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, leader.Lost);
         await using var instances = new NacosInstances(registry, services);
         using var requests = new RequestStream<Payload>(http, requestStream, ending.Token);
-        using var anonymous = admission.Budget(MemoryPool.AnonymousStreams).Open(http.Context().Address);
+        using var anonymous = services.Store.View().Auth.IsEnabled ? anonymousStreams.Add(() => _ = ending.CancelAsync()) : null;
         var isClosedByClient = false;
         try
         {
-            if (services.Store.View().Auth.IsEnabled && !anonymous.TryGrow(MemoryBudget.BytesPerCall))
-            {
-                throw new AdapterException(ApiError.OutOfMemory);
-            }
-
             // The Rust client makes no call before it has the headers of its stream.
             await context.WriteResponseHeadersAsync([]);
             ending.CancelAfter(2 * Tick);
@@ -152,7 +148,7 @@ internal sealed class NacosStreams(
         while (
             await timer.WaitForNextTickAsync(end)
             && connection.Silence < 4 * Tick
-            && (connection.Anonymous.Bytes == 0 || services.Now < signInBy)
+            && (connection.Anonymous is not { IsPending: true } || services.Now < signInBy)
         )
         {
             if (connection.Silence >= 2 * Tick)
