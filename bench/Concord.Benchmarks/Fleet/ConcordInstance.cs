@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Concord.Benchmarks.Http2;
 using Concord.Protocol.V1;
-using Google.Protobuf;
 
 namespace Concord.Benchmarks.Fleet;
 

@@ -44,7 +44,9 @@ public static class CompatibleSlice
         if (services.AddAdapter<NacosApi>("nacos", options, NacosApi.Policy))
         {
             services.AddSingleton<NacosCalls>().AddSingleton<NacosStreams>();
-            services.AddSingleton(static all => new AnonymousStreams(all.GetRequiredService<AdmissionControl>().Budget(MemoryPool.AnonymousStreams)));
+            services.AddSingleton(static all => new AnonymousStreams(
+                all.GetRequiredService<AdmissionControl>().Budget(MemoryPool.AnonymousStreams)
+            ));
             services.AddSingleton<NacosConfigs>().AddSingleton<NacosNaming>();
             services.AddHostedService(static all => all.GetRequiredService<NamedViews>());
         }

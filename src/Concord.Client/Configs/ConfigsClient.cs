@@ -21,9 +21,11 @@ public sealed class ConfigsClient
 
     internal ConfigsClient(CallInvoker invoker) => _configs = new V1.Configs.ConfigsClient(invoker);
 
+#pragma warning disable RS0027 // No call fits both overloads.
     public Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(
         CancellationToken cancellationToken = default
     ) => ListApplicationsAsync(withDeleted: false, cancellationToken);
+#pragma warning restore RS0027
 
     /// <summary>A deleted environment has neither configurations nor drafts.</summary>
     public async Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(

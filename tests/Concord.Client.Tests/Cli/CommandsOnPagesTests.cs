@@ -50,7 +50,7 @@ public sealed partial class CommandsOnPagesTests
             .. Word()
                 .Matches(line)
                 .Select(word => word.Value)
-                .TakeWhile(word => word[0] is not ('#' or '|' or '&' or ';' or '>'))
+                .TakeWhile(word => word[0] is not ('#' or '|' or '&' or ';' or '<' or '>'))
                 .Select(word => word.Replace("'", "", StringComparison.Ordinal))
                 .Select(word => word.Replace("\"", "", StringComparison.Ordinal)),
         ];

@@ -44,7 +44,9 @@ internal sealed class NacosStreams(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, leader.Lost);
         await using var instances = new NacosInstances(registry, services);
         using var requests = new RequestStream<Payload>(http, requestStream, ending.Token);
-        using var anonymous = services.Store.View().Auth.IsEnabled ? anonymousStreams.Add(() => _ = ending.CancelAsync()) : null;
+        using var anonymous = services.Store.View().Auth.IsEnabled
+            ? anonymousStreams.Add(() => _ = ending.CancelAsync())
+            : null;
         var isClosedByClient = false;
         try
         {

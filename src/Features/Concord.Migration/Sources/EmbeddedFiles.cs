@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.RegularExpressions;
 using Concord.Documents.Formats;
 using Concord.Migration.Input;
@@ -8,9 +9,11 @@ namespace Concord.Migration.Sources;
 /// <summary>Files that are stored as the value of a key, in Consul or in a ConfigMap.</summary>
 internal static partial class EmbeddedFiles
 {
+    private static readonly SearchValues<char> FileSyntax = SearchValues.Create(" \n={[<");
+
     /// <summary>False for a setting such as <c>app.env: production</c>.</summary>
     public static bool IsFile(string name, string content) =>
-        Contents.FormatOf(Path.GetExtension(name)) is not null && content.AsSpan().ContainsAny(" \n={[<");
+        Contents.FormatOf(Path.GetExtension(name)) is not null && content.AsSpan().ContainsAny(FileSyntax);
 
     /// <summary>The files that frameworks load become 'application'. The others keep their names.</summary>
     /// <param name="siblings">The names of all files beside it, with its own.</param>
