@@ -46,6 +46,7 @@ public sealed class SingleChangeTests
     [InlineData(ConfigFormat.Yaml, "l: x\n", "[a,b]", "l: \"[a,b]\"\n")]
     [InlineData(ConfigFormat.Json, """{"l": [1, 2]}""", "[3, 4]", """{"l": [3, 4]}""")]
     [InlineData(ConfigFormat.Toml, "l = [\n  1,\n  2, # two\n  3\n]\n", "[4]", "l = [\n  4,\n]\n")]
+    [InlineData(ConfigFormat.Properties, "l[0]=x\nl[1]=y\n", "[a]", "l[0]=a\n")]
     public void Brackets_replace_a_list(ConfigFormat format, string before, string value, string after) =>
         Assert.Equal(after, Set(new(format, before), value).Content);
 

@@ -25,8 +25,11 @@ public static class BracketList
             var key = KeyText.Normalise(typed.Trim());
             if (
                 document is not null
-                && CopiedValues.HasKinds(document)
                 && Parse(value) is { } elements
+                && (
+                    CopiedValues.HasKinds(document)
+                    || (document.Format == ConfigFormat.Properties && elements is not [])
+                )
                 && Find(tree ??= document.Parse(name), key) is { IsList: true } list
                 && list.Children.All(static element => element.Value is not null)
             )
