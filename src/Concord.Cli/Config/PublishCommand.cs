@@ -201,7 +201,12 @@ internal sealed class PublishCommand : CliCommand
         }
     }
 
-    private async Task SpreadAsync(Invocation call, ReleaseTarget[] targets, string before, CancellationToken stop)
+    private static async Task SpreadAsync(
+        Invocation call,
+        ReleaseTarget[] targets,
+        string before,
+        CancellationToken stop
+    )
     {
         foreach (var target in targets.DistinctBy(static one => (one.Application, one.Environment)))
         {

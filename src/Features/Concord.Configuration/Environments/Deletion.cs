@@ -1,6 +1,5 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
-using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 

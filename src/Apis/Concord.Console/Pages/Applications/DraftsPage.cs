@@ -1,7 +1,6 @@
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
 using Concord.WebConsole.Pages.Configurations;
-using Concord.WebConsole.Shared;
 using Grpc.Core;
 
 namespace Concord.WebConsole.Pages.Applications;
