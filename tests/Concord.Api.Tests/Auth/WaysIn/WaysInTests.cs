@@ -207,7 +207,7 @@ public sealed partial class WaysInTests : IAsyncLifetime
             "console/signin/answer",
             "console/signout",
             "console/theme",
-            "console/assets/{hash}/{name}",
+            "console/assets/{hash}/{**name}",
         ];
         var pages = _server
             .Server.Services.GetServices<EndpointDataSource>()
