@@ -57,7 +57,10 @@ internal sealed class RoleGrantConfigCommand : CliCommand
 
         if (!grant.CanMatch)
         {
-            call.ErrorScreen.Hint($"No configuration can match this right. {ConfigurationGrant.NameRule}");
+            call.ErrorScreen.Line(
+                new Ink("warning: ", Palette.Warning),
+                $"No configuration can match this right. {ConfigurationGrant.NameRule}"
+            );
         }
 
         var change = new AccessChanged

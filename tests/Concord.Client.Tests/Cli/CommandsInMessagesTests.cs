@@ -64,8 +64,8 @@ public sealed partial class CommandsInMessagesTests
 
     private static bool CanRun(string text)
     {
-        // The program fills in a right, a name, a number, or an application with its environment.
-        string[] values = ["read", "x", "7", "x/y"];
+        // The program fills in a right, a system, a name, a number, or an application with its environment.
+        string[] values = ["read", "spring", "x", "7", "x/y"];
         return values
             .SelectMany(first => values.Select(other => Hole().Replace(Hole().Replace(text, first, 1), other)))
             .Any(static command => Root.Parse(command.Split(' ')).Errors.Count == 0);
