@@ -22,6 +22,44 @@ public sealed class MigratedServiceTests
     }
 
     [Fact]
+    public async Task Java_gets_the_same_names_from_keys_and_documents()
+    {
+        const string Source = """
+            cors: {'[/**]': {age: 1}}
+            hosts: {'[a.example.com]': {ports: [2]}}
+            level: {com.shop: INFO, com.shop.db: DEBUG}
+            """;
+        const string Yaml = """
+            cors:
+              "[/**]":
+                age: 1
+            hosts:
+              "[a.example.com]":
+                ports:
+                  - 2
+            level:
+              com:
+                shop: "INFO"
+                shop.db: "DEBUG"
+            """;
+        await using var host = await MigrateAsync("spring", ("edge-prod.yml", Source));
+
+        (await host.SendAsync("spring", "GET /edge-prod.yml")).Is(200, Yaml);
+        (await host.SendAsync("spring", "GET /edge-prod.properties")).Is(
+            200,
+            "cors[/**].age=1\nhosts[a.example.com].ports[0]=2\nlevel.com.shop=INFO\nlevel.com.shop.db=DEBUG"
+        );
+        (await host.SendAsync("spring", "GET /edge/prod")).Is(200, "hosts[a.example.com].ports[0]");
+        (await host.SendAsync("consul", "GET /v1/kv/config/edge,prod/?keys")).Is(200, "hosts[a.example.com]/ports[0]");
+        (await host.SendAsync("apollo", "GET /env/prod/configs/edge/default/application")).Is(200, "cors[/**].age");
+        (await host.SendAsync("apollo", "GET /dotnet/env/prod/configs/edge/default/application.yml")).Is(
+            200,
+            "shop:db"
+        );
+        (await host.SendAsync("spring", "GET /edge-prod.json")).Is(200, "shop:db");
+    }
+
+    [Fact]
     public async Task Nacos_gets_profiles_and_verbatim_rules()
     {
         await using var host = await MigrateAsync(

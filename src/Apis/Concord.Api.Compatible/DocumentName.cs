@@ -34,7 +34,8 @@ internal sealed partial record DocumentName(string Stem, string Extension)
 
     /// <summary>The same bytes on every member, because clients compare hashes.</summary>
     /// <param name="part">A part of the view's tree. Null is the whole view.</param>
-    public string Render(ResolvedView view, ConfigNode? part = null)
+    /// <param name="hasNativeKeys">Whether the client reads the names of .NET instead of Java's.</param>
+    public string Render(ResolvedView view, ConfigNode? part = null, bool hasNativeKeys = false)
     {
         if (IsText(view.Layers))
         {
@@ -47,7 +48,7 @@ internal sealed partial record DocumentName(string Stem, string Extension)
                 "name",
                 "End the name with .properties, .yaml or .json, or publish a document in the format text."
             );
-        var text = part is null ? ViewRenderer.Render(view, format) : ViewRenderer.Render(part, view.Settings, format);
+        var text = JavaDocument.Render(view, format, part, hasNativeKeys);
         return EscapedPlaceholder().Replace(text, "$1$$");
     }
 

@@ -7,12 +7,10 @@ namespace Concord.Api.Compatible;
 internal static class JavaKeys
 {
     /// <summary>In byte order. If two keys get the same name, that of the higher layer wins.</summary>
-    /// <param name="needsBrackets">Selects the nested names that are written like an index.</param>
     /// <param name="tree">A part of the view's tree. Null is all of it.</param>
     public static IEnumerable<(string Name, ResolvedSetting Setting)> Of(
         ResolvedView view,
         char separator = '.',
-        Func<ConfigNode, bool>? needsBrackets = null,
         ConfigNode? tree = null
     )
     {
@@ -37,9 +35,23 @@ internal static class JavaKeys
 
             foreach (var child in node.Children)
             {
-                var isIndex = node.IsList || needsBrackets?.Invoke(child) == true;
-                Add(child, $"{key}:{child.Name}", isIndex ? $"{name}[{child.Name}]" : name + separator + child.Name);
+                Add(child, $"{key}:{child.Name}", name + Suffix(node, child, separator));
             }
         }
     }
+
+    /// <summary>What a child adds to the name of its parent.</summary>
+    public static string Suffix(ConfigNode parent, ConfigNode child, char separator = '.')
+    {
+        var name = parent.IsList ? $"[{child.Name}]" : NameOf(child);
+        return name.StartsWith('[') ? name : separator + name;
+    }
+
+    /// <summary>The key of a nested node in its map. A document may have written the brackets itself.</summary>
+    public static string NameOf(ConfigNode node) =>
+        !node.Name.StartsWith('[') && NeedsBrackets(node) ? $"[{node.Name}]" : node.Name;
+
+    /// <summary>Spring's binder drops other characters from a map's key, and ends a group's key at a dot.</summary>
+    private static bool NeedsBrackets(ConfigNode node) =>
+        node.Name.Any(c => c == '.' ? node.Children.Count > 0 : !char.IsLetterOrDigit(c) && !"-_[]".Contains(c));
 }

@@ -40,7 +40,7 @@ internal sealed record ApolloNamespace(ViewKey Key, DocumentName Document, Insta
             : new() { ["content"] = Render(view) };
 
     public string Render(ResolvedView view) =>
-        Document.Render(view, view.Layers.Layers.All(Shows) ? null : Shown(view, view.Tree, null));
+        Document.Render(view, view.Layers.Layers.All(Shows) ? null : Shown(view, view.Tree, null), HasNativeKeys);
 
     /// <summary>
     /// Clients stack namespaces themselves. If each had all imports, these would hide the application's overrides.

@@ -56,8 +56,7 @@ internal sealed class ConsulSettings(
     private (string Name, string Value)[] SettingsOf(ResolvedView view, ConfigNode? part = null) =>
         _document is not { } format
             ? [.. JavaKeys.Of(view, '/', tree: part).Select(static one => (one.Name, one.Setting.Value))]
-        : part is null ? [("data", ViewRenderer.Render(view, format))]
-        : [("data", ViewRenderer.Render(part, view.Settings, format))];
+            : [("data", JavaDocument.Render(view, format, part))];
 
     /// <summary>The defaults are only compared, so the caller needs no right for their secrets.</summary>
     private ConfigNode LayerOf(ResolvedView view, HttpContext http)

@@ -38,10 +38,6 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
             ? names
             : throw AdapterErrors.Invalid($"A list has more than {NamesMax} names.", "path", "Leave some out.");
 
-    /// <summary>Spring's binder drops other characters from a map's key, and ends a group's key at a dot.</summary>
-    private static bool NeedsBrackets(ConfigNode node) =>
-        node.Name.Any(c => c == '.' ? node.Children.Count > 0 : !char.IsLetterOrDigit(c) && !"-_[]".Contains(c));
-
     /// <summary>A number stays a text if a client would change it, as it turns 1.10 into 1.1.</summary>
     private static JsonNode ValueOf(ResolvedSetting setting) =>
         ViewRenderer.KindOf(setting) switch
@@ -56,7 +52,7 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
     private static JsonObject SourceOf(ResolvedView view, ConfigNode? part) =>
         new(
             JavaKeys
-                .Of(view, needsBrackets: NeedsBrackets, tree: part)
+                .Of(view, tree: part)
                 .Select(static one => KeyValuePair.Create<string, JsonNode?>(one.Name, ValueOf(one.Setting)))
         );
 
