@@ -51,7 +51,7 @@ internal static class JavaKeys
     public static string NameOf(ConfigNode node) =>
         !node.Name.StartsWith('[') && NeedsBrackets(node) ? $"[{node.Name}]" : node.Name;
 
-    /// <summary>Spring's binder drops other characters from a map's key, and ends a group's key at a dot.</summary>
+    /// <summary>Spring's binder drops other characters from a map's key.</summary>
     private static bool NeedsBrackets(ConfigNode node) =>
-        node.Name.Any(c => c == '.' ? node.Children.Count > 0 : !char.IsLetterOrDigit(c) && !"-_[]".Contains(c));
+        node.Name.Any(static c => !char.IsLetterOrDigit(c) && !".-_[]".Contains(c));
 }

@@ -33,8 +33,10 @@ public sealed class SpringTests
         await host.PublishAsync("orders/prod/limits", """{"max":5}""");
         await host.PublishAsync("gateway-app/dev", """{"v":"edge"}""");
         await host.PublishAsync("orders/kafka", """{"k":1}""");
+        await host.PublishAsync("dotted/prod", """{"spring":{"cloud.nacos":{"x":1}}}""");
         (string Request, int Status, string Part)[] cases =
         [
+            ("GET /dotted/prod", 200, "spring.cloud.nacos.x"),
             ("GET /orders/default", 200, """{"map[/a]":1,"n":"1.10","p":"${PORT:1}","v":"default"}"""),
             ("GET /ORDERS/production,mysql/main", 200, "\"v\":\"prod\""),
             ("GET /orders/prod,kafka", 200, """{"k":1}},{"name":"orders-prod,kafka (prod)","source":{"map"""),

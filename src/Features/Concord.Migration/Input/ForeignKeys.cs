@@ -25,6 +25,7 @@ internal static partial class ForeignKeys
                         part.Groups["index"] is { Success: true } index
                             ? [new(index.Value, true)]
                             : DotNet(part.Groups["name"].Value)
+                                .Select(one => one with { IsBracketed = part.Value.StartsWith('[') })
                     ),
             ];
 
@@ -34,7 +35,10 @@ internal static partial class ForeignKeys
     /// </summary>
     public static List<Setting> Normalise(IEnumerable<Setting> written)
     {
-        var settings = written.GroupBy(static one => one.Key, static (_, same) => same.Last()).ToList();
+        var settings = written
+            .Select(WithBrackets)
+            .GroupBy(static one => one.Key, static (_, same) => same.Last())
+            .ToList();
         if (settings.Find(static one => one.Key.Length > ConfigLimits.KeyCharacters) is { } tooLong)
         {
             throw MigrationException.Malformed(
@@ -54,6 +58,26 @@ internal static partial class ForeignKeys
         bool IsInList(Setting one, int at) =>
             one.Parts[at].IsIndex && keys.Contains(KeyText.Join(Setting.Join(one.Parts.Take(at)), "0"));
     }
+
+    /// <summary>Spring ends a group's name at a dot, so such a name keeps its brackets. A value's needs none.</summary>
+    private static Setting WithBrackets(Setting setting) =>
+        setting with
+        {
+            Parts =
+            [
+                .. setting.Parts.Select(
+                    (part, at) =>
+                        part.IsBracketed
+                        && at < setting.Parts.Count - 1
+                        && part.Name.Contains('.', StringComparison.Ordinal)
+                            ? new KeyPart($"[{part.Name}]")
+                            : part with
+                            {
+                                IsBracketed = false,
+                            }
+                ),
+            ],
+        };
 
     [GeneratedRegex(@"\[(?:(?<index>[0-9]+)|(?<name>[^\[\]]+))\]|(?<name>[^.][^.\[]*)|(?<![^.])(?<name>)(?![^.])")]
     private static partial Regex JavaPart();
