@@ -36,7 +36,7 @@ dotnet() {
 }
 
 # An error answer fails the page. On a busy computer some things take longer than the page says.
-curl() { command curl -sS --fail-with-body --retry 9 --retry-all-errors --retry-delay 1 "$@"; }
+curl() { command curl -sS --fail --retry 9 --retry-all-errors --retry-delay 1 "$@"; }
 redis-cli() { command redis-cli -e "$@"; }
 
 # The pages name Debian's packages. Another Python, which does not have them, may come first.
