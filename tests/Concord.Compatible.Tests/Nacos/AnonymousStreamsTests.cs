@@ -8,7 +8,8 @@ public sealed class AnonymousStreamsTests
     [Fact]
     public void A_new_stream_evicts_the_oldest_one_that_has_not_signed_in()
     {
-        var streams = new AnonymousStreams(new MemoryBudget(2 * MemoryBudget.BytesPerCall));
+        // The streams count as one client, which gets half of this budget.
+        var streams = new AnonymousStreams(new MemoryBudget(4 * MemoryBudget.BytesPerCall));
         List<string> evicted = [];
         streams.Add(() => evicted.Add("signed in")).Dispose();
 
