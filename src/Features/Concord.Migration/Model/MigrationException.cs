@@ -9,7 +9,7 @@ public sealed class MigrationException(string message, string remedy, Exception?
     internal static MigrationException Malformed(string origin, string problem, Exception? inner = null) =>
         new(
             $"{origin} cannot be read: {problem}",
-            "Correct the file, or leave it out with 'concord migrate --exclude PATTERN'.",
+            "Correct the file, or leave it out with --exclude of 'concord migrate'.",
             inner
         );
 }

@@ -39,7 +39,7 @@ public sealed class SourceSet
         {
             throw new MigrationException(
                 $"{_views[view.Path].Stack[^1].Origin} and {view.Stack[^1].Origin} would both become {view.Path}.",
-                "Rename one of them, or leave it out with 'concord migrate --exclude PATTERN'."
+                "Rename one of them, or leave it out with --exclude of 'concord migrate'."
             );
         }
     }

@@ -93,7 +93,7 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
             {
                 set.LeaveOut(
                     layer.Document.Origin,
-                    "No environment activates its profiles. See 'concord migrate --profile'."
+                    "No environment activates its profiles. See --profile of 'concord migrate'."
                 );
             }
         }
@@ -122,7 +122,7 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
         {
             set.Note(
                 negated.Document.Origin,
-                "It applies to the known profiles. Name others: 'concord migrate --profile'."
+                "It applies to the known profiles. Name others with --profile of 'concord migrate'."
             );
             named = named.Append(DefaultProfile);
         }
