@@ -115,7 +115,7 @@ public sealed partial class GatewayFaultTests(ITestOutputHelper output)
                 Traffic().Match(await first.WaitForLineAsync(line => Traffic().IsMatch(line))).Groups["admin"].Value
             );
             await WrittenAsync(folder["gateway"], "gateway.prod.*.lkg");
-            await WrittenAsync(Path.Combine(folder["gateway"], "services"), "echo.*.instances.lkg");
+            await WrittenAsync(Path.Combine(folder["gateway"], "services"), "echo_prod.*.instances.lkg");
             await WrittenAsync(Path.Combine(folder["gateway"], "services"), "routing.prod.*.lkg");
             await cluster.KillAsync(0);
             await first.KillAsync();
