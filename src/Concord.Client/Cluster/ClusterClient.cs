@@ -66,6 +66,18 @@ public sealed class ClusterClient
         };
     }
 
+    /// <summary>Background work that is failing, such as a mirror. This needs no leader.</summary>
+    public async Task<IReadOnlyList<ClusterProblem>> ListProblemsAsync(CancellationToken cancellationToken = default)
+    {
+        var response = await _administration
+            .ListProblemsAsync(new(), cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
+        return
+        [
+            .. response.Problems.Select(static one => new ClusterProblem(one.Kind, one.Name, one.Summary, one.Detail)),
+        ];
+    }
+
     /// <summary>The members that the majority has agreed on. This needs a leader.</summary>
     public async Task<ClusterMembership> GetMembershipAsync(CancellationToken cancellationToken = default)
     {

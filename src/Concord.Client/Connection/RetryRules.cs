@@ -71,6 +71,7 @@ internal static class RetryRules
         "/concord.v1.Registry/ListServices",
         "/concord.v1.Registry/ListServiceInstances",
         "/concord.v1.Cluster/ListMembers",
+        "/concord.v1.Cluster/ListProblems",
         "/concord.v1.Gossip/ListGossipMembers",
     ];
 

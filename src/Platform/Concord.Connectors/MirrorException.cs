@@ -11,6 +11,9 @@ public sealed class MirrorException(string message, string remedy, Exception? in
 
     public string Remedy { get; } = remedy;
 
+    /// <summary>It can end without a change of the mirror, as when the store is down.</summary>
+    public bool IsTransient { get; init; }
+
     /// <summary>The place holds more than <see cref="IMirrorStore.Limit"/> allows.</summary>
     public bool IsTooLarge { get; init; }
 }

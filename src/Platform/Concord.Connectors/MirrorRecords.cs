@@ -46,6 +46,10 @@ public sealed record MirrorState(
 {
     /// <summary>Another Concord writes to the same place. The mirror is paused until somebody adds it again.</summary>
     public bool HasYielded { get; init; }
+
+    /// <summary>The error is not <see cref="MirrorException.IsTransient"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsAction { get; init; }
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

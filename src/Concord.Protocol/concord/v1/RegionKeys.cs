@@ -19,6 +19,9 @@ public static class RegionKeys
     /// <summary>When this region has last agreed with a majority.</summary>
     public const string Agreed = "/concord/regions/agreed";
 
+    /// <summary>What the leader has found to be failing, so that every member can report it.</summary>
+    public const string Health = "/concord/regions/health";
+
     /// <summary>
     /// The shared value that decides the next list of regions. Callers cannot use the name, because it begins with "/".
     /// </summary>
