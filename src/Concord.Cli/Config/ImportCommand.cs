@@ -3,6 +3,7 @@ using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
+using Concord.Migration.Model;
 
 namespace Concord.Cli.Config;
 
@@ -126,7 +127,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
         var failed = new List<FailedFile>();
         var exitCode = ExitCode.Ok;
         var (parts, left) = isSpringCloud
-            ? await SpringCloudFolder.ReadAsync(call, source, reading, scope, call.Get(_store.Force), stop)
+            ? await SpringCloudFolder.ReadAsync(call, source, reading, scope, call.Get(_store.Force), TryAsync, stop)
             : await ReadAsync(await ImportFiles.FindAsync(call, source, reading.Format, scope, stop));
         parts = await SecretKeysOption.MarkAsync(call, parts, stop);
         var imported = new List<ImportedFile>();
@@ -175,7 +176,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
                 await step();
             }
             catch (Exception exception)
-                when (exception is CommandException or ConcordServerException { IsTransient: false })
+                when (exception is CommandException or MigrationException or ConcordServerException { IsTransient: false })
             {
                 var report = ErrorReport.Of(exception, call)!;
                 failed.Add(new(file, ErrorJson.Of(report)));

@@ -16,9 +16,6 @@ internal enum ReleaseStatus
 
     /// <summary>It has not reported yet about what the server sent last.</summary>
     Pending,
-
-    /// <summary>It has got settings, and has never reported.</summary>
-    Delivered,
 }
 
 internal sealed record InstanceJson
@@ -84,8 +81,7 @@ internal sealed record InstanceJson
         instance switch
         {
             { RejectedRelease: not null } => ReleaseStatus.Rejected,
-            { Reported: null } => ReleaseStatus.Delivered,
-            _ when instance.AppliedVersion == instance.SentVersion => ReleaseStatus.Applied,
+            { Reported: not null } when instance.AppliedVersion == instance.SentVersion => ReleaseStatus.Applied,
             _ => ReleaseStatus.Pending,
         };
 

@@ -72,7 +72,7 @@ internal sealed class InstancesCommand : CliCommand
                     + $"{Visible.Of(instance.Reason)}",
                 Palette.Removed
             ),
-            ReleaseStatus.Delivered => new($"delivered {instance.SentRelease}"),
+            _ when instance.Reported is null => new($"delivered {instance.SentRelease}"),
             _ => new($"sent {instance.SentRelease}, no report yet", Palette.Changed),
         };
 }

@@ -17,17 +17,31 @@ namespace Concord.Cli.Config;
 internal static partial class SpringCloudFolder
 {
     /// <summary>Migrates one application of the folder.</summary>
+    /// <param name="tryFile">Runs a step for one file, and reports its failure. The other files are imported.</param>
     public static async Task<(List<ImportPart> Parts, IReadOnlyList<SkippedFile> Skipped)> ReadAsync(
         Invocation call,
         string directory,
         DocumentReadOptions reading,
         Scope scope,
         bool force,
+        Func<string, Func<Task>, Task> tryFile,
         CancellationToken stop
     )
     {
         var skipped = new List<SkippedFile>();
-        var source = SpringReader.ReadApplication(Find(directory, reading, scope, skipped), scope.Application!);
+        var files = new List<ExportFile>();
+        foreach (var path in Find(directory, reading, scope, skipped))
+        {
+            await tryFile(path, () =>
+            {
+                var file = Export.OfFile(path) with { Encoding = reading.Encoding };
+                SpringReader.Validate(file);
+                files.Add(file);
+                return Task.CompletedTask;
+            });
+        }
+
+        var source = SpringReader.ReadApplication(files, scope.Application!);
         var plan = Planner.Plan(source, new());
         var notes = plan
             .Notes.Concat(plan.Differences.Select(static one => new Remark(one.Path, $"'{one.Key}': {one.Reason}")))
@@ -108,7 +122,7 @@ internal static partial class SpringCloudFolder
             : (part with { Document = present }).WithNotes([$"{path} keeps its list. It must have '{Names.Shared}'."]);
     }
 
-    private static List<ExportFile> Find(
+    private static List<string> Find(
         string directory,
         DocumentReadOptions reading,
         Scope scope,
@@ -129,7 +143,7 @@ internal static partial class SpringCloudFolder
             );
         }
 
-        var found = new List<ExportFile>();
+        var found = new List<string>();
         skipped.AddRange(ImportFiles.SkippedFolders(directory, scope));
         foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
         {
@@ -141,7 +155,7 @@ internal static partial class SpringCloudFolder
                 is not null
             )
             {
-                found.Add(Export.OfFile(file) with { Encoding = reading.Encoding });
+                found.Add(file);
             }
             else if (!Path.GetFileName(file).StartsWith('.'))
             {

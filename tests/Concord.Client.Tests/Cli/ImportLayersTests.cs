@@ -143,6 +143,21 @@ public sealed class ImportLayersTests : CliTests
     }
 
     [Theory]
+    [InlineData("orders.yml", "orders/default")]
+    [InlineData("billing.yml")]
+    public async Task A_malformed_spring_file_fails_alone(string other, params string[] expected)
+    {
+        using var directory = Folder((other, "a: 1"), ("orders-prod.yml", "a: ["));
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+
+        Assert.NotEqual(0, run.ExitCode);
+        Assert.Contains("orders-prod.yml", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"{expected.Length} imported, 1 failed", run.Out, StringComparison.Ordinal);
+        Assert.Equal(expected.Select(static path => Id(path)), Puts.Select(static put => put.Id));
+    }
+
+    [Theory]
     [InlineData("url: ${host}/a", References.Unspecified)]
     [InlineData("url: ${DB_HOST:db}", References.Keep)]
     public async Task Placeholders_stay_for_spring_if_concord_cannot_fill_them(string text, References expected)

@@ -20,6 +20,7 @@ public sealed class SpringTests
 
         Assert.Equal("""{"a":{"b":[1,"2"]},"on":false}""", output);
         await host.UntilPrintsAsync("config instances orders/prod", "delivered");
+        await host.UntilPrintsAsync("config instances orders/prod -o json", "\"state\": \"pending\"");
     }
 
     [Fact]

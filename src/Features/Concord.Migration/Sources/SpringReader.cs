@@ -51,6 +51,9 @@ public static partial class SpringReader
         return set;
     }
 
+    /// <exception cref="MigrationException">The file is malformed.</exception>
+    public static void Validate(ExportFile file) => Parse(new(), [file]);
+
     internal static void Read(Export export, MigrationOptions options, SourceSet set)
     {
         var read = Parse(
