@@ -22,6 +22,14 @@ public sealed class MigratedServiceTests
     }
 
     [Fact]
+    public async Task A_name_with_other_letters_is_not_taken_for_its_latin_part()
+    {
+        await using var host = await MigrateAsync("spring", ("订单api.yml", "a: own"), ("api.yml", "a: other"));
+
+        (await host.SendAsync("spring", "GET /订单api/default")).Is(200, """{"a":"own"}""");
+    }
+
+    [Fact]
     public async Task Java_gets_the_same_names_from_keys_and_documents()
     {
         const string Source = """

@@ -7,18 +7,6 @@ namespace Concord.Api.Compatible;
 /// <summary>What an <see cref="IViewName"/> asks about the published configurations.</summary>
 internal static class PublishedNames
 {
-    /// <summary>A migration puts Spring's <c>application.yml</c> into this application.</summary>
-    public const string Shared = "shared";
-
-    /// <summary>A foreign name as a migration stores it.</summary>
-    public static string Fold(string text) =>
-        string.Concat(text.ToLowerInvariant().Select(static c => ConfigNames.IsNameCharacter(c) ? c : '-'))
-            .TrimStart('-', '.', '_');
-
-    /// <summary>The same for an application. Concord uses two names for its traffic rules.</summary>
-    public static string Application(string text) =>
-        Fold(text) is var name && name is "gateway" or "routing" ? $"{name}-app" : name;
-
     public static bool HasApplication(this ConfigSnapshot published, string application) =>
         ConfigNames.IsName(application) && published.Published(application).Any();
 

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
 using Concord.Http;
 using Concord.Settings;
 using Concord.Store;
@@ -232,9 +233,9 @@ internal sealed class ApolloApi(
             ("label", Parameter(http, "label")),
         ];
         var key = ViewKey.From(
-            PublishedNames.Application(Parameter(http, "appId") ?? ""),
+            ForeignNames.Application(Parameter(http, "appId") ?? ""),
             Parameter(http, "env") ?? options.Environment,
-            [PublishedNames.Fold(document.Stem)],
+            [ForeignNames.Fold(document.Stem)],
             from label in labels
             where label.Value is not null
             select KeyValuePair.Create(label.Name, label.Value),

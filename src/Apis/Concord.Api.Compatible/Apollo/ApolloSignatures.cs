@@ -85,7 +85,7 @@ internal sealed class ApolloSignatures(ConfigStore store, ConfigReader reader)
 
         RequestCredentials? Find(ConfigState state)
         {
-            var name = PublishedNames.Fold(application);
+            var name = ForeignNames.Fold(application);
             var published = reader.At(state.Store, new(http.RequestAborted));
             var keys = published.Select(new(ViewKey.From(KeysApplication, KeysEnvironment, [name], [], "appId")));
             var signed = $"{timestamp}\n{http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget}";

@@ -17,6 +17,7 @@ namespace Concord.Api.Compatible.Consul;
 /// </summary>
 internal sealed class ConsulSettings(
     ConfigReader configs,
+    NamedViews views,
     IStore store,
     CompatibleOptions options,
     IHostApplicationLifetime lifetime
@@ -58,20 +59,12 @@ internal sealed class ConsulSettings(
             ? [.. JavaKeys.Of(view, '/', tree: part).Select(static one => (one.Name, one.Setting.Value))]
             : [("data", JavaDocument.Render(view, format, part))];
 
-    /// <summary>The defaults are only compared, so the caller needs no right for their secrets.</summary>
-    private ConfigNode LayerOf(ResolvedView view, HttpContext http)
-    {
-        var published = configs.At(store.View, http.Context().Deadline);
-        var key = new ViewKey(view.Key.Application, ConfigNames.DefaultEnvironment, view.Key.Names, view.Key.Labels);
-        return ProfileLayer.Of(view, published.Get(published.Select(new(key, Subscriber(http)))));
-    }
-
     private byte[]? Encode(ResolvedView view, string folder, KeyRead read)
     {
         // Clients that read single keys ask too many questions to share answers, but they share the names.
         var settings =
             read.IsPrefix && folder.Contains(',', StringComparison.Ordinal)
-                ? SettingsOf(view, LayerOf(view, read.Query.Http))
+                ? SettingsOf(view, views.LayerOf(read.Query.Http.Context(), view, Subscriber(read.Query.Http)))
                 : SharedAnswers.Get(view.Settings, Root, () => SettingsOf(view));
         return read.Encode([
             .. from setting in settings
@@ -87,9 +80,9 @@ internal sealed class ConsulSettings(
         var request = asked.Http.Context();
         var names = folder.Split(',', 2);
         var hasProfile = names is [_, not ConfigNames.DefaultEnvironment];
-        var application = PublishedNames.Application(names[0]);
+        var application = ForeignNames.Application(names[0]);
         var environment =
-            hasProfile ? PublishedNames.Fold(names[1])
+            hasProfile ? ForeignNames.Fold(names[1])
             : isList && names.Length == 1 ? ConfigNames.DefaultEnvironment
             : options.Environment;
         var query = QueryOf(application);
@@ -147,8 +140,8 @@ internal sealed class ConsulSettings(
             {
                 // A service without settings of its own still gets those that Spring has for all applications.
                 var published = configs.At(store.View, request.Deadline);
-                return !published.HasApplication(name) && published.HasApplication(PublishedNames.Shared)
-                    ? await FindAsync(PublishedNames.Shared)
+                return !published.HasApplication(name) && published.HasApplication(ForeignNames.Shared)
+                    ? await FindAsync(ForeignNames.Shared)
                     : null;
             }
         }

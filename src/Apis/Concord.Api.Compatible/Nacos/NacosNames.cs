@@ -12,12 +12,12 @@ internal static class NacosNames
 
     public static string NacosEnvironment(this CompatibleOptions options, string? space) =>
         options.NacosNames.GetValueOrDefault(string.IsNullOrEmpty(space) ? "public" : space)
-        ?? (space is null or "" or "public" ? options.Environment : PublishedNames.Fold(space));
+        ?? (space is null or "" or "public" ? options.Environment : ForeignNames.Fold(space));
 
     /// <summary>Null for the default group.</summary>
     public static string? NacosGroup(this CompatibleOptions options, string? group) =>
         (options.NacosNames.GetValueOrDefault(group ?? "") ?? group) is not (null or "" or DefaultGroup) and var name
-            ? PublishedNames.Fold(name)
+            ? ForeignNames.Fold(name)
             : null;
 }
 
@@ -30,18 +30,18 @@ internal sealed record NacosDataId(
     InstanceIdentity Instance
 ) : IViewName
 {
-    private readonly string _stem = PublishedNames.Fold(Document.Stem);
+    private readonly string _stem = ForeignNames.Fold(Document.Stem);
 
     /// <summary>The client has chosen a namespace other than the public one.</summary>
     public required bool NamesNamespace { get; init; }
 
     public bool DependsOn(string application) =>
-        application == PublishedNames.Shared
+        application == ForeignNames.Shared
         || (Group ?? _stem).StartsWith(application.Split('-')[0], StringComparison.Ordinal);
 
     /// <summary>Spring also asks for each name without its extension, and must not get the settings twice.</summary>
     public ConfigQuery? Locate(ConfigSnapshot published) =>
-        (Group is null ? FindApplication(published) : KeyOf(PublishedNames.Application(Group), Environment, _stem))
+        (Group is null ? FindApplication(published) : KeyOf(ForeignNames.Application(Group), Environment, _stem))
             is { } key
         && published.HasView(key)
         && (
@@ -53,7 +53,7 @@ internal sealed record NacosDataId(
     /// <summary>True if the profile has chosen the located view. Spring lays such a document over others.</summary>
     public bool IsProfileOf(ViewKey located) =>
         Group is null
-        && PublishedNames.Application(_stem) != located.Application
+        && ForeignNames.Application(_stem) != located.Application
         && _stem != "application"
         && !(NamesNamespace && located.Environment.Equals(Environment, StringComparison.OrdinalIgnoreCase));
 
@@ -62,10 +62,10 @@ internal sealed record NacosDataId(
     {
         for (var end = _stem.Length; end > 0; end = _stem.LastIndexOf('-', end - 1))
         {
-            var application = PublishedNames.Application(_stem[..end]);
+            var application = ForeignNames.Application(_stem[..end]);
             if (application == "application" && !published.HasApplication(application))
             {
-                application = PublishedNames.Shared;
+                application = ForeignNames.Shared;
             }
 
             if (

@@ -5,6 +5,7 @@ using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using Concord.Http;
 using Concord.Kernel;
 using Concord.Settings;
@@ -126,7 +127,7 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
     private Task FileAsync(HttpContext http, SpringName name, string file)
     {
         var document = DocumentName.Parse(file);
-        return DocumentAsync(http, name with { Configuration = PublishedNames.Fold(document.Stem) }, document);
+        return DocumentAsync(http, name with { Configuration = ForeignNames.Fold(document.Stem) }, document);
     }
 
     private async Task DocumentAsync(HttpContext http, SpringName name, DocumentName document)
@@ -176,8 +177,8 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
 
     private SpringName NameOf(HttpContext http, string application, string profiles, string label) =>
         new(
-            PublishedNames.Application(application),
-            Array.ConvertAll(ListOf(profiles), PublishedNames.Fold),
+            ForeignNames.Application(application),
+            Array.ConvertAll(ListOf(profiles), ForeignNames.Fold),
             SpringLabel.Parse(label),
             options.Environment,
             InstanceIdentity.At(http.CallerAddress(), "spring")

@@ -27,7 +27,7 @@ internal sealed record SpringName(
 
     public ConfigQuery? Locate(ConfigSnapshot published)
     {
-        if (Array.Find([Application, PublishedNames.Shared], published.HasApplication) is not { } application)
+        if (Array.Find([Application, ForeignNames.Shared], published.HasApplication) is not { } application)
         {
             return null;
         }

@@ -1,0 +1,37 @@
+using System.Numerics;
+using System.Text;
+using Concord.Routing;
+
+namespace Concord.Documents.Model;
+
+/// <summary>
+/// Maps the names of other systems to Concord's. A migration stores settings under these names, and the compatible APIs
+/// look for them there.
+/// </summary>
+public static class ForeignNames
+{
+    /// <summary>The application for the settings that all services read.</summary>
+    public const string Shared = "shared";
+
+    private const int HashCharacters = 9;
+
+    public static string Fold(string name) => Ascii.IsValid(name) ? ReplaceCharacters(name) : WithHash(name);
+
+    /// <summary>Avoids the names that Concord reserves for traffic rules.</summary>
+    public static string Application(string name) =>
+        Fold(name) is var folded && TrafficDocuments.IsJudged(folded) ? $"{folded}-app" : folded;
+
+    /// <summary>A hash keeps names apart that lose letters, such as Chinese or very long ones.</summary>
+    public static string WithHash(string name)
+    {
+        var start = string.Concat(ReplaceCharacters(name).Take(ConfigLimits.ApplicationCharacters - HashCharacters));
+        var hash = name.Aggregate(uint.MaxValue, static (sum, c) => BitOperations.Crc32C(sum, (ushort)c));
+        return $"{start.TrimEnd('-')}-{hash:x8}".TrimStart('-');
+    }
+
+    private static string ReplaceCharacters(string name) =>
+        ConfigNames.IsName(name)
+            ? name
+            : string.Concat(name.ToLowerInvariant().Select(static c => ConfigNames.IsNameCharacter(c) ? c : '-'))
+                .TrimStart('-', '.', '_');
+}
