@@ -1,8 +1,8 @@
 #!/bin/bash
 # The processor time for one change that ends 1,000 blocking queries, in Consul and in Concord's Consul API.
-# Writes bench/results/consul.md in about a minute. Needs curl and Consul (conda-forge).
+# Writes bench/results/consul.md in about five minutes. Needs curl and Consul (conda-forge).
 #
-# Variables: SETTINGS ("500 10"), QUERIES (1000), CHANGES (5), WARM_UP (10 seconds), OUT, SKIP_BUILD.
+# Variables: SETTINGS ("500 10"), QUERIES (1000), CHANGES (30), WARM_UP (30 seconds), OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 OUT="${OUT:-$ROOT/bench/results/consul}"
@@ -31,7 +31,7 @@ measure() {
     sleep 0.1
   done
   MILLISECONDS="$("$BENCH" blocking-queries --endpoint "http://127.0.0.1:$port" --server-pid "$PID" \
-    --settings "$2" --queries "${QUERIES:-1000}" --changes "${CHANGES:-5}" --warm-up "${WARM_UP:-10}" "${@:3}")"
+    --settings "$2" --queries "${QUERIES:-1000}" --changes "${CHANGES:-30}" --warm-up "${WARM_UP:-30}" "${@:3}")"
   stop "$PID"
 }
 
@@ -51,7 +51,8 @@ done
 
 \`bench/consul.sh\`, one server. Each client has its own connection, and follows all settings of one application with
 \`?recurse\`. The figures are the server's processor time for a change, its answers and the next queries: the mean of
-${CHANGES:-5} changes after ${WARM_UP:-10} s of others. Concord's change is an edit and a release.
+${CHANGES:-30} changes after ${WARM_UP:-30} s of others. Concord's change is an edit and a release.
+Until .NET has optimised the code, during about the first 30 changes, Concord needs about twice the time.
 The goal is a third of Consul's time.
 
 | Settings | Consul | Concord | Share |

@@ -105,6 +105,13 @@ etcd_call compact 100
 etcd_call snapshot save backup 2>&1
 finish one
 
+say "long polls, and Consul's API"
+consul=http://127.0.0.1:$(free_port)
+serve one --listen-consul-urls "$consul"
+"$BIN/Concord.Benchmarks/release/concord-bench" blocking-queries --endpoint "$consul" --concord "$URL" \
+  --server-pid "${PIDS[one]}" --queries 20 --changes 1 --warm-up 0
+finish one
+
 say "imports, a schema, a secret and a rollout"
 export CONCORD_SECRETS_KEY=$(concord secrets keygen)
 serve one
