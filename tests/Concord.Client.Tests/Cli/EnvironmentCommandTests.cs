@@ -33,6 +33,23 @@ public sealed class EnvironmentCommandTests : TeamTest
         Assert.Matches("- pool", await RunAsync($"{Promote} pool"));
     }
 
+    [Fact]
+    public async Task A_flag_is_not_promoted_without_its_audience()
+    {
+        await ReleaseAsync("shop/dev", "a=1");
+        await ReleaseAsync("shop/prod", "a=1");
+        await RunAsync("flag on shop/dev beta --percent 10");
+        await RunAsync("flag on shop/dev sale");
+        await RunAsync("config env-keys shop --add beta:conditions");
+
+        await RunAsync(Promote);
+        await RunAsync("config publish --all -m x");
+
+        var flags = await RunAsync("flag list shop/prod");
+        Assert.Matches("sale", flags);
+        Assert.DoesNotMatch("beta", flags);
+    }
+
     [Theory]
     [InlineData("yaml", "l:\n  - a\nn: 2\n", "yaml", "# kept\nl:\n  - x\n  - y\nn: 1\n")]
     [InlineData("yaml", "l: [a, b, c]\non: true\n", "yaml", "l: [x]\n")]

@@ -6,6 +6,7 @@ using Concord.Documents.Editing;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
+using Concord.Routing;
 
 namespace Concord.Configuration.Environments;
 
@@ -139,6 +140,11 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
             }
         }
 
+        if (to.Name == FlagDocuments.Name)
+        {
+            KeepFlagsWhole(to, copied);
+        }
+
         if (copied.Count > 0)
         {
             result.Put(batch, to, start, DraftBatch.Naming(to, () => Copy(from, start, copied)));
@@ -146,6 +152,19 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
 
         static bool Sets(ResolvedView view, IEnumerable<ResolvedSetting> settings, ConfigPath path) =>
             settings.Any(one => view.Layers.Layers[one.Raw.Layer].Head.Path == path);
+    }
+
+    /// <summary>A flag that is promoted without its audience would be on for everybody.</summary>
+    private void KeepFlagsWhole(ConfigPath to, HashSet<string> copied)
+    {
+        var held = result
+            .Skipped.Where(one => one.Path == to && one.Reason is StayReason.Secret or StayReason.EnvironmentKey)
+            .ToLookup(static one => FlagDocuments.EntryOf(one.Key), static one => one.Reason, KeyText.Identity);
+        foreach (var key in copied.Where(one => held.Contains(FlagDocuments.EntryOf(one))).ToList())
+        {
+            copied.Remove(key);
+            result.Skipped.Add(new(to, key, held[FlagDocuments.EntryOf(key)].First()));
+        }
     }
 
     private ConfigDocument Copy(ConfigPath from, ConfigDocument? target, HashSet<string> keys) =>
