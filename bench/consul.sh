@@ -52,8 +52,8 @@ done
 \`bench/consul.sh\`, one server. Each client has its own connection, and follows all settings of one application with
 \`?recurse\`. The figures are the server's processor time for a change, its answers and the next queries: the mean of
 ${CHANGES:-30} changes after ${WARM_UP:-30} s of others. Concord's change is an edit and a release.
-Until .NET has optimised the code, during about the first 30 changes, Concord needs about twice the time.
-The goal is a third of Consul's time.
+Concord's first changes cost more, until .NET has optimised the code.
+The goal is a third of Consul's time. Concord encodes each answer once, so its lead grows with the answer.
 
 | Settings | Consul | Concord | Share |
 |---:|---:|---:|---:|
