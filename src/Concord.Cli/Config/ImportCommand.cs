@@ -176,7 +176,11 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
                 await step();
             }
             catch (Exception exception)
-                when (exception is CommandException or MigrationException or ConcordServerException { IsTransient: false })
+                when (exception
+                        is CommandException
+                            or MigrationException
+                            or ConcordServerException { IsTransient: false }
+                )
             {
                 var report = ErrorReport.Of(exception, call)!;
                 failed.Add(new(file, ErrorJson.Of(report)));

@@ -15,8 +15,7 @@ public static partial class Names
 
     internal static StringComparer Comparer => StringComparer.OrdinalIgnoreCase;
 
-    public static string Application(string name) =>
-        ForeignNames.Application(Valid(name));
+    public static string Application(string name) => ForeignNames.Application(Valid(name));
 
     public static string Environment(string name) =>
         Valid(name) switch
@@ -32,7 +31,9 @@ public static partial class Names
     internal static bool IsUsualEnvironment(string name) => UsualEnvironment().IsMatch(name);
 
     internal static string Valid(string name) =>
-        ForeignNames.Fold(name) is { Length: > 0 and <= ConfigLimits.ApplicationCharacters } folded ? folded : ForeignNames.WithHash(name);
+        ForeignNames.Fold(name) is { Length: > 0 and <= ConfigLimits.ApplicationCharacters } folded
+            ? folded
+            : ForeignNames.WithHash(name);
 
     [GeneratedRegex(
         @"\A(?:dev(?:elop(?:ment)?)?|local|test(?:ing)?|qa|sit|uat|fat|stag(?:e|ing)|stg|pre(?:prod)?|prd"
