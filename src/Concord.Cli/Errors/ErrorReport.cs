@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using Concord.Backups;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
@@ -90,6 +91,19 @@ internal sealed record ErrorReport
                 Message = export.Message,
                 Remedy = export.Remedy,
             },
+            BackupException backup => Of(
+                new CommandException(
+                    backup.Failure switch
+                    {
+                        BackupFailure.InvalidSettings => ExitCode.Usage,
+                        BackupFailure.NotFound => ExitCode.NotFound,
+                        BackupFailure.Denied => ExitCode.NotPermitted,
+                        BackupFailure.Unreachable => ExitCode.Unavailable,
+                        _ => ExitCode.Failure,
+                    },
+                    backup.Message
+                )
+            ),
             StorageDamagedException damaged => new()
             {
                 ExitCode = ExitCode.Failure,

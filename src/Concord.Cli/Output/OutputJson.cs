@@ -100,6 +100,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(LeaderMoved))]
 [JsonSerializable(typeof(SnapshotSummary))]
 [JsonSerializable(typeof(SnapshotRestored))]
+[JsonSerializable(typeof(SnapshotList))]
 [JsonSerializable(typeof(AccessJson))]
 [JsonSerializable(typeof(AccessChanged))]
 [JsonSerializable(typeof(MachineChanged))]

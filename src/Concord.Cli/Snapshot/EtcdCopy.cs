@@ -20,9 +20,8 @@ internal sealed class EtcdCopy : IDisposable
     public long FileBytes => _stream.Length;
 
     /// <summary>Opens the file if it is an etcd database, even a damaged one. Otherwise returns null.</summary>
-    public static EtcdCopy? TryOpen(SnapshotPath path)
+    public static EtcdCopy? TryOpen(string name)
     {
-        var name = Path.Combine(path.Directory, path.Name);
         if (!File.Exists(name))
         {
             return null;

@@ -1,25 +1,19 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text;
+using Concord.Backups;
 using Concord.Cli.Cluster;
 using Concord.Cli.Output;
 using Concord.EtcdBackend;
 using Concord.Mvcc;
-using Concord.Mvcc.Auth;
-using Concord.Protocol.V1;
 using Concord.Storage;
 
 namespace Concord.Cli.Snapshot;
 
 internal sealed class RestoreCommand : CliCommand
 {
-    /// <summary>
-    /// This is more revisions than a busy cluster makes between two backups, and still a tiny part of the 2⁶³ that
-    /// there are.
-    /// </summary>
-    private const long DefaultBump = 1_000_000_000;
+    private const long DefaultBump = RestoredMember.DefaultRevisionBump;
 
-    private readonly Argument<string> _file = SnapshotPath.Argument("The backup");
+    private readonly Argument<string> _file = SnapshotPath.Argument("The backup: a file, or s3://BUCKET/PREFIX/NAME");
     private readonly FoundingOptions _founding = new();
 
     private readonly Option<long?> _bump = NumberOption.Create(
@@ -69,31 +63,34 @@ internal sealed class RestoreCommand : CliCommand
 
     protected override Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var path = SnapshotPath.Of(call.Get(_file));
-        var (identity, membership) = _founding.Decide(call);
+        using var folder = BackupFolder.Of(call.Get(_file), call.Host.Variable, out var name);
+        var (founder, membership) = _founding.Decide(call);
         var directory = new NewDataDirectory(_founding.DataDirOf(call));
-        KeySpaceView view;
-        using (var progress = new Progress(call.Host, "restoring"))
+        if (!directory.IsEmpty)
         {
-            using var etcd = EtcdCopy.TryOpen(path);
-            var space = etcd is null
-                ? ReadConcord(call, path, identity, progress, stop)
-                : ReadEtcd(call, etcd, progress, stop);
-            view = WithAuditEntry(space, identity);
-            directory.Fill(identity, membership, view, progress, stop);
+            throw new CommandException(
+                ExitCode.Conflict,
+                $"'{_founding.DataDirOf(call)}' exists and is not empty.",
+                "Move it away, or choose another --data-dir. A restore never overwrites data."
+            );
         }
 
-        Write(call, identity, view);
+        RestoredMember member;
+        using (var progress = new Progress(call.Host, "restoring"))
+        {
+            using var etcd = EtcdCopy.TryOpen(call.Get(_file));
+            var space = etcd is null
+                ? ReadConcord(call, folder, name, progress, stop)
+                : ReadEtcd(call, etcd, progress, stop);
+            member = RestoredMember.Of(space, founder, membership);
+            directory.Fill(member, progress.Show, stop);
+        }
+
+        Write(call, member.Identity, member.View);
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private KeySpace ReadConcord(
-        Invocation call,
-        SnapshotPath path,
-        MemberIdentity identity,
-        Progress progress,
-        CancellationToken stop
-    )
+    private KeySpace ReadConcord(Invocation call, BackupFolder folder, string name, Progress progress, CancellationToken stop)
     {
         if (call.Get(_skipHash))
         {
@@ -104,26 +101,9 @@ internal sealed class RestoreCommand : CliCommand
             );
         }
 
-        using var reader = path.Open();
-        if (reader.ClusterId == identity.ClusterId)
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                $"The new cluster would have the same id as the cluster in the backup "
-                    + $"({MemberArguments.Hex(identity.ClusterId)}), because the addresses and the token are the same.",
-                "Choose another --initial-cluster-token, and start the servers with it too."
-            );
-        }
-
-        var content = SnapshotContent.Read(reader, progress, stop);
-        try
-        {
-            return WithoutRegions(content.Complete(call.Get(_bump) ?? DefaultBump, call.Get(_markCompacted) ?? true));
-        }
-        catch (FormatException error)
-        {
-            throw SnapshotContent.Unreadable(error);
-        }
+        using var reader = folder.Open(name, stop);
+        var bump = call.Get(_bump) ?? DefaultBump;
+        return BackupContent.Read(reader, bump, call.Get(_markCompacted) ?? true, progress.Show, stop);
     }
 
     /// <summary>
@@ -165,44 +145,7 @@ internal sealed class RestoreCommand : CliCommand
             );
         }
 
-        return WithoutRegions(space);
-    }
-
-    /// <summary>
-    /// A region decides about shared values together with others, which rely on everything that it has promised. The
-    /// backup does not have the newest promises, and the original may still run. So the new cluster is not a region.
-    /// </summary>
-    private static KeySpace WithoutRegions(KeySpace space)
-    {
-        foreach (var key in RegionKeys.Membership)
-        {
-            var bytes = Encoding.UTF8.GetBytes(key);
-            var range = key.EndsWith('/') ? KeyRange.Prefix(bytes) : KeyRange.Single(bytes);
-            space.Apply(new WriteCommand(new DeleteOperation(range)) { Caller = Caller.Server });
-        }
-
         return space;
-    }
-
-    /// <summary>
-    /// Marks where the audit log parts from that of the old cluster. Each member restores alone and must get the same
-    /// state, so the entry cannot have the present time.
-    /// </summary>
-    private static KeySpaceView WithAuditEntry(KeySpace space, MemberIdentity identity)
-    {
-        if (space.View.Audit.Newest is { } newest)
-        {
-            var audit = new AuditEvent("backup.restore", $"cluster {MemberArguments.Hex(identity.ClusterId)}")
-            {
-                Detail = "at some time after the entry before",
-                TimeUnixMs = newest.Event.TimeUnixMs,
-            };
-            space.Apply(
-                new WriteCommand(new TransactionOperation([], [], [])) { Caller = Caller.Server, Audit = audit }
-            );
-        }
-
-        return space.Publish();
     }
 
     private void Write(Invocation call, MemberIdentity identity, KeySpaceView view)

@@ -7,6 +7,7 @@ internal static class SnapshotCommands
             "snapshot",
             "Back up a cluster, check a backup, and start a new cluster from it.",
             new SaveCommand(),
+            new SnapshotListCommand(),
             new SnapshotStatusCommand(),
             new RestoreCommand()
         );

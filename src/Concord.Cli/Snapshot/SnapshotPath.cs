@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Concord.Storage;
+using Concord.Backups;
 
 namespace Concord.Cli.Snapshot;
 
@@ -10,14 +10,14 @@ internal readonly record struct SnapshotPath(string Directory, string Name)
 
     public static SnapshotPath Of(string text)
     {
+        if (BackupFolder.IsUrl(text))
+        {
+            throw new CommandException(ExitCode.Usage, "This command writes only local files.", "Name a file. Servers write to S3 with --backup-to.");
+        }
+
         var full = Path.GetFullPath(text);
         return Path.GetFileName(full) is { Length: > 0 } name && !System.IO.Directory.Exists(full)
             ? new(Path.GetDirectoryName(full)!, name)
             : throw new CommandException(ExitCode.Usage, $"'{text}' is a directory.", "Name a file.");
     }
-
-    public SnapshotReader Open() =>
-        File.Exists(Path.Combine(Directory, Name))
-            ? SnapshotFile.Open(new FileDisk(Directory), Name)
-            : throw new CommandException(ExitCode.NotFound, $"There is no file '{Path.Combine(Directory, Name)}'.");
 }

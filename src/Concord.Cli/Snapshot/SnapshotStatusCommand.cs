@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
+using Concord.Backups;
 using Concord.Cli.Output;
 
 namespace Concord.Cli.Snapshot;
 
 internal sealed class SnapshotStatusCommand : CliCommand
 {
-    private readonly Argument<string> _file = SnapshotPath.Argument("The backup");
+    private readonly Argument<string> _file = SnapshotPath.Argument("The backup: a file, or s3://BUCKET/PREFIX/NAME");
 
     public SnapshotStatusCommand()
         : base(
@@ -23,12 +24,11 @@ internal sealed class SnapshotStatusCommand : CliCommand
 
     protected override Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var path = SnapshotPath.Of(call.Get(_file));
         SnapshotSummary summary;
         using (var progress = new Progress(call.Host, "checking"))
         {
-            using var etcd = EtcdCopy.TryOpen(path);
-            summary = etcd is null ? OfConcord(call, path, progress, stop) : OfEtcd(call, etcd, progress, stop);
+            using var etcd = EtcdCopy.TryOpen(call.Get(_file));
+            summary = etcd is null ? OfConcord(call, progress, stop) : OfEtcd(call, etcd, progress, stop);
         }
 
         if (call.WantsJson)
@@ -43,21 +43,12 @@ internal sealed class SnapshotStatusCommand : CliCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private SnapshotSummary OfConcord(Invocation call, SnapshotPath path, Progress progress, CancellationToken stop)
+    private SnapshotSummary OfConcord(Invocation call, Progress progress, CancellationToken stop)
     {
-        using var reader = path.Open();
-        try
-        {
-            return SnapshotSummary.Of(
-                call.Get(_file),
-                reader,
-                SnapshotContent.Read(reader, progress, stop).Complete().View
-            );
-        }
-        catch (FormatException error)
-        {
-            throw SnapshotContent.Unreadable(error);
-        }
+        using var folder = BackupFolder.Of(call.Get(_file), call.Host.Variable, out var name);
+        using var reader = folder.Open(name, stop);
+        var space = BackupContent.Read(reader, revisionBump: 0, markCompacted: false, progress.Show, stop);
+        return SnapshotSummary.Of(call.Get(_file), reader, space.View);
     }
 
     private SnapshotSummary OfEtcd(Invocation call, EtcdCopy copy, Progress progress, CancellationToken stop)

@@ -166,6 +166,7 @@ internal static class ServerFlags
         ),
         .. OidcFlags.All,
         .. SecretsFlags.All,
+        .. BackupFlags.All,
         new(
             "heartbeat-interval",
             "MS",

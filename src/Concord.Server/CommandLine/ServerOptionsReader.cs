@@ -52,6 +52,7 @@ internal static class ServerOptionsReader
         {
             options = Complete(options, given);
             problems.AddRange(Check(options));
+            problems.AddRange(BackupFlags.Check(options, environment));
         }
 
         return (options, problems);

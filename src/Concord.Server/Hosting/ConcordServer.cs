@@ -340,6 +340,11 @@ internal sealed class ConcordServer : IAsyncDisposable
         var (founding, voter) = engine is null
             ? (await Task.Run(() => MemberFounding.Decide(disk, options, Peers, cancellation), cancellation), null)
             : await EngineFounding.DecideAsync(engine, disk, options, cancellation);
+        if (options.Backups.RestoreFrom.Length > 0)
+        {
+            founding = BackupFounding.Restore(founding, disk, options.Backups.RestoreFrom, logging, cancellation);
+        }
+
         var logBytes = ResourceLimits.LogBytes(ProcessLimits.MemoryBytes);
         var replica = new ReplicaOptions
         {

@@ -65,6 +65,7 @@ internal static class Slices
         services.AddSingleton<RequestCounter>(GrpcCharges.ChargeMessage);
         services.AddAuth(options);
         services.AddAdministration();
+        services.AddBackups(options);
         services.AddAudit(options);
         services.AddEtcdApi();
         services.AddGateway();

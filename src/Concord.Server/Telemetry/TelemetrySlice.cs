@@ -71,6 +71,7 @@ internal static class TelemetrySlice
             GossipInstruments.Add(telemetry.Meter, gossip);
         }
 
+        BackupInstruments.Add(telemetry.Meter, services);
         var admission = services.GetRequiredService<AdmissionControl>();
         AdmissionMetrics.Add(telemetry.Meter, admission);
         ProcessInstruments.Add(

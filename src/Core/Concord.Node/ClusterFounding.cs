@@ -56,6 +56,13 @@ public sealed class ClusterFounding
         new(Hash([.. Encoding.UTF8.GetBytes(string.Join(',', peerUrls)), .. salt]));
 
     /// <summary>
+    /// The id of a cluster that begins with restored data. Raft would not notice that members have restored different
+    /// backups. With the data in the id, they refuse each other, and the members of the old cluster.
+    /// </summary>
+    public static ulong RestoredId(ulong clusterId, string fingerprint) =>
+        Hash(Encoding.UTF8.GetBytes($"{clusterId:x}\n{fingerprint}"));
+
+    /// <summary>
     /// The id is never zero, which means "none" everywhere. It always has sixteen hexadecimal digits, because etcd's
     /// tools pad shorter ids with blanks in some tables, and an id copied from there into a command would not be found.
     /// </summary>

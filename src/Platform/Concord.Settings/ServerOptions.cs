@@ -121,6 +121,8 @@ public sealed record ServerOptions
 
     public SecretsOptions Secrets { get; init; } = new();
 
+    public BackupOptions Backups { get; init; } = new();
+
     /// <summary>One tick of the replica. 100 ms is suitable for round trips of up to 100 ms.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 

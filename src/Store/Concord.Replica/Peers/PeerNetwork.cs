@@ -376,6 +376,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
                 PeerRefusal.WrongCluster,
                 $"this is {me}, not of cluster {hello.ClusterId:x}: compare --initial-cluster and "
                     + $"--initial-cluster-token, and check which cluster the data directory belongs to"
+                    + "; restored members need the same backup"
             );
         }
 

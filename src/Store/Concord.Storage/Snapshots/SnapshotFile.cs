@@ -28,6 +28,8 @@ public static class SnapshotFile
     /// <summary>Opens a backup of any cluster.</summary>
     /// <exception cref="StorageDamagedException">The file is not a snapshot, or it is damaged.</exception>
     /// <exception cref="StorageMismatchException">Another version of the program wrote it.</exception>
-    public static SnapshotReader Open(IDisk disk, string name) =>
-        new(disk.Open(name, writable: false), expected: null, identity: null);
+    public static SnapshotReader Open(IDisk disk, string name) => Open(disk.Open(name, writable: false));
+
+    /// <summary>The reader owns the file, and reads it once from start to end.</summary>
+    public static SnapshotReader Open(IDiskFile file) => new(file, expected: null, identity: null);
 }

@@ -1,0 +1,54 @@
+using Concord.Backups;
+using Concord.Storage;
+
+namespace Concord.Server.Administration;
+
+/// <summary>
+/// <c>--restore-from</c>. Only a member that would otherwise found an empty cluster restores. So one that loses its
+/// volume later does not come back with its old identity and without its votes.
+/// </summary>
+internal static partial class BackupFounding
+{
+    /// <exception cref="FoundingException">The backup cannot be restored.</exception>
+    public static Founding Restore(Founding founding, FileDisk disk, string backup, ILoggerFactory logging, CancellationToken cancellation)
+    {
+        var logger = logging.CreateLogger(typeof(BackupFounding));
+        if (disk.Exists(MemberFile.Path) || founding.First.Voters.Count == 0)
+        {
+            NotRestored(logger);
+            return founding;
+        }
+
+        try
+        {
+            using var folder = BackupFolder.Of(backup, Environment.GetEnvironmentVariable, out var name);
+            Restoring(logger, backup);
+            using var file = folder.Open(name, cancellation);
+            var space = BackupContent.Read(file, RestoredMember.DefaultRevisionBump, markCompacted: true, progress: null, cancellation);
+            var member = RestoredMember.Of(space, founding.Identity, founding.First);
+            new NewDataDirectory(disk.Root).Fill(member, progress: null, cancellation);
+            Restored(logger, member.Identity.ClusterId, member.View.Revision);
+            return founding with { Identity = member.Identity };
+        }
+        catch (StorageDamagedException error)
+        {
+            throw new FoundingException(
+                $"--restore-from: '{error.Path}' is damaged at byte {error.Offset}: {error.Found} "
+                    + "Use another backup, or 'concord snapshot restore' for a file in etcd's format."
+            );
+        }
+        catch (Exception error) when (error is BackupException or DiskException or IOException)
+        {
+            throw new FoundingException($"--restore-from: {error.Message}");
+        }
+    }
+
+    [LoggerMessage(11110, LogLevel.Information, "Restoring {Backup}")]
+    private static partial void Restoring(ILogger logger, string backup);
+
+    [LoggerMessage(11111, LogLevel.Information, "Restored the backup as cluster {Cluster:x}, at revision {Revision}")]
+    private static partial void Restored(ILogger logger, ulong cluster, long revision);
+
+    [LoggerMessage(11112, LogLevel.Warning, "--restore-from has no effect: this member has data, or joins a cluster")]
+    private static partial void NotRestored(ILogger logger);
+}

@@ -1,0 +1,177 @@
+using System.Net;
+using System.Net.Sockets;
+using Amazon;
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Amazon.S3.Transfer;
+using Concord.Storage;
+
+namespace Concord.Backups;
+
+/// <summary>The only type that uses Amazon's SDK, so that nothing else loads it.</summary>
+internal sealed class S3Folder(S3Address address) : BackupFolder
+{
+    /// <summary>A transfer may take any time while it makes progress.</summary>
+    private static readonly TimeSpan StallMax = TimeSpan.FromMinutes(1);
+
+    private AmazonS3Client? _client;
+
+    private AmazonS3Client Client => _client ??= Connect();
+
+    public override string AddressOf(string name) => address + name;
+
+    public override IReadOnlyList<BackupFile> List(CancellationToken cancellation)
+    {
+        var files = new List<BackupFile>();
+        var request = new ListObjectsV2Request
+        {
+            BucketName = address.Bucket,
+            Prefix = address.Prefix,
+            Delimiter = "/",
+        };
+        do
+        {
+            var page = Call("list", "", stall => Client.ListObjectsV2Async(request, stall.Token), cancellation);
+            foreach (var found in page.S3Objects ?? [])
+            {
+                files.Add(new(found.Key[address.Prefix.Length..], found.Size ?? 0));
+            }
+
+            request.ContinuationToken = page.NextContinuationToken;
+        } while (!string.IsNullOrEmpty(request.ContinuationToken));
+
+        return files;
+    }
+
+    public override void Put(string name, string localFile, CancellationToken cancellation)
+    {
+        Call("write", name, UploadAsync, cancellation);
+
+        async Task<TransferUtilityUploadResponse> UploadAsync(CancellationTokenSource stall)
+        {
+            // Hashing and encrypting more parts at once would take the processors from clients.
+            using var transfer = new TransferUtility(Client, new() { ConcurrentServiceRequests = 1 });
+            var request = new TransferUtilityUploadRequest
+            {
+                BucketName = address.Bucket,
+                Key = address.Prefix + name,
+                FilePath = localFile,
+            };
+            request.UploadProgressEvent += (_, _) => stall.CancelAfter(StallMax);
+            return await transfer.UploadWithResponseAsync(request, stall.Token).ConfigureAwait(false);
+        }
+    }
+
+    public override SnapshotReader Open(string name, CancellationToken cancellation)
+    {
+        var key = address.Prefix + name;
+        var response = Call("read", name, stall => Client.GetObjectAsync(address.Bucket, key, stall.Token), cancellation);
+        return SnapshotFile.Open(new Download(this, name, response, cancellation));
+    }
+
+    public override void Delete(string name, CancellationToken cancellation)
+    {
+        var key = address.Prefix + name;
+        Call("delete", name, stall => Client.DeleteObjectAsync(address.Bucket, key, stall.Token), cancellation);
+    }
+
+    public override void Dispose()
+    {
+        _client?.Dispose();
+        base.Dispose();
+    }
+
+    private AmazonS3Client Connect()
+    {
+        // The timeout ends the request that aborts a multipart upload, which takes no token.
+        var config = new AmazonS3Config { MaxErrorRetry = 2, Timeout = 5 * StallMax };
+        if (address.Endpoint is null)
+        {
+            config.RegionEndpoint = RegionEndpoint.GetBySystemName(address.Region);
+        }
+        else
+        {
+            // Other stores often have no host name for each bucket, and refuse Amazon's trailing checksums.
+            config.ServiceURL = address.Endpoint.AbsoluteUri;
+            config.AuthenticationRegion = address.Region;
+            config.ForcePathStyle = true;
+            config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
+            config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
+        }
+
+        return address.Keys switch
+        {
+            null => new(config),
+            (var id, var secret, null) => new(id, secret, config),
+            var (id, secret, session) => new(id, secret, session, config),
+        };
+    }
+
+    private T Call<T>(string verb, string name, Func<CancellationTokenSource, Task<T>> call, CancellationToken cancellation)
+    {
+        using var stall = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        stall.CancelAfter(StallMax);
+        try
+        {
+            return call(stall).GetAwaiter().GetResult();
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // The SDK's errors have no common base, and it passes on those of the network and of credential sources.
+            cancellation.ThrowIfCancellationRequested();
+            var (failure, cause) = Explain(error);
+            var where = address.Endpoint?.Authority ?? address.Region;
+            throw new BackupException($"Could not {verb} '{AddressOf(name)}' at {where}: {cause}", error)
+            {
+                Failure = failure,
+            };
+        }
+    }
+
+    private static (BackupFailure, string) Explain(Exception error) =>
+        error switch
+        {
+            AmazonServiceException { StatusCode: HttpStatusCode.NotFound } => (BackupFailure.NotFound, error.Message),
+            AmazonServiceException { StatusCode: HttpStatusCode.Forbidden } => (BackupFailure.Denied, error.Message),
+            AmazonServiceException => (BackupFailure.Other, error.Message),
+            OperationCanceledException => (BackupFailure.Unreachable, "No answer for a minute."),
+            HttpRequestException or IOException or SocketException => (BackupFailure.Unreachable, error.GetBaseException().Message),
+            _ => (BackupFailure.Other, error.Message),
+        };
+
+    /// <summary>A snapshot is read once from start to end, so a download needs no temporary file.</summary>
+    private sealed class Download(S3Folder folder, string name, GetObjectResponse response, CancellationToken cancellation) : IDiskFile
+    {
+        private readonly byte[] _piece = new byte[64 << 10];
+        private long _position;
+
+        public string Path => name;
+
+        public long Length => response.ContentLength;
+
+        public int Read(Span<byte> buffer, long offset)
+        {
+            ArgumentOutOfRangeException.ThrowIfNotEqual(offset, _position);
+            while (!buffer.IsEmpty && Receive(Math.Min(buffer.Length, _piece.Length)) is > 0 and var count)
+            {
+                _piece.AsSpan(0, count).CopyTo(buffer);
+                buffer = buffer[count..];
+                _position += count;
+            }
+
+            return (int)(_position - offset);
+        }
+
+        public void Write(ReadOnlySpan<byte> bytes, long offset) => throw new NotSupportedException();
+
+        public void Preallocate(long length) => throw new NotSupportedException();
+
+        public void Flush() => throw new NotSupportedException();
+
+        public void Dispose() => response.Dispose();
+
+        private int Receive(int most) =>
+            folder.Call("read", name, stall => response.ResponseStream.ReadAsync(_piece, 0, most, stall.Token), cancellation);
+    }
+}
