@@ -102,7 +102,8 @@ internal sealed record ErrorReport
                         _ => ExitCode.Failure,
                     },
                     backup.Message
-                )
+                ),
+ call
             ),
             StorageDamagedException damaged => new()
             {

@@ -125,11 +125,7 @@ internal static class MemberFounding
     /// </summary>
     internal static string? WhyNotAgain(MemberIdentity self, ClusterInfo facts)
     {
-        if (facts.ClusterId != self.ClusterId)
-        {
-            return null;
-        }
-
+        // The id of a restored cluster does not follow from the flags. The ids of its founders do.
         var (id, directory) = (new MemberId(self.MemberId), MemberDirectory.Of(facts.Membership));
         return directory.Removed.Contains(id)
                 ? "was removed from the cluster. "

@@ -137,9 +137,9 @@ public sealed class SnapshotCommandTests : CliTests
             ],
             InitialClusterToken = "again",
         };
-        var identity = MemberFounding.Found(options);
         var disk = new FileDisk(directory);
-        Assert.Equal(identity, MemberFile.TryRead(disk));
+        var identity = MemberFile.TryRead(disk)!;
+        Assert.Equal(MemberFounding.Found(options) with { ClusterId = identity.ClusterId }, identity);
         using var storage = ReplicaStorage.Open(disk, identity, new(), out var found);
         Assert.Equal(MemberFounding.Founders(options).Voters, found.Snapshot!.Membership.Voters);
         Assert.Equal(
@@ -260,7 +260,7 @@ public sealed class SnapshotCommandTests : CliTests
     }
 
     [Fact]
-    public async Task A_copy_of_the_same_cluster_id_needs_a_token_of_its_own()
+    public async Task A_restored_cluster_has_a_new_id_even_with_the_old_token()
     {
         var token = "first";
         var founding = new ClusterFounding([new("default", ["http://localhost:2380"])], token);
@@ -288,18 +288,82 @@ public sealed class SnapshotCommandTests : CliTests
             "--initial-cluster-token",
             token
         );
-        var own = await RunAsync(
-            "snapshot",
-            "restore",
-            File,
-            "--data-dir",
-            PathOf("x"),
-            "--initial-cluster-token",
-            "second"
-        );
 
-        Assert.Equal((2, 0), (same.ExitCode, own.ExitCode));
-        Assert.Contains("--initial-cluster-token", same.Error, StringComparison.Ordinal);
+        Assert.Equal(0, same.ExitCode);
+        Assert.NotEqual(founding.ClusterId, MemberFile.TryRead(new FileDisk(PathOf("x")))!.ClusterId);
+    }
+
+    [Fact]
+    public async Task Only_members_that_restore_the_same_data_are_one_cluster()
+    {
+        Fill();
+        await RunAsync("snapshot", "save", File);
+        Fill(keys: 1);
+        await RunAsync("snapshot", "save", PathOf("later"));
+
+        var first = await ClusterOfAsync("a", File);
+
+        Assert.Equal(first, await ClusterOfAsync("b", File));
+        Assert.NotEqual(first, await ClusterOfAsync("c", PathOf("later")));
+        Assert.NotEqual(first, await ClusterOfAsync("d", File, "--bump-revision=5"));
+
+        async Task<ulong> ClusterOfAsync(string directory, params string[] arguments)
+        {
+            await RunAsync(["snapshot", "restore", "--data-dir", PathOf(directory), .. arguments]);
+            return MemberFile.TryRead(new FileDisk(PathOf(directory)))!.ClusterId;
+        }
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("lock restoring/log/1 restoring/snapshots/1 restoring/member.json", true)]
+    [InlineData("snapshots/1 restoring/log/1 restoring/member.json", true)]
+    [InlineData("snapshots/1 log/1 restoring/member.json", true)]
+    [InlineData("snapshots/1 log/1", false)]
+    [InlineData("snapshots/1 log/1 restoring/snapshots/1 restoring/member.json", false)]
+    [InlineData("snapshots/1 log/1 member.json restoring/member.json", false)]
+    public async Task A_volume_may_hold_lost_and_found_and_an_interrupted_restore(string files, bool isAccepted)
+    {
+        Fill();
+        await RunAsync("snapshot", "save", File);
+        var volume = new FileDisk(PathOf("volume"));
+        volume.CreateDirectory("lost+found");
+        var left = files.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        foreach (var file in left)
+        {
+            volume.CreateDirectory(Path.GetDirectoryName(file)!);
+            volume.Create(file).Dispose();
+        }
+
+        var run = await RunAsync("snapshot", "restore", File, "--data-dir", volume.Root);
+
+        Assert.Equal(isAccepted ? 0 : 3, run.ExitCode);
+        if (!isAccepted)
+        {
+            Assert.All(left, file => Assert.True(volume.Exists(file)));
+            return;
+        }
+
+        Assert.Equal(["log", "lost+found", "snapshots"], Directory.GetDirectories(volume.Root).Select(Path.GetFileName).Order());
+        using var storage = ReplicaStorage.Open(volume, MemberFile.TryRead(volume)!, new(), out var found);
+        Assert.Equal(50, Load(storage, found.Snapshot!).KeyCount);
+    }
+
+    [Fact]
+    public async Task The_list_has_the_finished_scheduled_backups_oldest_first()
+    {
+        string[] names = ["20260310T110000Z-c1-r9-00000a.snapshot", "20260310T110000Z-c1-r10-00000b.snapshot"];
+        foreach (var name in names.Concat([names[0] + ".tmp", "notes.txt"]))
+        {
+            await System.IO.File.WriteAllTextAsync(PathOf(name), "abc");
+        }
+
+        var list = JsonDocument.Parse((await RunAsync("snapshot", "list", _files.Path, "-o", "json")).Out).RootElement;
+
+        Assert.Equal(names.Select(PathOf), list.GetProperty("backups").EnumerateArray().Select(one => one.GetProperty("file").GetString()));
+        Assert.Equal(4, (await RunAsync("snapshot", "list", PathOf("missing"))).ExitCode);
+        Assert.Equal(2, (await RunAsync("snapshot", "list")).ExitCode);
+        Assert.Equal(2, (await RunAsync("snapshot", "restore", _files.Path)).ExitCode);
     }
 
     private string PathOf(string name) => Path.Combine(_files.Path, name);

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 cd "$page/checkout" || exit
-export HOME=$page/home
+export HOME=$page/home AWS_EC2_METADATA_DISABLED=true
 
 # The programs were built before the tests. This "dotnet run" starts them as the real one does,
 # with the project's folder and launch settings.
@@ -185,3 +185,13 @@ other_hosts() {
     terminal 'API of etcd' "$page/n$n"
   done
 }
+
+# Waits for a scheduled backup that has all writes so far. The next one may have begun already, so it waits for two.
+next_backup() {
+  local newest
+  for _ in 1 2; do
+    newest=$(concord snapshot list "$1" | tail -1 | awk '{print $NF}')
+    until_shown true has_backup_after "$1" "$newest"
+  done
+}
+has_backup_after() { concord snapshot list "$1" -o json | jq --arg old "$2" '(.backups[-1].file // $old) != $old'; }

@@ -63,7 +63,7 @@ public sealed class MemberFoundingTests
         );
 
         Assert.StartsWith("was removed from the cluster", MemberFounding.WhyNotAgain(removed, facts));
-        Assert.Null(MemberFounding.WhyNotAgain(removed, facts with { ClusterId = 2 }));
+        Assert.NotNull(MemberFounding.WhyNotAgain(removed, facts with { ClusterId = 2 }));
         Assert.Null(MemberFounding.WhyNotAgain(removed with { MemberId = 8 }, facts));
     }
 

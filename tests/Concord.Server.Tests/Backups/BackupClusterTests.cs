@@ -1,0 +1,62 @@
+using Concord.Backups;
+using Concord.Operations;
+using Concord.Server.Administration;
+using Concord.Settings;
+using Concord.Store;
+using Concord.Tests.Administration;
+using Concord.Tests.Cli;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Concord.Tests.Backups;
+
+[SystemTest]
+public sealed class BackupClusterTests
+{
+    [Fact]
+    public async Task The_age_survives_restarts_and_a_restored_member_never_restores_again()
+    {
+        using var target = new TemporaryDirectory();
+        var backups = new BackupOptions { Target = target.Path };
+        await using var cluster = await TestCluster.StartAsync(3, options => options with { Backups = backups });
+        int[] members = [0, 1, 2];
+        await cluster.UntilAsync(() => members.All(member => Schedule(member).NewestBytes > 0));
+        var (old, taken) = (Store(0).Status.ClusterId, BackupLedger.Of(Store(0).View)!);
+
+        foreach (var member in members)
+        {
+            await cluster.StopAsync(member);
+            await cluster.StartAsync(member);
+            await cluster.UntilAsync(() => Schedule(member).NewestBytes > 0);
+            Assert.True(DateTimeOffset.UtcNow - BackupLedger.Of(Store(member).View)!.Time <= Schedule(member).Age);
+        }
+
+        await Task.WhenAll(members.Select(LoseAsync));
+        backups = backups with { RestoreFrom = Path.Combine(target.Path, taken.Names[0]), Keep = 1 };
+        await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1));
+        await cluster.UntilAsync(() => Schedule(0).NewestBytes > 0);
+        await cluster.StartAsync(2);
+        await cluster.UntilAsync(() => cluster.Server(0).Replica.Members.All(member => member.ClientUrls.Count > 0));
+
+        Assert.NotEqual(old, Store(2).Status.ClusterId);
+        Assert.True(Store(2).View.Revision > RestoredMember.DefaultRevisionBump);
+        Assert.True(Store(2).HasDefaultRetention);
+
+        await cluster.StopAsync(1);
+        await cluster.StartAsync(1);
+        await LoseAsync(2);
+        var refused = await Assert.ThrowsAsync<FoundingException>(() => cluster.StartAsync(2));
+        Assert.Contains("has run before", refused.Message, StringComparison.Ordinal);
+
+        IStore Store(int member) => cluster.Server(member).Replica;
+
+        BackupSchedule Schedule(int member) => cluster.Server(member).Services.GetRequiredService<BackupSchedule>();
+
+        async Task LoseAsync(int member)
+        {
+            var directory = cluster.Server(member).DataDirectory;
+            await cluster.StopAsync(member);
+            Directory.Delete(directory, recursive: true);
+            Directory.CreateDirectory(Path.Combine(directory, "lost+found"));
+        }
+    }
+}
