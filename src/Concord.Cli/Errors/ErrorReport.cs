@@ -103,7 +103,7 @@ internal sealed record ErrorReport
                     },
                     backup.Message
                 ),
- call
+                call
             ),
             StorageDamagedException damaged => new()
             {

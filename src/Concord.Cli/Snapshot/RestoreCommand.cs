@@ -90,7 +90,13 @@ internal sealed class RestoreCommand : CliCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private KeySpace ReadConcord(Invocation call, BackupFolder folder, string name, Progress progress, CancellationToken stop)
+    private KeySpace ReadConcord(
+        Invocation call,
+        BackupFolder folder,
+        string name,
+        Progress progress,
+        CancellationToken stop
+    )
     {
         if (call.Get(_skipHash))
         {

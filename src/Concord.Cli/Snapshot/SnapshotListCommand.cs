@@ -7,7 +7,13 @@ namespace Concord.Cli.Snapshot;
 
 internal sealed record SnapshotList(IReadOnlyList<ListedSnapshot> Backups);
 
-internal sealed record ListedSnapshot(string File, DateTimeOffset Time, string ClusterId, long Revision, long FileBytes);
+internal sealed record ListedSnapshot(
+    string File,
+    DateTimeOffset Time,
+    string ClusterId,
+    long Revision,
+    long FileBytes
+);
 
 internal sealed class SnapshotListCommand : CliCommand
 {
@@ -33,7 +39,11 @@ internal sealed class SnapshotListCommand : CliCommand
     {
         if ((call.GetOptional(_target) ?? call.Host.Variable(Variable)) is not { Length: > 0 } target)
         {
-            throw new CommandException(ExitCode.Usage, "TARGET is missing.", "Name a directory, or s3://BUCKET/PREFIX.");
+            throw new CommandException(
+                ExitCode.Usage,
+                "TARGET is missing.",
+                "Name a directory, or s3://BUCKET/PREFIX."
+            );
         }
 
         using var folder = BackupFolder.At(target, call.Host.Variable);
@@ -42,7 +52,13 @@ internal sealed class SnapshotListCommand : CliCommand
             let name = BackupName.Parse(file.Name)
             where name is not null
             orderby name.Time, name.Revision
-            select new ListedSnapshot(folder.AddressOf(file.Name), name.Time, MemberArguments.Hex(name.ClusterId), name.Revision, file.Bytes)
+            select new ListedSnapshot(
+                folder.AddressOf(file.Name),
+                name.Time,
+                MemberArguments.Hex(name.ClusterId),
+                name.Revision,
+                file.Bytes
+            )
         ).ToList();
         if (call.WantsJson)
         {
@@ -54,7 +70,11 @@ internal sealed class SnapshotListCommand : CliCommand
         }
         else
         {
-            var table = new TableView(new("AGE", KeepWidth: true), new("SIZE", Right: true, KeepWidth: true), new("FILE", KeepWidth: true));
+            var table = new TableView(
+                new("AGE", KeepWidth: true),
+                new("SIZE", Right: true, KeepWidth: true),
+                new("FILE", KeepWidth: true)
+            );
             foreach (var one in backups)
             {
                 table.Row(Moment.Since(one.Time, call.Host.Time), ByteSize.Of(one.FileBytes), Visible.Of(one.File));

@@ -12,7 +12,11 @@ internal readonly record struct SnapshotPath(string Directory, string Name)
     {
         if (BackupFolder.IsUrl(text))
         {
-            throw new CommandException(ExitCode.Usage, "This command writes only local files.", "Name a file. Servers write to S3 with --backup-to.");
+            throw new CommandException(
+                ExitCode.Usage,
+                "This command writes only local files.",
+                "Name a file. Servers write to S3 with --backup-to."
+            );
         }
 
         var full = Path.GetFullPath(text);

@@ -10,7 +10,13 @@ namespace Concord.Server.Administration;
 internal static partial class BackupFounding
 {
     /// <exception cref="FoundingException">The backup cannot be restored.</exception>
-    public static Founding Restore(Founding founding, FileDisk disk, string backup, ILoggerFactory logging, CancellationToken cancellation)
+    public static Founding Restore(
+        Founding founding,
+        FileDisk disk,
+        string backup,
+        ILoggerFactory logging,
+        CancellationToken cancellation
+    )
     {
         var logger = logging.CreateLogger(typeof(BackupFounding));
         if (disk.Exists(MemberFile.Path) || founding.First.Voters.Count == 0)
@@ -24,7 +30,13 @@ internal static partial class BackupFounding
             using var folder = BackupFolder.Of(backup, Environment.GetEnvironmentVariable, out var name);
             Restoring(logger, backup);
             using var file = folder.Open(name, cancellation);
-            var space = BackupContent.Read(file, RestoredMember.DefaultRevisionBump, markCompacted: true, progress: null, cancellation);
+            var space = BackupContent.Read(
+                file,
+                RestoredMember.DefaultRevisionBump,
+                markCompacted: true,
+                progress: null,
+                cancellation
+            );
             var member = RestoredMember.Of(space, founding.Identity, founding.First);
             new NewDataDirectory(disk.Root).Fill(member, progress: null, cancellation);
             Restored(logger, member.Identity.ClusterId, member.View.Revision);

@@ -19,14 +19,25 @@ internal static class BackupFlags
             static (ref o, text) =>
                 FlagValue.NotEmpty(text, ref o, static (o, v) => o with { Backups = o.Backups with { Target = v } })
         ),
-        new("backup-interval", "DURATION", "Time between scheduled backups, such as 15m or 24h", o => Show(o.Backups.Interval), Interval),
+        new(
+            "backup-interval",
+            "DURATION",
+            "Time between scheduled backups, such as 15m or 24h",
+            o => Show(o.Backups.Interval),
+            Interval
+        ),
         new(
             "backup-keep",
             "N",
             "How many of its scheduled backups the cluster keeps",
             o => FlagValue.Show(o.Backups.Keep),
             static (ref o, text) =>
-                FlagValue.Number(text, 1, KeepMax, ref o, static (o, v) => o with { Backups = o.Backups with { Keep = (int)v } })
+                FlagValue.Number(text, 1, KeepMax, ref o, static (o, v) =>
+                    o with
+                    {
+                        Backups = o.Backups with { Keep = (int)v },
+                    }
+                )
         ),
         new(
             "restore-from",
@@ -35,7 +46,12 @@ internal static class BackupFlags
                 + "the same one. No effect on a member that has data or joins a cluster",
             o => o.Backups.RestoreFrom,
             static (ref o, text) =>
-                FlagValue.NotEmpty(text, ref o, static (o, v) => o with { Backups = o.Backups with { RestoreFrom = v } })
+                FlagValue.NotEmpty(text, ref o, static (o, v) =>
+                    o with
+                    {
+                        Backups = o.Backups with { RestoreFrom = v },
+                    }
+                )
         ),
     ];
 

@@ -157,13 +157,18 @@ internal sealed class BackupJob(IStore store, IStoreMaintenance maintenance, Ser
         }
     }
 
-    private async Task<BackupLedger> UpdateAsync(Func<BackupLedger, BackupLedger> change, AuditEvent? audit, CancellationToken cancellation)
+    private async Task<BackupLedger> UpdateAsync(
+        Func<BackupLedger, BackupLedger> change,
+        AuditEvent? audit,
+        CancellationToken cancellation
+    )
     {
         while (true)
         {
             var view = await store.ReadAsync(cancellation);
             var ledger = change(
-                LedgerOf(view) ?? new(store.Status.ClusterId, store.Time.GetUtcNow(), "", 0, [], store.HasDefaultRetention)
+                LedgerOf(view)
+                    ?? new(store.Status.ClusterId, store.Time.GetUtcNow(), "", 0, [], store.HasDefaultRetention)
             );
             var key = BackupLedger.Key;
             var unchanged = new Comparison(KeyRange.Single(key), ComparisonTarget.ModRevision, ComparisonResult.Equal)

@@ -10,7 +10,12 @@ public static class BackupContent
     private const int PieceBytes = 256 << 10;
 
     /// <summary>Writes and commits the file.</summary>
-    public static void Write(KeySpaceView view, SnapshotWriter file, Action<long, long>? progress, CancellationToken cancellation)
+    public static void Write(
+        KeySpaceView view,
+        SnapshotWriter file,
+        Action<long, long>? progress,
+        CancellationToken cancellation
+    )
     {
         var source = new KeySpaceSnapshotWriter(view);
         var piece = new ArrayBufferWriter<byte>(PieceBytes);
@@ -28,7 +33,13 @@ public static class BackupContent
 
     /// <exception cref="StorageDamagedException">The file is damaged.</exception>
     /// <exception cref="BackupException">A newer version has written it.</exception>
-    public static KeySpace Read(SnapshotReader file, long revisionBump, bool markCompacted, Action<long, long>? progress, CancellationToken cancellation)
+    public static KeySpace Read(
+        SnapshotReader file,
+        long revisionBump,
+        bool markCompacted,
+        Action<long, long>? progress,
+        CancellationToken cancellation
+    )
     {
         try
         {

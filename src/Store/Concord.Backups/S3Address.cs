@@ -52,8 +52,7 @@ internal sealed class S3Address
             Bucket = parts[0],
             Prefix = string.Concat(parts.Skip(1).Select(static part => part + "/")),
             Endpoint = endpoint,
-            Region =
-                Get("AWS_REGION")
+            Region = Get("AWS_REGION")
                 ?? Get("AWS_DEFAULT_REGION")
                 ?? throw Invalid("Set AWS_REGION to the region of the bucket, or to us-east-1 if it has none."),
             Keys = (Get("AWS_ACCESS_KEY_ID"), Get("AWS_SECRET_ACCESS_KEY")) switch

@@ -66,7 +66,12 @@ internal sealed class S3Folder(S3Address address) : BackupFolder
     public override SnapshotReader Open(string name, CancellationToken cancellation)
     {
         var key = address.Prefix + name;
-        var response = Call("read", name, stall => Client.GetObjectAsync(address.Bucket, key, stall.Token), cancellation);
+        var response = Call(
+            "read",
+            name,
+            stall => Client.GetObjectAsync(address.Bucket, key, stall.Token),
+            cancellation
+        );
         return SnapshotFile.Open(new Download(this, name, response, cancellation));
     }
 
@@ -108,7 +113,12 @@ internal sealed class S3Folder(S3Address address) : BackupFolder
         };
     }
 
-    private T Call<T>(string verb, string name, Func<CancellationTokenSource, Task<T>> call, CancellationToken cancellation)
+    private T Call<T>(
+        string verb,
+        string name,
+        Func<CancellationTokenSource, Task<T>> call,
+        CancellationToken cancellation
+    )
     {
         using var stall = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         stall.CancelAfter(StallMax);
@@ -136,12 +146,20 @@ internal sealed class S3Folder(S3Address address) : BackupFolder
             AmazonServiceException { StatusCode: HttpStatusCode.Forbidden } => (BackupFailure.Denied, error.Message),
             AmazonServiceException => (BackupFailure.Other, error.Message),
             OperationCanceledException => (BackupFailure.Unreachable, "No answer for a minute."),
-            HttpRequestException or IOException or SocketException => (BackupFailure.Unreachable, error.GetBaseException().Message),
+            HttpRequestException or IOException or SocketException => (
+                BackupFailure.Unreachable,
+                error.GetBaseException().Message
+            ),
             _ => (BackupFailure.Other, error.Message),
         };
 
     /// <summary>A snapshot is read once from start to end, so a download needs no temporary file.</summary>
-    private sealed class Download(S3Folder folder, string name, GetObjectResponse response, CancellationToken cancellation) : IDiskFile
+    private sealed class Download(
+        S3Folder folder,
+        string name,
+        GetObjectResponse response,
+        CancellationToken cancellation
+    ) : IDiskFile
     {
         private readonly byte[] _piece = new byte[64 << 10];
         private long _position;
@@ -172,6 +190,11 @@ internal sealed class S3Folder(S3Address address) : BackupFolder
         public void Dispose() => response.Dispose();
 
         private int Receive(int most) =>
-            folder.Call("read", name, stall => response.ResponseStream.ReadAsync(_piece, 0, most, stall.Token), cancellation);
+            folder.Call(
+                "read",
+                name,
+                stall => response.ResponseStream.ReadAsync(_piece, 0, most, stall.Token),
+                cancellation
+            );
     }
 }

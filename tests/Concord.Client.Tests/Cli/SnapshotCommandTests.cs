@@ -344,7 +344,10 @@ public sealed class SnapshotCommandTests : CliTests
             return;
         }
 
-        Assert.Equal(["log", "lost+found", "snapshots"], Directory.GetDirectories(volume.Root).Select(Path.GetFileName).Order());
+        Assert.Equal(
+            ["log", "lost+found", "snapshots"],
+            Directory.GetDirectories(volume.Root).Select(Path.GetFileName).Order()
+        );
         using var storage = ReplicaStorage.Open(volume, MemberFile.TryRead(volume)!, new(), out var found);
         Assert.Equal(50, Load(storage, found.Snapshot!).KeyCount);
     }
@@ -360,7 +363,10 @@ public sealed class SnapshotCommandTests : CliTests
 
         var list = JsonDocument.Parse((await RunAsync("snapshot", "list", _files.Path, "-o", "json")).Out).RootElement;
 
-        Assert.Equal(names.Select(PathOf), list.GetProperty("backups").EnumerateArray().Select(one => one.GetProperty("file").GetString()));
+        Assert.Equal(
+            names.Select(PathOf),
+            list.GetProperty("backups").EnumerateArray().Select(one => one.GetProperty("file").GetString())
+        );
         Assert.Equal(4, (await RunAsync("snapshot", "list", PathOf("missing"))).ExitCode);
         Assert.Equal(2, (await RunAsync("snapshot", "list")).ExitCode);
         Assert.Equal(2, (await RunAsync("snapshot", "restore", _files.Path)).ExitCode);

@@ -190,7 +190,7 @@ other_hosts() {
 next_backup() {
   local newest
   for _ in 1 2; do
-    newest=$(concord snapshot list "$1" | tail -1 | awk '{print $NF}')
+    newest=$(concord snapshot list "$1" -o json | jq -r '.backups[-1].file')
     until_shown true has_backup_after "$1" "$newest"
   done
 }

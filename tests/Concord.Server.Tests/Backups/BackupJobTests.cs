@@ -101,7 +101,11 @@ public sealed class BackupJobTests : IDisposable
         using var other = new ExportingStore(_time, cluster);
         if (ledger != "none")
         {
-            other.Apply(new WriteCommand(new PutOperation(BackupLedger.Key, ledger == "{}" ? "{}"u8.ToArray() : Ledger.Encode())));
+            other.Apply(
+                new WriteCommand(
+                    new PutOperation(BackupLedger.Key, ledger == "{}" ? "{}"u8.ToArray() : Ledger.Encode())
+                )
+            );
         }
 
         var own = await TakeAsync(Keep + 2, other);
@@ -137,7 +141,10 @@ public sealed class BackupJobTests : IDisposable
 
         (_folder.Fails, _store.IsWithoutLeader) = (_ => false, false);
         await TakeAsync(1);
-        Assert.Equal([true, true, true], Ledger.Names.Where(_folder.Files.ContainsKey).Select(name => _folder.Files[name].IsGood));
+        Assert.Equal(
+            [true, true, true],
+            Ledger.Names.Where(_folder.Files.ContainsKey).Select(name => _folder.Files[name].IsGood)
+        );
 
         async Task TryAsync()
         {
@@ -242,14 +249,16 @@ public sealed class BackupJobTests : IDisposable
 
         public bool RefusesGrowth { get; set; }
 
-        public Task<IStateExport> ExportAsync(CancellationToken cancellation) => Task.FromResult<IStateExport>(new Export(View));
+        public Task<IStateExport> ExportAsync(CancellationToken cancellation) =>
+            Task.FromResult<IStateExport>(new Export(View));
     }
 
     private sealed record Export(KeySpaceView View, long Index = 1, long Term = 1, bool IsEmpty = false) : IStateExport
     {
         public CancellationToken Outgrown => default;
 
-        public byte[] EncodeMembership() => MembershipCodec.Encode(new ClusterFounding([new("here", ["http://127.0.0.1:1"])], "").Membership);
+        public byte[] EncodeMembership() =>
+            MembershipCodec.Encode(new ClusterFounding([new("here", ["http://127.0.0.1:1"])], "").Membership);
 
         public void Dispose() { }
     }

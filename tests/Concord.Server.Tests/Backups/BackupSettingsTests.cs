@@ -18,9 +18,8 @@ public sealed class BackupSettingsTests
     [InlineData("backup-to", "s3://bucket", "AWS_REGION AWS_SECRET_ACCESS_KEY", "Set both")]
     public void A_wrong_setting_is_refused_with_a_remedy(string flag, string value, string variables, string remedy)
     {
-        var (_, problems) = ServerOptionsReader.Read(
-            new Dictionary<string, string> { [flag] = value },
-            name => variables.Split(' ').Contains(name) ? "hunter2" : null
+        var (_, problems) = ServerOptionsReader.Read(new Dictionary<string, string> { [flag] = value }, name =>
+            variables.Split(' ').Contains(name) ? "hunter2" : null
         );
 
         var problem = Assert.Single(problems).ToString();
@@ -42,7 +41,12 @@ public sealed class BackupSettingsTests
         var random = new Random(1);
         for (var i = 0; i < 2000; i++)
         {
-            var name = new BackupName(DateTimeOffset.FromUnixTimeSeconds(random.Next()), (ulong)random.NextInt64() * 2, random.NextInt64(), (uint)random.Next(1 << 24));
+            var name = new BackupName(
+                DateTimeOffset.FromUnixTimeSeconds(random.Next()),
+                (ulong)random.NextInt64() * 2,
+                random.NextInt64(),
+                (uint)random.Next(1 << 24)
+            );
             var text = name.ToString();
             var at = random.Next(text.Length);
             var mutated = text[..at] + (char)random.Next(128) + text[(at + random.Next(2))..];
