@@ -79,10 +79,10 @@ internal sealed class RestoreCommand : CliCommand
         using (var progress = new Progress(call.Host, "restoring"))
         {
             using var etcd = EtcdCopy.TryOpen(call.Get(_file));
-            var space = etcd is null
+            var (space, origin) = etcd is null
                 ? ReadConcord(call, folder, name, progress, stop)
-                : ReadEtcd(call, etcd, progress, stop);
-            member = RestoredMember.Of(space, founder, membership);
+                : (ReadEtcd(call, etcd, progress, stop), 0UL);
+            member = RestoredMember.Of(space, origin, founder, membership);
             directory.Fill(member, progress.Show, stop);
         }
 
@@ -90,7 +90,7 @@ internal sealed class RestoreCommand : CliCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private KeySpace ReadConcord(
+    private (KeySpace Space, ulong Origin) ReadConcord(
         Invocation call,
         BackupFolder folder,
         string name,
@@ -109,7 +109,8 @@ internal sealed class RestoreCommand : CliCommand
 
         using var reader = folder.Open(name, stop);
         var bump = call.Get(_bump) ?? DefaultBump;
-        return BackupContent.Read(reader, bump, call.Get(_markCompacted) ?? true, progress.Show, stop);
+        var space = BackupContent.Read(reader, bump, call.Get(_markCompacted) ?? true, progress.Show, stop);
+        return (space, reader.ClusterId);
     }
 
     /// <summary>

@@ -37,7 +37,7 @@ internal static partial class BackupFounding
                 progress: null,
                 cancellation
             );
-            var member = RestoredMember.Of(space, founding.Identity, founding.First);
+            var member = RestoredMember.Of(space, file.ClusterId, founding.Identity, founding.First);
             new NewDataDirectory(disk.Root).Fill(member, progress: null, cancellation);
             Restored(logger, member.Identity.ClusterId, member.View.Revision);
             return founding with { Identity = member.Identity };

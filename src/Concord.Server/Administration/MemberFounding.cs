@@ -111,7 +111,7 @@ internal static class MemberFounding
         foreach (var url in OthersOf(options))
         {
             var (facts, _) = ClusterInfo.Ask(url, peers, cancellation);
-            if (facts is not null && WhyNotAgain(self, facts) is { } reason)
+            if (facts is not null && WhyNotAgain(self, facts, options.Backups.RestoreFrom.Length > 0) is { } reason)
             {
                 throw new FoundingException($"{UrlText.Of(url)} says that member '{options.Name}' {reason}");
             }
@@ -123,7 +123,7 @@ internal static class MemberFounding
     /// two of three founders were removed and lost their data, they would still have a majority of the first
     /// configuration.
     /// </summary>
-    internal static string? WhyNotAgain(MemberIdentity self, ClusterInfo facts)
+    internal static string? WhyNotAgain(MemberIdentity self, ClusterInfo facts, bool restores = false)
     {
         // The id of a restored cluster does not follow from the flags. The ids of its founders do.
         var (id, directory) = (new MemberId(self.MemberId), MemberDirectory.Of(facts.Membership));
@@ -133,6 +133,9 @@ internal static class MemberFounding
             : directory[id].HasStarted
                 ? "has run before, but its data directory is empty. Put the data back; if it is lost, "
                     + "remove the member, add it as a new one, and start it with --initial-cluster-state existing"
+            : facts.ClusterId != self.ClusterId && facts.Membership.Voters.Contains(id) && !restores
+                ? "belongs to a cluster that was restored, or founded with another --initial-cluster. "
+                    + "Start it like the other members, or with --initial-cluster-state existing"
             : null;
     }
 

@@ -34,13 +34,12 @@ internal sealed class BackupJob(IStore store, IStoreMaintenance maintenance, Ser
     public async Task<BackupFile?> RunAsync(BackupFolder folder, CancellationToken cancellation)
     {
         var now = store.Time.GetUtcNow();
-        var view = await store.ReadAsync(cancellation);
-        if (!IsDue(view))
+        if (!IsDue(await store.ReadAsync(cancellation)))
         {
             return null;
         }
 
-        var before = LedgerOf(view) ?? await UpdateAsync(static first => first, audit: null, cancellation);
+        var before = LedgerOf(store.View) ?? await UpdateAsync(static first => first, audit: null, cancellation);
         var saved = await SaveAsync(folder, now, cancellation);
         var gone = new List<string>();
         try
@@ -54,7 +53,7 @@ internal sealed class BackupJob(IStore store, IStoreMaintenance maintenance, Ser
         finally
         {
             // A backup must not be what ends the chance to downgrade.
-            var audit = view.Audit.Count > 0 ? new AuditEvent("backup.save", saved.Name) : null;
+            var audit = store.View.Audit.Count > 0 ? new AuditEvent("backup.save", saved.Name) : null;
             await UpdateAsync(WithSaved, audit, cancellation);
         }
 
@@ -75,13 +74,7 @@ internal sealed class BackupJob(IStore store, IStoreMaintenance maintenance, Ser
     {
         try
         {
-            string name;
-            using (var export = await maintenance.ExportAsync(cancellation))
-            {
-                name = BackupName.New(now, store.Status.ClusterId, export.View.Revision).ToString();
-                await OnThread(() => Stage(export, cancellation));
-            }
-
+            var name = await StageAsync(now, cancellation);
             await OnThread(() => Upload(folder, name, cancellation));
             return new(name, new FileInfo(_staged).Length);
         }
@@ -89,6 +82,13 @@ internal sealed class BackupJob(IStore store, IStoreMaintenance maintenance, Ser
         {
             await OnThread(() => File.Delete(_staged));
         }
+    }
+
+    private async Task<string> StageAsync(DateTimeOffset now, CancellationToken cancellation)
+    {
+        using var export = await maintenance.ExportAsync(cancellation);
+        await OnThread(() => Stage(export, cancellation));
+        return BackupName.New(now, store.Status.ClusterId, export.View.Revision).ToString();
     }
 
     private void Stage(IStateExport export, CancellationToken cancellation)

@@ -4,7 +4,7 @@ using Concord.Storage;
 
 namespace Concord.Backups;
 
-/// <summary>Copies a key space into a snapshot file and back. Progress is the bytes so far, and their rough total.</summary>
+/// <summary>Copies a key space into a snapshot file and back. Progress is in bytes, of a rough total.</summary>
 public static class BackupContent
 {
     private const int PieceBytes = 256 << 10;

@@ -56,7 +56,9 @@ public sealed record BackupLedger(
 
     /// <summary>The backups to delete once a further one is verified. Those that have vanished do not count.</summary>
     public IEnumerable<string> Expired(IReadOnlySet<string> present, int keep) =>
-        Names.Where(present.Contains).SkipLast(keep - 1);
+        Names
+            .Where(name => present.Contains(name) && BackupName.Parse(name)?.ClusterId == ClusterId)
+            .SkipLast(keep - 1);
 
     /// <summary>The names to forget, so that the ledger stays small if somebody else deletes the files.</summary>
     public IEnumerable<string> Vanished(IReadOnlySet<string> present, int keep) =>

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace Concord.Backups;
 
 /// <summary>The file name of a scheduled backup. Names sort by time, and a listing needs to open no file.</summary>
-/// <param name="Nonce">Clusters that were founded with the same flags have the same id, but need different names.</param>
+/// <param name="Nonce">Clusters founded with the same flags have the same id, but need different names.</param>
 public sealed record BackupName(DateTimeOffset Time, ulong ClusterId, long Revision, uint Nonce)
 {
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";

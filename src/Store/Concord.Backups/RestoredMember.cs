@@ -18,14 +18,19 @@ public sealed record RestoredMember(MemberIdentity Identity, Membership Membersh
     public const long DefaultRevisionBump = 1_000_000_000;
 
     /// <param name="founder">The identity that the flags would give the member of an empty cluster.</param>
-    public static RestoredMember Of(KeySpace space, MemberIdentity founder, Membership membership)
+    /// <param name="origin">The id of the cluster in the backup; 0 if it is unknown.</param>
+    public static RestoredMember Of(KeySpace space, ulong origin, MemberIdentity founder, Membership membership)
     {
         LeaveRegions(space);
         var view = space.Publish();
+        var ledger = BackupLedger.Of(view);
+
+        // What earlier releases could restore keeps its id, because the hosts may have different releases.
+        var keepsId = ledger is null && origin != founder.ClusterId;
         var identity = founder with
         {
-            ClusterId = ClusterFounding.RestoredId(founder.ClusterId, Fingerprint(view)),
-            HasDefaultRetention = BackupLedger.Of(view) is { HasDefaultRetention: true },
+            ClusterId = keepsId ? founder.ClusterId : ClusterFounding.RestoredId(founder.ClusterId, Fingerprint(view)),
+            HasDefaultRetention = ledger is { HasDefaultRetention: true },
         };
         AddAuditEntry(space, identity.ClusterId);
         return new(identity, membership, space.Publish());

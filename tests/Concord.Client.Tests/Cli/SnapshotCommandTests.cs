@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Concord.Backups;
 using Concord.Mvcc;
 using Concord.Node;
 using Concord.Protocol.V1;
@@ -137,9 +138,9 @@ public sealed class SnapshotCommandTests : CliTests
             ],
             InitialClusterToken = "again",
         };
+        var identity = MemberFounding.Found(options);
         var disk = new FileDisk(directory);
-        var identity = MemberFile.TryRead(disk)!;
-        Assert.Equal(MemberFounding.Found(options) with { ClusterId = identity.ClusterId }, identity);
+        Assert.Equal(identity, MemberFile.TryRead(disk));
         using var storage = ReplicaStorage.Open(disk, identity, new(), out var found);
         Assert.Equal(MemberFounding.Founders(options).Voters, found.Snapshot!.Membership.Voters);
         Assert.Equal(
@@ -294,8 +295,10 @@ public sealed class SnapshotCommandTests : CliTests
     }
 
     [Fact]
-    public async Task Only_members_that_restore_the_same_data_are_one_cluster()
+    public async Task Only_members_that_restore_the_same_scheduled_backup_are_one_cluster()
     {
+        var ledger = new BackupLedger(1, CliRun.Now, "", 0, [], HasDefaultRetention: true);
+        Server.Administration.Space.Apply(new WriteCommand(new PutOperation(BackupLedger.Key, ledger.Encode())));
         Fill();
         await RunAsync("snapshot", "save", File);
         Fill(keys: 1);

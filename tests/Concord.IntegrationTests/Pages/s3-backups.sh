@@ -21,10 +21,11 @@ exits() {
 }
 
 exits 5 concord snapshot list "$target"
-mkdir s3
-weed server -dir=s3 -ip=127.0.0.1 -master.telemetry=false -master.peers=none -master.volumeSizeLimitMB=100 \
-  -volume.max=20 -volume.minFreeSpace=0 -filer.localSocket=filer.sock \
-  -s3 -s3.port.iceberg=0 -s3.localSocket=s3.sock >weed.log 2>&1 &
+
+# SeaweedFS has sockets with fixed names in /tmp, so it gets its own. That may hide the program, which is opened first.
+unshare --mount sh -c 'mount -t tmpfs none /tmp && cd /tmp && exec /dev/fd/3 "$@"' 3<"$(command -v weed)" \
+  weed server -dir=/tmp -ip=127.0.0.1 -master.telemetry=false -master.peers=none -master.volumeSizeLimitMB=100 \
+  -volume.max=20 -s3 -s3.port.iceberg=0 >weed.log 2>&1 &
 
 echo 'A server that backs up to a directory does not load the SDK.'
 start --backup-to directory

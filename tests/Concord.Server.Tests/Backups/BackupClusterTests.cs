@@ -34,6 +34,10 @@ public sealed class BackupClusterTests
         backups = backups with { RestoreFrom = Path.Combine(target.Path, taken.Names[0]), Keep = 1 };
         await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1));
         await cluster.UntilAsync(() => Schedule(0).NewestBytes > 0);
+        var restoring = backups;
+        backups = new();
+        await Assert.ThrowsAsync<FoundingException>(() => cluster.StartAsync(2));
+        backups = restoring;
         await cluster.StartAsync(2);
         await cluster.UntilAsync(() => cluster.Server(0).Replica.Members.All(member => member.ClientUrls.Count > 0));
 

@@ -33,6 +33,14 @@ public sealed class BackupJobTests : IDisposable
     }
 
     [Fact]
+    public void An_edited_ledger_expires_no_foreign_file()
+    {
+        string[] names = ["notes.txt", BackupName.New(_time.GetUtcNow(), clusterId: 2, revision: 1).ToString()];
+
+        Assert.Empty(new BackupLedger(1, _time.GetUtcNow(), "", 0, names, true).Expired(names.ToHashSet(), keep: 1));
+    }
+
+    [Fact]
     public async Task The_newest_backups_stay_and_those_that_somebody_deleted_do_not_count()
     {
         var names = await TakeAsync(5);
@@ -113,7 +121,7 @@ public sealed class BackupJobTests : IDisposable
         Assert.Equal([.. good, .. own[2..]], _folder.Files.Keys);
     }
 
-    /// <summary>At any step, the target may fail, or a new leader may take backups before the old one continues.</summary>
+    /// <summary>At any step, the target may fail, or a new leader may overtake the old one.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
