@@ -79,6 +79,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
         Add(SecretKeysOption.Create());
         Add(_store.Key);
         Add(_store.Separator);
+        Add(_store.Tls);
         Add(_store.DryRun);
         Add(_store.Force);
         Add(ReplacedDocument.YesOption());
@@ -113,11 +114,16 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
             );
         }
 
-        if (call.Get(_store.DryRun) || call.Get(_store.Key) is not null || call.Get(_store.Separator) is not null)
+        if (
+            call.Get(_store.DryRun)
+            || call.Get(_store.Key) is not null
+            || call.Get(_store.Separator) is not null
+            || call.Get(_store.Tls) is not null
+        )
         {
             throw new CommandException(
                 ExitCode.Usage,
-                "--store-key, --separator and --dry-run are for stores.",
+                "--store-tls, --store-key, --separator and --dry-run are for stores.",
                 "Files become drafts: "
                     + "review them with 'concord config diff', or delete them with 'concord config discard'."
             );

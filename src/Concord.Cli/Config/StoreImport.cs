@@ -23,6 +23,13 @@ internal sealed partial class StoreImport
     public Option<string?> Separator { get; } =
         SeparatorOption.Create("For a store: the separator between the parts of a setting's name");
 
+    public Option<string?> Tls { get; } =
+        new("--store-tls")
+        {
+            HelpName = "DIR",
+            Description = "For a store: its certificate authority (ca.crt) and a client certificate (tls.crt, tls.key)",
+        };
+
     public Option<bool> Force { get; } =
         new("--force") { Description = "Overwrite everything, including drafts by others" };
 
@@ -55,7 +62,7 @@ internal sealed partial class StoreImport
         }
 
         var path = new ConfigurationPath(scope.Application!, scope.Environment!);
-        var settings = await ReadAsync(url, key, stop);
+        var settings = await ReadAsync(url, key, TlsOf(call, url), stop);
         if (settings.TryGetValue("", out var document) && settings.Count == 1)
         {
             return await PutAsync(
@@ -84,6 +91,23 @@ internal sealed partial class StoreImport
             InOrder(settings, call.Get(Separator) ?? MirrorStores.SeparatorOf(url), isKept),
             stop
         );
+    }
+
+    private StoreTls TlsOf(Invocation call, string url)
+    {
+        var tls = new StoreTls(Tls.Name, call.Get(Tls) ?? "");
+        if (tls.Setting.Length > 0 && !MirrorStores.IsSecure(url))
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                "--store-tls is for an address with TLS.",
+                "Write rediss://, rediss+sentinel://, etcds:// or zookeepers://."
+            );
+        }
+
+        return tls.FindProblem() is { } problem
+            ? throw new CommandException(ExitCode.Usage, $"--store-tls: {problem}.", "Check the directory's files.")
+            : tls;
     }
 
     private async Task<ExitCode> EditAsync(
@@ -244,12 +268,13 @@ internal sealed partial class StoreImport
     private static async Task<IReadOnlyDictionary<string, string>> ReadAsync(
         string url,
         string key,
+        StoreTls tls,
         CancellationToken stop
     )
     {
         try
         {
-            await using var store = MirrorStores.Open(url, key);
+            await using var store = MirrorStores.Open(url, key, tls);
             var found = await store.ReadValuesAsync(stop);
             if (found.Count == 0)
             {

@@ -92,7 +92,8 @@ internal sealed class EngineMoveCommand : CliCommand
     private readonly Argument<string> _target = new("TARGET")
     {
         Description =
-            "A store: redis://HOST:PORT, etcd://HOST:PORT or zookeeper://HOST:PORT, "
+            "A store: redis://HOST:PORT, redis+sentinel://HOST:PORT/MASTER, "
+            + "etcd://HOST:PORT or zookeeper://HOST:PORT, "
             + "with USER:PASSWORD@ before the host if it asks for one; or 'servers'",
     };
 

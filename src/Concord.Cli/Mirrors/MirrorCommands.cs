@@ -26,7 +26,8 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
         Description =
             "The store: redis://[USER:PASSWORD@]HOST:PORT[/DATABASE], etcd://[USER:PASSWORD@]HOST:PORT[,HOST:PORT…] "
             + "or zookeeper://[USER:PASSWORD@]HOST:PORT[,HOST:PORT…][/PATH]; "
-            + "rediss://, etcds:// and zookeepers:// with TLS",
+            + "rediss://, etcds:// and zookeepers:// with TLS. "
+            + "Redis Cluster: redis://HOST:PORT,HOST:PORT. Sentinel: redis+sentinel://HOST:PORT,HOST:PORT/MASTER",
     };
     private readonly Option<string> _application = new("--app")
     {

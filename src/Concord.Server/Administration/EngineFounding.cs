@@ -41,7 +41,14 @@ internal static class EngineFounding
         }
 
         var log = new EngineLog(logging.CreateLogger("Concord.Server.Engine"));
-        var engine = new ClusterEngine(address, options.InitialClusterToken, log);
+        var engine = new ClusterEngine(
+            address with
+            {
+                TlsDirectories = options.EngineTls,
+            },
+            options.InitialClusterToken,
+            log
+        );
         try
         {
             await WaitAsync(() => engine.ChooseAsync(options.AcceptsEngineFailover, cancellation), cancellation)

@@ -255,7 +255,10 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         }
 
         var before = Engine;
-        Engine = new(address, state.Cluster, _log) { Id = new(state.Store) };
+        Engine = new(address with { TlsDirectories = options.EngineTls }, state.Cluster, _log)
+        {
+            Id = new(state.Store),
+        };
         replica.Use(Engine.VoterFor(Self, EngineFounding.Describe(options)));
         before?.Dispose();
         _log.Uses(address.ToString());
@@ -368,7 +371,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             // The store is still getting the data, or a server has to come back.
             await TellErrorAsync(coming.IsNone ? error.Message : Engine?.Problem).ConfigureAwait(false);
         }
-        catch (StoreException error) when (error.Failure == StoreFailure.InvalidChange)
+        catch (StoreException error) when (error.Failure is StoreFailure.InvalidChange or StoreFailure.MembersOutdated)
         {
             await TellErrorAsync(error.Message).ConfigureAwait(false);
         }
@@ -468,8 +471,12 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     /// </summary>
     private ClusterEngine Open(EngineWish wish) =>
         new(
-            EngineAddress.Parse(wish.Url, out var problem)
-                ?? throw new VoterStoreException($"The address is wrong: {problem}."),
+            EngineAddress.Parse(wish.Url, out var problem) is { } address
+                ? address with
+                {
+                    TlsDirectories = options.EngineTls,
+                }
+                : throw new VoterStoreException($"The address is wrong: {problem}."),
             options.InitialClusterToken,
             new(NullLogger.Instance)
         );
@@ -477,6 +484,11 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     private async Task RequireUsableAsync(ClusterEngine store, EngineWish wish, CancellationToken cancellation)
     {
         await store.ChooseAsync(wish.AcceptsFailover, cancellation).ConfigureAwait(false);
+        if (store.Address.NeedsNewFeatures)
+        {
+            replica.RequireNewFeatures(store.Address.ToString());
+        }
+
         if (
             Get(EngineRecords.WishKey) is { } own
             && await store.Store.HasAsync(own.Key, own.ModRevision, cancellation).ConfigureAwait(false)

@@ -81,7 +81,7 @@ internal static class ServerFlags
             "engine",
             "URL",
             "A store that orders and keeps the changes of the cluster, instead of the disks of its servers: "
-                + "redis://, etcd:// or zookeeper://, such as redis://127.0.0.1:6379",
+                + "redis://, redis+sentinel://, etcd:// or zookeeper://, such as redis://127.0.0.1:6379",
             o => o.Engine?.ToString() ?? "",
             static (ref o, text) => Engine(text, ref o)
         ),
@@ -99,6 +99,7 @@ internal static class ServerFlags
                     }
                 )
         ),
+        StoreFlags.EngineTls,
         new(
             "force-new-cluster",
             "",
@@ -422,14 +423,7 @@ internal static class ServerFlags
             o => string.Join(',', o.CheckRedirectHosts),
             static (ref o, text) => FlagValue.Hosts(text, ref o, static (o, v) => o with { CheckRedirectHosts = v })
         ),
-        new(
-            "mirror-targets",
-            "HOST,…",
-            "Hosts whose stores may hold mirrors. "
-                + "Default: all; none if access control is off and other hosts can reach the server",
-            o => string.Join(',', o.MirrorTargets),
-            static (ref o, text) => FlagValue.Hosts(text, ref o, static (o, v) => o with { MirrorTargets = v })
-        ),
+        .. StoreFlags.Mirrors,
         .. AuditFlags.All,
         .. GossipFlags.All,
         .. RedisFlags.All,

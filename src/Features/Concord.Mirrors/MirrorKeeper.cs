@@ -135,7 +135,7 @@ public sealed class MirrorKeeper(
 
     private async Task KeepAsync(string name, MirrorRecord record, long asked, CancellationToken cancellation)
     {
-        await using var mirror = MirrorStores.Open(record.Url, record.Key);
+        await using var mirror = MirrorTargets.Open(options, record);
         var cluster = keys.Status.ClusterId.ToString("x", CultureInfo.InvariantCulture);
         var state = StateSince(name, asked);
         var original = state?.Cluster is { } other && other != cluster ? other : null;
@@ -155,7 +155,7 @@ public sealed class MirrorKeeper(
             {
                 RequireOriginal(original);
                 RequirePlace(state);
-                MirrorTargets.Require(options, record.Url, keys.View.Auth.IsEnabled);
+                MirrorTargets.Require(options, record.Url, keys);
                 writer ??= new(
                     reader,
                     await IdentifyAsync(cancellation).ConfigureAwait(false),

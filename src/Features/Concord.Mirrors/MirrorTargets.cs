@@ -1,5 +1,6 @@
 using Concord.Connectors;
 using Concord.Settings;
+using Concord.Store;
 
 namespace Concord.Mirrors;
 
@@ -10,27 +11,65 @@ namespace Concord.Mirrors;
 /// </summary>
 internal static class MirrorTargets
 {
+    /// <summary>Opens the store with the certificates for mirrors. It follows Redis only to allowed hosts.</summary>
+    public static IMirrorStore Open(ServerOptions options, MirrorRecord record) =>
+        MirrorStores.Open(record.Url, record.Key, TlsOf(options), host => RequireHost(options, host));
+
+    /// <exception cref="MirrorException">The server must not connect there, or the next leader could not.</exception>
+    public static void Require(ServerOptions options, string url, IStore store)
+    {
+        Require(options, url, store.View.Auth.IsEnabled);
+        if (store.OutdatedMembers is { Count: > 0 } members && MirrorStores.NeedsNewFeatures(url, TlsOf(options)))
+        {
+            throw new MirrorException(
+                "Sentinels, several Redis hosts and client certificates need this version on all members.",
+                $"These are older, unreachable or started with --defer-new-features: {string.Join(", ", members)}."
+            );
+        }
+    }
+
     /// <exception cref="MirrorException">The server must not connect there.</exception>
     public static void Require(ServerOptions options, string url, bool isAccessChecked)
     {
-        var allowed = options.MirrorTargets;
         var hosts = MirrorStores.HostsOf(url);
-        if (allowed.Count > 0)
+        foreach (var host in hosts)
         {
-            if (hosts.FirstOrDefault(host => !allowed.Contains(host, StringComparer.OrdinalIgnoreCase)) is { } other)
-            {
-                throw new MirrorException(
-                    $"The servers may not keep mirrors at '{other}'.",
-                    $"Start them with --mirror-targets {string.Join(',', [.. allowed, other])} to allow it."
-                );
-            }
+            RequireHost(options, host);
         }
-        else if (!isAccessChecked && Exposure.OpenForAll(options) is { } open)
+
+        if (isAccessChecked || Exposure.OpenForAll(options) is not { } open)
+        {
+            return;
+        }
+
+        if (TlsOf(options).HasIdentityFor(url))
+        {
+            throw new MirrorException(
+                $"Anybody who reaches {UrlText.Of(open)} can ask for mirrors, so they get no client certificate.",
+                "Switch access control on ('concord auth enable')."
+            );
+        }
+
+        if (options.MirrorTargets.Count == 0)
         {
             throw new MirrorException(
                 $"Anybody who reaches {UrlText.Of(open)} can ask for mirrors, so the server connects to none.",
                 $"Switch access control on ('concord auth enable'), "
                     + $"or start the servers with --mirror-targets {string.Join(',', hosts)}."
+            );
+        }
+    }
+
+    private static StoreTls TlsOf(ServerOptions options) => new("--mirror-tls", options.MirrorTls);
+
+    private static void RequireHost(ServerOptions options, string host)
+    {
+        var allowed = options.MirrorTargets;
+        if (allowed.Count > 0 && !allowed.Any(pattern => HostPattern.Matches(pattern, host)))
+        {
+            throw new MirrorException(
+                $"The servers may not keep mirrors at '{host}'.",
+                $"Start them with --mirror-targets {string.Join(',', [.. allowed, host])} to allow it."
             );
         }
     }

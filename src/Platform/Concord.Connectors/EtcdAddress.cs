@@ -13,8 +13,7 @@ public sealed record EtcdAddress(
 {
     private const int UsualPort = 2379;
 
-    public IEnumerable<Uri> Urls =>
-        Servers.Select(server => new Uri($"{(IsSecure ? "https" : "http")}://{StoreUrl.Show([server])}"));
+    public StoreTls Tls { get; init; } = StoreTls.None;
 
     /// <summary>Without the password.</summary>
     public override string ToString() => $"etcd{(IsSecure ? "s" : "")}://{StoreUrl.Show(Servers)}";

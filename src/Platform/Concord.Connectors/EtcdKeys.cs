@@ -204,7 +204,7 @@ public sealed class EtcdKeys : IMirrorStore
         }
         catch (RpcException error)
         {
-            throw Explain(error);
+            throw EtcdMembers.TlsFailure(error) ?? Explain(error);
         }
     }
 
@@ -215,7 +215,10 @@ public sealed class EtcdKeys : IMirrorStore
                 $"{_address} did not answer within {TimeLimit.TotalSeconds:0} seconds.",
                 "Check that it runs, that the servers can reach it, and that the port is right.",
                 error
-            ),
+            )
+            {
+                IsTransient = true,
+            },
             var status
                 when status.DebugException is not null
                     || (
@@ -225,10 +228,14 @@ public sealed class EtcdKeys : IMirrorStore
                 $"{_address} cannot be reached: no etcd answers there.",
                 "Check that it runs, and that this is its client port (2379); etcds:// is for TLS.",
                 error
-            ),
+            )
+            {
+                IsTransient = true,
+            },
             var status => new($"{_address} refuses: {status.Detail}", RemedyOf(status), error)
             {
                 IsTooLarge = IsAnswerTooLarge(status),
+                IsTransient = status.StatusCode == StatusCode.Unavailable,
             },
         };
 

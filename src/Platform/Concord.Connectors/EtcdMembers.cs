@@ -1,7 +1,6 @@
 using Concord.Protocol.Etcd;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Grpc.Net.Client;
 
 namespace Concord.Connectors;
 
@@ -13,12 +12,6 @@ namespace Concord.Connectors;
 /// <param name="mirrorLimit">The limit for the answers to a mirror. Null for an engine.</param>
 internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadLimit? mirrorLimit) : IDisposable
 {
-    /// <summary>
-    /// A member is pinged after it was silent for this many timeouts, and has one to answer. Otherwise a dead
-    /// connection would stay in use, and keep each call that it could not send. etcd wants 5 seconds between pings.
-    /// </summary>
-    private const int SilentTimeLimits = 2;
-
     /// <summary>The longest answer that a server asks of its engine has a few hundred fields.</summary>
     private const int EngineAnswerFieldsMax = 50_000;
 
@@ -27,37 +20,9 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
         : new EtcdAnswers(mirrorLimit.Settings);
 
     /// <summary>There is one channel for each member. A channel connects when it is first used.</summary>
-    private readonly GrpcChannel[] _channels =
+    private readonly EtcdChannel[] _channels =
     [
-        .. address.Urls.Select(url =>
-            GrpcChannel.ForAddress(
-                url,
-                new()
-                {
-                    MaxReceiveMessageSize = mirrorLimit?.Bytes ?? ReadLimit.EngineBytes,
-                    // Like the client, it ignores the host's web proxy, which cannot pass HTTP/2 without TLS.
-                    HttpHandler = new SocketsHttpHandler
-                    {
-                        UseProxy = false,
-                        // A redirect would take the password and the settings to a host that nobody has allowed.
-                        AllowAutoRedirect = false,
-                        SslOptions = StoreSocket.TlsOptions(),
-                        EnableMultipleHttp2Connections = true,
-                        // Many small mirrors read at once, and what arrives is kept before its length is checked.
-                        InitialHttp2StreamWindowSize = mirrorLimit is null
-                            ? StoreSocket.WindowBytes
-                            : Math.Clamp(mirrorLimit.Bytes / 4, ushort.MaxValue, StoreSocket.WindowBytes),
-                        ConnectTimeout = 2 * timeLimit,
-                        // With this callback, gRPC does not pause between attempts. The callers do that.
-                        ConnectCallback = (to, stop) => StoreSocket.ConnectAsync(to.DnsEndPoint, timeLimit, stop),
-                        KeepAlivePingDelay = timeLimit * SilentTimeLimits,
-                        KeepAlivePingTimeout = timeLimit,
-                        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-                    },
-                    DisposeHttpClient = true,
-                }
-            )
-        ),
+        .. address.Servers.Select(server => new EtcdChannel(address, server, timeLimit, mirrorLimit)),
     ];
 
     /// <summary>The member that has answered last, or the next one to try.</summary>
@@ -81,7 +46,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
         while (true)
         {
             var member = _member;
-            var calls = _channels[member].Intercept(_answers);
+            var calls = _channels[member].Grpc.Intercept(_answers);
             var headers = _headers;
             var isSignedInBefore = headers is not null;
             try
@@ -117,11 +82,20 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
                     && !(isAway && isRead && ++failures < _channels.Length)
                 )
                 {
+                    if (isAway && _channels[member].TlsFailure is { } tls)
+                    {
+                        throw new RpcException(new(StatusCode.Unavailable, tls.Message, tls));
+                    }
+
                     throw;
                 }
             }
         }
     }
+
+    /// <summary>The failure of TLS that gRPC has wrapped, if there is one.</summary>
+    public static MirrorException? TlsFailure(Exception? error) =>
+        error is null ? null : error as MirrorException ?? TlsFailure(error.InnerException);
 
     public void Dispose()
     {

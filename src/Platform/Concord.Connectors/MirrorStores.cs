@@ -20,7 +20,8 @@ public static class MirrorStores
             "zookeeper" => ZooKeeperAddress.Parse(url, out problem) is { } address
                 ? ZooKeeperPath.Problem(ZooKeeperNodes.PathOf(address, key))
                 : problem,
-            _ => "write redis://HOST:PORT, etcd://HOST:PORT or zookeeper://HOST:PORT",
+            _ => "write redis://HOST:PORT, etcd://HOST:PORT or zookeeper://HOST:PORT; "
+                + $"for Sentinels, {RedisAddress.SentinelForm}",
         };
     }
 
@@ -35,14 +36,14 @@ public static class MirrorStores
             }
         ) ?? "?";
 
-    /// <summary>The hosts that an address leads to.</summary>
-    public static IReadOnlyList<string> HostsOf(string url) =>
-        KindOf(url) switch
-        {
-            "redis" => RedisAddress.Parse(url, out _) is { } redis ? [redis.Host] : [],
-            "etcd" => HostsOf(EtcdAddress.Parse(url, out _)?.Servers),
-            _ => HostsOf(ZooKeeperAddress.Parse(url, out _)?.Servers),
-        };
+    /// <summary>The hosts that an address names.</summary>
+    public static IReadOnlyList<string> HostsOf(string url) => [.. ServersOf(url).Select(static one => one.Host)];
+
+    public static bool IsSecure(string url) => url.StartsWith(KindOf(url) + "s", StringComparison.Ordinal);
+
+    /// <summary>Whether members of the previous version could not use this store.</summary>
+    public static bool NeedsNewFeatures(string url, StoreTls tls) =>
+        RedisAddress.Parse(url, out _) is { Master: not null } or { Servers.Count: > 1 } || tls.HasIdentityFor(url);
 
     /// <summary>Whether services of that store may read one document with all settings.</summary>
     public static bool HoldDocuments(string url) => KindOf(url) == "zookeeper";
@@ -53,15 +54,23 @@ public static class MirrorStores
     /// <param name="key">
     /// Where services read their settings: a hash in Redis, a prefix in etcd, a node in ZooKeeper.
     /// </param>
+    /// <param name="requireHost">See <see cref="RedisAddress.RequireHost"/>.</param>
     /// <exception cref="MirrorException">There is a <see cref="Problem"/>.</exception>
-    public static IMirrorStore Open(string url, string key) =>
+    public static IMirrorStore Open(string url, string key, StoreTls? tls = null, Action<string>? requireHost = null) =>
         Problem(url, key) is { } problem
             ? throw new MirrorException("Settings cannot be kept in this kind of store.", problem)
             : KindOf(url) switch
             {
-                "redis" => new RedisHash(RedisAddress.Parse(url, out _)!, key),
-                "etcd" => new EtcdKeys(EtcdAddress.Parse(url, out _)!, key),
-                _ => new ZooKeeperNodes(ZooKeeperAddress.Parse(url, out _)!, key),
+                "redis" => new RedisHash(
+                    RedisAddress.Parse(url, out _)! with
+                    {
+                        Tls = tls ?? StoreTls.None,
+                        RequireHost = requireHost,
+                    },
+                    key
+                ),
+                "etcd" => new EtcdKeys(EtcdAddress.Parse(url, out _)! with { Tls = tls ?? StoreTls.None }, key),
+                _ => new ZooKeeperNodes(ZooKeeperAddress.Parse(url, out _)! with { Tls = tls ?? StoreTls.None }, key),
             };
 
     /// <summary>
@@ -88,8 +97,8 @@ public static class MirrorStores
         KindOf(record.Url) switch
         {
             "redis" when RedisAddress.Parse(record.Url, out _) is { } redis => (
-                [(redis.Host, redis.Port)],
-                $"{redis.Database}/{record.Key}"
+                redis.Servers,
+                $"{redis.Master}/{redis.Database}/{record.Key}"
             ),
             "etcd" when EtcdAddress.Parse(record.Url, out _) is { } etcd => (
                 etcd.Servers,
@@ -102,16 +111,21 @@ public static class MirrorStores
             _ => null,
         };
 
-    private static IReadOnlyList<string> HostsOf(IEnumerable<(string Host, int Port)>? servers) =>
-        [.. (servers ?? []).Select(static one => one.Host)];
+    internal static IReadOnlyList<(string Host, int Port)> ServersOf(string url) =>
+        KindOf(url) switch
+        {
+            "redis" => RedisAddress.Parse(url, out _)?.Servers,
+            "etcd" => EtcdAddress.Parse(url, out _)?.Servers,
+            _ => ZooKeeperAddress.Parse(url, out _)?.Servers,
+        } ?? [];
 
-    /// <summary>The scheme without the "s" for TLS.</summary>
-    private static string KindOf(string url)
+    /// <summary>The scheme without its suffixes for TLS and Sentinel.</summary>
+    internal static string KindOf(string url)
     {
         ArgumentNullException.ThrowIfNull(url);
         return url.Split("://", 2)[0] switch
         {
-            "redis" or "rediss" => "redis",
+            "redis" or "rediss" or "redis+sentinel" or "rediss+sentinel" => "redis",
             "etcd" or "etcds" => "etcd",
             "zookeeper" or "zookeepers" => "zookeeper",
             _ => "",

@@ -15,10 +15,13 @@ public sealed class RedisHash : IMirrorStore
     /// <summary>Its name has the key in braces, so that a Redis cluster keeps both keys on the same node.</summary>
     private readonly string _mark;
 
-    private readonly StoreConnection<RespClient> _connection;
+    private readonly RedisConnection _connection;
 
-    /// <summary>Redis detects changes since the last read (WATCH), but only for one transaction.</summary>
-    private bool _isWatching;
+    /// <summary>For imports, which send no other commands than services do.</summary>
+    private readonly RedisConnection _reader;
+
+    /// <summary>The connection of the last read. WATCH holds only there, and only for one transaction.</summary>
+    private RespClient? _watching;
 
     public RedisHash(RedisAddress address, string key)
     {
@@ -27,17 +30,14 @@ public sealed class RedisHash : IMirrorStore
         _address = address;
         _key = key;
         _mark = key.Contains('{', StringComparison.Ordinal) ? $"{key}:concord" : $"{{{key}}}:concord";
-        _connection = new("redis", address.ToString(), ConnectAsync, error =>
-            error is RespProtocolException
-                ? new($"{address} does not speak Redis' protocol.", "Check the port.", error)
-                : null
-        );
+        _connection = new(address);
+        _reader = new(address, learnsPeers: false);
     }
 
     public ReadLimit Limit { get; set; } = ReadLimit.Full;
 
     public Task<IReadOnlyDictionary<string, string>> ReadValuesAsync(CancellationToken cancellation) =>
-        _connection.ReadAsync<IReadOnlyDictionary<string, string>>(
+        _reader.ReadAsync<IReadOnlyDictionary<string, string>>(
             async (client, stop) =>
             {
                 Restrict(client);
@@ -68,18 +68,9 @@ public sealed class RedisHash : IMirrorStore
                 await RedisLogin.RequireKeepingAsync(_address, client, stop).ConfigureAwait(false);
 
                 // The transaction will fail if the keys change after this point.
-                Require(
-                    await client
-                        .AskAllAsync(
-                            [
-                                ["UNWATCH"],
-                                ["WATCH", _key, _mark],
-                            ],
-                            stop
-                        )
-                        .ConfigureAwait(false)
-                );
-                _isWatching = true;
+                Require(await client.AskAsync(["UNWATCH"], stop).ConfigureAwait(false));
+                Require(await client.AskAsync(["WATCH", _key, _mark], stop).ConfigureAwait(false));
+                _watching = client;
                 var mark = Require(await client.AskAsync(["GET", _mark], stop).ConfigureAwait(false));
                 var fields = Require(await client.AskAsync(["HGETALL", _key], stop).ConfigureAwait(false));
                 if (fields.Items.Count == 0 && mark.Kind == RespKind.Null)
@@ -94,14 +85,14 @@ public sealed class RedisHash : IMirrorStore
 
     public Task<bool> TryReplaceAsync(MirroredSettings settings, CancellationToken cancellation) =>
         _connection.RunAsync(
-            async (client, stop) =>
+            async (_, stop) =>
             {
-                if (!_isWatching)
+                if (_watching is not { IsClosed: false } client)
                 {
                     return false;
                 }
 
-                _isWatching = false;
+                _watching = null;
                 List<IReadOnlyList<string>> commands =
                 [
                     ["MULTI"],
@@ -124,16 +115,13 @@ public sealed class RedisHash : IMirrorStore
         );
 
     /// <summary>The connection keeps a buffer as large as its last answer.</summary>
-    public ValueTask ForgetAsync() => _connection.DisposeAsync();
+    public ValueTask ForgetAsync() => DisposeAsync();
 
-    public ValueTask DisposeAsync() => _connection.DisposeAsync();
-
-    private async Task<RespClient> ConnectAsync(CancellationToken cancellation)
+    public async ValueTask DisposeAsync()
     {
-        _isWatching = false;
-        var client = await RedisLogin.ConnectAsync(_address, cancellation).ConfigureAwait(false);
-        Restrict(client);
-        return client;
+        _watching = null;
+        await _connection.DisposeAsync().ConfigureAwait(false);
+        await _reader.DisposeAsync().ConfigureAwait(false);
     }
 
     private void Restrict(RespClient client)

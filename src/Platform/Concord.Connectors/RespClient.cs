@@ -4,6 +4,7 @@ using Concord.Resp;
 namespace Concord.Connectors;
 
 /// <summary>One connection to a Redis. It runs one command at a time.</summary>
+/// <remarks>Errors are answers, except for a <see cref="RedisRedirectException"/>.</remarks>
 internal sealed class RespClient : IAsyncDisposable
 {
     private const int BufferBytesMin = 16 << 10;
@@ -16,6 +17,13 @@ internal sealed class RespClient : IAsyncDisposable
     private int _length;
 
     public RespClient(Stream stream) => _stream = stream;
+
+    public (string Host, int Port) Node { get; init; }
+
+    /// <summary>The node is importing the slot, so each command or transaction must follow an ASKING.</summary>
+    public bool IsAsking { get; set; }
+
+    public bool IsClosed { get; private set; }
 
     /// <summary>The limit for one answer. At first it is only enough for signing in.</summary>
     public int AnswerBytesMax { get; set; } = BufferBytesMin;
@@ -40,8 +48,8 @@ internal sealed class RespClient : IAsyncDisposable
             writer.Bulk(argument.Span);
         }
 
-        await _stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
-        return await ReadAsync(cancellation).ConfigureAwait(false);
+        await SendAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
+        return UnlessRedirected(await ReadAsync(cancellation).ConfigureAwait(false));
     }
 
     /// <summary>
@@ -64,7 +72,7 @@ internal sealed class RespClient : IAsyncDisposable
             }
         }
 
-        await _stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
+        await SendAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
         RespValue? error = null;
         var last = RespValue.Null;
         for (var i = 0; i < commands.Count; i++)
@@ -73,10 +81,29 @@ internal sealed class RespClient : IAsyncDisposable
             error ??= last.IsError ? last : null;
         }
 
-        return error ?? last;
+        return UnlessRedirected(error ?? last);
     }
 
-    public ValueTask DisposeAsync() => _stream.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        IsClosed = true;
+        return _stream.DisposeAsync();
+    }
+
+    private RespValue UnlessRedirected(RespValue answer) =>
+        RedisRedirectException.Of(answer, Node.Host) is { } redirect ? throw redirect : answer;
+
+    private async ValueTask SendAsync(ReadOnlyMemory<byte> commands, CancellationToken cancellation)
+    {
+        if (IsAsking)
+        {
+            // If the user may not run it, the node redirects the commands until the migration has ended.
+            await _stream.WriteAsync("*1\r\n$6\r\nASKING\r\n"u8.ToArray(), cancellation).ConfigureAwait(false);
+            await ReadAsync(cancellation).ConfigureAwait(false);
+        }
+
+        await _stream.WriteAsync(commands, cancellation).ConfigureAwait(false);
+    }
 
     private async Task<RespValue> ReadAsync(CancellationToken cancellation)
     {

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Security.Authentication;
 
 namespace Concord.Connectors;
 
@@ -93,22 +92,26 @@ internal sealed class StoreConnection<TClient>(
                 $"{address} did not answer within {_stepLimit.TotalSeconds:0} seconds.",
                 "Check that it runs, that the servers can reach it, and that the port is right.",
                 error
-            ),
-            AuthenticationException => new(
-                $"No trusted TLS connection to {address} is possible: {error.Message.TrimEnd('.')}.",
-                $"Write {scheme}:// for a server without TLS, or let the system trust its certificate.",
-                error
-            ),
+            )
+            {
+                IsTransient = true,
+            },
             EndOfStreamException => new(
                 $"{address} has closed the connection.",
                 $"Check that it is healthy, and that this is its {scheme} port; {scheme}s:// is for TLS.",
                 error
-            ),
+            )
+            {
+                IsTransient = true,
+            },
             SocketException or IOException => new(
                 $"{address} cannot be reached: {error.Message.TrimEnd('.')}.",
                 $"Check that it runs, and that this is its {scheme} port; {scheme}s:// is for TLS.",
                 error
-            ),
+            )
+            {
+                IsTransient = true,
+            },
             _ => null,
         };
 }

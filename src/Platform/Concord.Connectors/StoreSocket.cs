@@ -1,14 +1,12 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Protocol;
 
 namespace Concord.Connectors;
 
-/// <summary>Connects to another store, with TLS or without.</summary>
+/// <summary>Connects to another store.</summary>
 public static class StoreSocket
 {
     /// <summary>
@@ -78,13 +76,7 @@ public static class StoreSocket
 
     /// <exception cref="IOException">No server answers there.</exception>
     /// <exception cref="SocketException">No server answers there.</exception>
-    /// <exception cref="AuthenticationException">Its certificate is not trusted, or it speaks no TLS.</exception>
-    internal static async Task<Stream> ConnectAsync(
-        string host,
-        int port,
-        bool isSecure,
-        CancellationToken cancellation
-    )
+    internal static async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
         var socket = await Dialer.ConnectAsync(new(host, port), cancellation).ConfigureAwait(false);
         try
@@ -93,21 +85,7 @@ public static class StoreSocket
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
-            var stream = new StoreStream(socket);
-            if (!isSecure)
-            {
-                return stream;
-            }
-
-            var secure = new SslStream(stream);
-            await secure.AuthenticateAsClientAsync(TlsOptions(host), cancellation).ConfigureAwait(false);
-            return secure;
-        }
-        catch (CryptographicException error)
-        {
-            // The TLS library passes on the error of its parser.
-            socket.Dispose();
-            throw new AuthenticationException("The certificate is malformed.", error);
+            return new StoreStream(socket);
         }
         catch
         {

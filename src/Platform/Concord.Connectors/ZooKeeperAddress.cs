@@ -14,6 +14,8 @@ public sealed record ZooKeeperAddress(
 {
     private const int UsualPort = 2181;
 
+    public StoreTls Tls { get; init; } = StoreTls.None;
+
     /// <summary>Without the password.</summary>
     public override string ToString() => $"zookeeper{(IsSecure ? "s" : "")}://{StoreUrl.Show(Servers)}{Path}";
 

@@ -31,9 +31,14 @@ internal sealed class ZooKeeperLogin(ZooKeeperAddress address, string root, Time
             attempt.CancelAfter(timeLimit / address.Servers.Count);
             try
             {
-                var stream = await StoreSocket
-                    .ConnectAsync(host, port, address.IsSecure, attempt.Token)
-                    .ConfigureAwait(false);
+                var stream = await StoreSocket.ConnectAsync(host, port, attempt.Token).ConfigureAwait(false);
+                if (address.IsSecure)
+                {
+                    stream = await StoreTlsStream
+                        .OpenAsync(stream, (host, port), address.Servers, address.Tls, attempt.Token)
+                        .ConfigureAwait(false);
+                }
+
                 return await ZooKeeperClient
                     .OpenAsync(stream, SessionTimeout, digest, attempt.Token)
                     .ConfigureAwait(false);
@@ -66,6 +71,12 @@ internal sealed class ZooKeeperLogin(ZooKeeperAddress address, string root, Time
                     + $" read and write '{path}'.",
                 "Check user and password in the address (zookeeper://USER:PASSWORD@HOST:PORT), "
                     + "and the rights on the node ('getAcl' in zkCli.sh): Concord needs c, d, r, w and a.",
+                error
+            ),
+            ZooKeeperException { Error: ZooKeeperError.AuthSchemeRequired } => new(
+                $"{address} requires SASL, or another scheme that this connection has not used.",
+                "Concord does not support SASL. Switch sessionRequireClientSASLAuth off, "
+                    + "and use a password (digest) or a client certificate (x509).",
                 error
             ),
             ZooKeeperException { Error: ZooKeeperError.QuotaExceeded } => new(

@@ -84,6 +84,9 @@ public sealed record ServerOptions
     /// <summary>The store that orders the changes of the cluster. Null if the servers do it.</summary>
     public Concord.Engines.EngineAddress? Engine { get; init; }
 
+    /// <summary>The directories with the certificates for engines: <c>[HOST[:PORT]=]DIR,…</c>.</summary>
+    public string EngineTls { get; init; } = "";
+
     public bool HasEngine => Engine is not null;
 
     /// <summary>Use the engine although a failover there can lose acknowledged writes.</summary>
@@ -221,6 +224,9 @@ public sealed record ServerOptions
 
     /// <summary>Hosts whose stores may hold mirrors. If it is empty, see <c>MirrorTargets</c>.</summary>
     public IReadOnlyList<string> MirrorTargets { get; init; } = [];
+
+    /// <summary>Like <see cref="EngineTls"/>, for mirrors.</summary>
+    public string MirrorTls { get; init; } = "";
 
     /// <summary>
     /// The address for gossip with other servers and with the agents of hosts. Null switches gossip off.

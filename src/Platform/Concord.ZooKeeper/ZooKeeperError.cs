@@ -22,6 +22,7 @@ public enum ZooKeeperError
     AuthFailed = -115,
     SessionMoved = -118,
     NotReadOnly = -119,
+    AuthSchemeRequired = -124,
     QuotaExceeded = -125,
     Throttled = -127,
 }

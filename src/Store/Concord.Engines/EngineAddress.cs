@@ -11,13 +11,15 @@ namespace Concord.Engines;
 public sealed record EngineAddress(string Url)
 {
     /// <summary>The kind of the store, for messages and metrics.</summary>
-    public string Kind =>
-        Url.Split("://")[0] switch
-        {
-            "redis" or "rediss" => "redis",
-            "etcd" or "etcds" => "etcd",
-            _ => "zookeeper",
-        };
+    public string Kind => MirrorStores.KindOf(Url);
+
+    /// <summary>The value of <c>--engine-tls</c>. Each server has its own, so it is not stored with the URL.</summary>
+    public string TlsDirectories { get; init; } = "";
+
+    /// <inheritdoc cref="MirrorStores.NeedsNewFeatures"/>
+    public bool NeedsNewFeatures => MirrorStores.NeedsNewFeatures(Url, Tls);
+
+    private StoreTls Tls => new("--engine-tls", TlsDirectories);
 
     /// <summary>Returns the address, or null and what is wrong with the text.</summary>
     public static EngineAddress? Parse(string url, out string problem)
@@ -35,9 +37,9 @@ public sealed record EngineAddress(string Url)
     public EngineStore Open(string cluster, Action<VoterStoreException?> report) =>
         Kind switch
         {
-            "redis" => new RedisStore(RedisAddress.Parse(Url, out _)!, cluster, report),
-            "etcd" => new EtcdStore(EtcdAddress.Parse(Url, out _)!, cluster, report),
-            _ => new ZooKeeperStore(ZooKeeperAddress.Parse(Url, out _)!, cluster, report),
+            "redis" => new RedisStore(RedisAddress.Parse(Url, out _)! with { Tls = Tls }, cluster, report),
+            "etcd" => new EtcdStore(EtcdAddress.Parse(Url, out _)! with { Tls = Tls }, cluster, report),
+            _ => new ZooKeeperStore(ZooKeeperAddress.Parse(Url, out _)! with { Tls = Tls }, cluster, report),
         };
 
     /// <summary>Without the password.</summary>

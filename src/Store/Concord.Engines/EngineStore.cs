@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics;
-using System.Net.Sockets;
 using Concord.Connectors;
 using Concord.Raft;
 using Concord.Raft.Stores;
@@ -307,7 +306,7 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
                 VoterStoreException known => known,
                 MirrorException known => new VoterStoreException($"{known.Message} {known.Remedy}", known)
                 {
-                    IsAway = known.InnerException is IOException or SocketException or OperationCanceledException,
+                    IsAway = known.IsTransient,
                 },
                 OperationCanceledException => new(
                     $"The store did not answer within {limit.TotalSeconds:0} seconds. "

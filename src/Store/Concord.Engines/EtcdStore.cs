@@ -293,6 +293,10 @@ internal sealed class EtcdStore : EngineStore
                 .RunAsync(async (keys, options) => await call(keys, options), isRead, stop, limit)
                 .ConfigureAwait(false);
         }
+        catch (RpcException error) when (EtcdMembers.TlsFailure(error) is { } tls)
+        {
+            throw new VoterStoreException($"{tls.Message} {tls.Remedy}", error) { IsAway = tls.IsTransient };
+        }
         catch (RpcException error)
         {
             throw new VoterStoreException(Explain(error.Status, limit ?? TimeLimit), error)

@@ -68,10 +68,10 @@ internal sealed class RedisStore : EngineStore
     private static readonly Version Oldest = new(6, 2);
 
     private readonly RedisAddress _address;
-    private readonly StoreConnection<RespClient> _connection;
+    private readonly RedisConnection _connection;
 
     /// <summary>A separate connection for snapshots, so that they do not delay the log.</summary>
-    private readonly StoreConnection<RespClient> _pieces;
+    private readonly RedisConnection _pieces;
     private readonly byte[] _record;
     private readonly byte[] _log;
     private readonly string _snapshots;
@@ -81,8 +81,8 @@ internal sealed class RedisStore : EngineStore
         : base(report)
     {
         _address = address;
-        _connection = new("redis", address.ToString(), ConnectAsync, Explain, TransferLimit.Longest);
-        _pieces = new("redis", address.ToString(), ConnectAsync, Explain, TransferLimit.Longest);
+        _connection = new(address, stepLimit: TransferLimit.Longest);
+        _pieces = new(address, stepLimit: TransferLimit.Longest);
 
         // The braces keep all keys on one node of a Redis cluster, which a script needs.
         _record = Encoding.UTF8.GetBytes($"{{concord:{cluster}}}:record");
@@ -247,7 +247,7 @@ internal sealed class RedisStore : EngineStore
     /// was silent for a while.</param>
     /// <param name="isLong">The answer has data of the cluster.</param>
     private Task<RespValue> AskAsync(
-        StoreConnection<RespClient> connection,
+        RedisConnection connection,
         IReadOnlyList<ReadOnlyMemory<byte>> command,
         bool isRead,
         CancellationToken stop,
@@ -258,49 +258,34 @@ internal sealed class RedisStore : EngineStore
 
         async Task<RespValue> StepAsync(RespClient client, CancellationToken timeLimit)
         {
+            if (client.TooLarge is null)
+            {
+                await PrepareAsync(client, timeLimit).ConfigureAwait(false);
+            }
+
             client.AnswerBytesMax = isLong ? ReadLimit.EngineBytes : ShortAnswerBytesMax;
             var answer = await client.AskAsync(command, timeLimit).ConfigureAwait(false);
             client.AnswerBytesMax = ShortAnswerBytesMax;
-            if (!answer.IsError)
-            {
-                return answer;
-            }
-
-            var refusal = RedisLogin.Refusal(_address, answer, "read and write its keys");
-            throw new VoterStoreException($"{refusal.Message} {refusal.Remedy}", refusal)
-            {
-                // Redis is still reading its files after a start.
-                IsAway = answer.Text.StartsWith("LOADING", StringComparison.Ordinal),
-            };
+            return answer.IsError ? throw RedisLogin.Refusal(_address, answer, "read and write its keys") : answer;
         }
     }
 
-    private async Task<RespClient> ConnectAsync(CancellationToken cancellation)
+    /// <summary>Runs once for each connection, because another node may have other settings.</summary>
+    private Task PrepareAsync(RespClient client, CancellationToken cancellation)
     {
-        var client = await RedisLogin.ConnectAsync(_address, cancellation).ConfigureAwait(false);
-        try
-        {
-            client.AnswerBytesMax = ShortAnswerBytesMax;
-            client.TooLarge = () => new VoterStoreException($"An answer of {_address} is too large.");
-            await RedisLogin.RequireKeepingAsync(_address, client, cancellation).ConfigureAwait(false);
-            return client;
-        }
-        catch
-        {
-            await client.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        client.AnswerBytesMax = ShortAnswerBytesMax;
+        client.TooLarge = () => new VoterStoreException($"An answer of {_address} is too large.");
+        return RedisLogin.RequireKeepingAsync(_address, client, cancellation);
     }
-
-    private MirrorException? Explain(Exception error) =>
-        error is RespProtocolException
-            ? new($"{_address} does not speak the protocol of Redis.", "Check the port.", error)
-            : null;
 
     /// <summary>The risks of the settings of this Redis.</summary>
     protected override async Task<IReadOnlyList<EngineRisk>> FindRisksAsync(CancellationToken stop)
     {
         var risks = new List<EngineRisk>();
+
+        // Only a command with a key leads to the node of a cluster whose settings matter.
+        await AskAsync(_connection, [Text("HMGET"), _record, Text("version")], isRead: true, stop)
+            .ConfigureAwait(false);
 
         // Most managed Redis services forbid CONFIG. INFO says whether there is a log, but not how often it is flushed.
         var persistence = await InfoAsync("persistence", stop).ConfigureAwait(false);
@@ -384,9 +369,14 @@ internal sealed class RedisStore : EngineStore
         var replication = await InfoAsync("replication", stop).ConfigureAwait(false);
         if (replication.GetValueOrDefault("role") == "slave")
         {
-            risks.Add(new($"{_address} is a replica. Write the address of the master.", IsRefused: true));
+            risks.Add(
+                new(
+                    $"{_address} is a replica. Write the address of the master, or {RedisAddress.SentinelForm}.",
+                    IsRefused: true
+                )
+            );
         }
-        else if (replication.GetValueOrDefault("connected_slaves") != "0")
+        else if (_address.Master is not null || replication.GetValueOrDefault("connected_slaves") != "0")
         {
             risks.Add(
                 new(

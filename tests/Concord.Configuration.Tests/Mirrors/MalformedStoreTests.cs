@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -36,12 +35,14 @@ public sealed class MalformedStoreTests
         listener.Start();
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
 
-        var connecting = StoreSocket.ConnectAsync("127.0.0.1", port, isSecure: true, default);
+        await using var mirror = MirrorStores.Open($"rediss://127.0.0.1:{port}", "orders");
+        var connecting = mirror.ReadAsync(default);
         using var client = await listener.AcceptTcpClientAsync();
         await using var store = new SslStream(client.GetStream());
         var accepting = store.AuthenticateAsServerAsync(new() { ServerCertificateContext = shown }, default);
 
-        await Assert.ThrowsAsync<AuthenticationException>(() => connecting);
+        var error = await Assert.ThrowsAsync<MirrorException>(() => connecting);
+        Assert.Contains("The TLS certificate", error.Message, StringComparison.Ordinal);
         await Task.WhenAny(accepting);
     }
 
@@ -126,7 +127,9 @@ public sealed class MalformedStoreTests
 
         Task asking = isData ? Task.Run(() => store.LoadPiece("s", 0)) : store.RisksAsync(default);
         using var redis = await listener.AcceptTcpClientAsync();
-        var answers = Encoding.ASCII.GetBytes($"*2\r\n+policy\r\n+noeviction\r\n${text.Length}\r\n{text}\r\n");
+        var answers = Encoding.ASCII.GetBytes(
+            $"-ERR no cluster\r\n*2\r\n+policy\r\n+noeviction\r\n${text.Length}\r\n{text}\r\n"
+        );
         await Task.WhenAny(redis.GetStream().WriteAsync(answers).AsTask());
 
         var error = await Record.ExceptionAsync(() => asking);

@@ -1,18 +1,38 @@
 using Concord.Connectors;
 using Concord.Mirrors;
 using Concord.Settings;
+using Concord.Tests.Redis;
 
 namespace Concord.Tests.Mirrors;
 
 /// <summary>Tests which hosts a server may connect to for a mirror.</summary>
 public sealed class MirrorTargetsTests
 {
+    [Fact]
+    public async Task Sentinels_wait_until_each_member_could_follow_them()
+    {
+        await using var concord = await RedisPortServer.StartAsync(static options =>
+            options with
+            {
+                DefersNewFeatures = true,
+            }
+        );
+
+        MirrorTargets.Require(new(), "redis://a", concord.Server.Replica);
+        Assert.Throws<MirrorException>(() =>
+            MirrorTargets.Require(new(), "redis+sentinel://a/m", concord.Server.Replica)
+        );
+    }
+
     [Theory]
     [InlineData("http://127.0.0.1:2379", false, "", "redis://10.0.0.7", null)]
     [InlineData("http://0.0.0.0:2379", true, "", "redis://10.0.0.7", null)]
     [InlineData("http://0.0.0.0:2379", false, "", "redis://:p%40w@10.0.0.7:6379/0", "--mirror-targets 10.0.0.7.")]
     [InlineData("https://0.0.0.0:2379", false, "", "etcds://[fd00::1]:2379", "--mirror-targets fd00::1.")]
     [InlineData("http://0.0.0.0:2379", false, "cache.example", "rediss://u:p@Cache.example", null)]
+    [InlineData("http://0.0.0.0:2379", true, "*.example,10.0.0.0/24", "redis://a.example,10.0.0.7", null)]
+    [InlineData("http://0.0.0.0:2379", true, "*.example", "redis+sentinel://a.example,bexample/m", ",bexample ")]
+    [InlineData("http://0.0.0.0:2379", true, "10.0.0.0/24", "redis://10.0.0.7,10.0.1.7", ",10.0.1.7 ")]
     [InlineData(
         "http://127.0.0.1:2379",
         true,

@@ -162,7 +162,7 @@ public sealed class StoreFaultTests(SharedZooKeeper zooKeeper)
     /// <summary>These are errors of Redis in situations that no test sets up.</summary>
     [Theory]
     [InlineData("READONLY You can't write against a read only replica.", "the address of the master")]
-    [InlineData("MOVED 3999 127.0.0.1:6381", "the node that holds the key")]
+    [InlineData("MOVED 3999 ?:6381", "announces no address")]
     [InlineData(
         "MISCONF Redis is configured to save RDB snapshots, but it's unable to persist to disk.",
         "on its disk"

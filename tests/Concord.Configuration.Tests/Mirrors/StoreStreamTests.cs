@@ -16,7 +16,7 @@ public sealed class StoreStreamTests
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
         await using var stream = isForGrpc
             ? await StoreSocket.ConnectAsync(new("127.0.0.1", port), TimeSpan.FromMinutes(1), default)
-            : await StoreSocket.ConnectAsync("127.0.0.1", port, isSecure: false, default);
+            : await StoreSocket.ConnectAsync("127.0.0.1", port, default);
         using var store = await listener.AcceptTcpClientAsync();
         var sent = Enumerable.Range(0, 100).Select(static number => (byte)number).ToArray();
         await store.GetStream().WriteAsync(sent);

@@ -277,7 +277,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
     {
         var url = new Uri(store.Url);
         return await ZooKeeperClient.OpenAsync(
-            await StoreSocket.ConnectAsync(url.Host, url.Port, false, default),
+            await StoreSocket.ConnectAsync(url.Host, url.Port, default),
             TimeSpan.FromSeconds(20),
             digest,
             default

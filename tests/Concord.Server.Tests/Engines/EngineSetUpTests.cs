@@ -3,6 +3,8 @@ using Concord.Connectors;
 using Concord.Engines;
 using Concord.Raft;
 using Concord.Raft.Stores;
+using Concord.Replica.Stores;
+using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
 using Concord.ZooKeeper;
 
@@ -53,6 +55,52 @@ public sealed class EngineSetUpTests(SharedZooKeeper zooKeeper)
         using var store = Open(real.Url + "/teams/ours");
         var record = StoreRecord.New(7, new(MemberId.FirstStore));
         Assert.IsType<StoreAnswer.Done>(await store.AskAsync(new StoreRequest.Write(0, record, null), Cancellation));
+    }
+
+    [Theory]
+    [InlineData("-@dangerous", "ACL SETUSER ann +info.")]
+    [InlineData("-hget", "ACL SETUSER ann +")]
+    public async Task A_command_that_the_user_of_redis_lacks_is_named(string rule, string remedy)
+    {
+        await using var real = await RealStore.StartAsync("redis", "--user", "ann", "on", ">pw", "~*", "+@all", rule);
+        using var store = Open(real.Url.Replace("://", "://ann:pw@", StringComparison.Ordinal));
+
+        var error = await Assert.ThrowsAsync<VoterStoreException>(async () =>
+        {
+            await store.RisksAsync(Cancellation);
+            await store.AskAsync(
+                new StoreRequest.Write(0, StoreRecord.New(7, new(MemberId.FirstStore)), null),
+                Cancellation
+            );
+        });
+
+        Assert.Contains(remedy, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_zookeeper_that_requires_sasl_is_explained()
+    {
+        await using var real = RealStore.Start(
+            "zookeeper",
+            ReservedPorts.Next(),
+            "sessionRequireClientSASLAuth=true\n"
+                + "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"
+        );
+        using var store = Open(real.Url);
+        VoterStoreException? error = null;
+
+        await Wait.UntilAsync(
+            async () =>
+            {
+                error = await Assert.ThrowsAsync<VoterStoreException>(() =>
+                    store.AskAsync(new StoreRequest.Read(), Cancellation)
+                );
+                return !error.IsAway;
+            },
+            "ZooKeeper has started"
+        );
+
+        Assert.Contains("does not support SASL", error!.Message, StringComparison.Ordinal);
     }
 
     private static EngineStore Open(string url) => new EngineAddress(url).Open("c", static _ => { });

@@ -515,7 +515,7 @@ public sealed class EngineStoreTests(SharedZooKeeper zooKeeper)
     {
         var (place, cancellation) = (new Uri(url), TestContext.Current.CancellationToken);
         await using var client = await ZooKeeperClient.OpenAsync(
-            await StoreSocket.ConnectAsync(place.Host, place.Port, false, cancellation),
+            await StoreSocket.ConnectAsync(place.Host, place.Port, cancellation),
             TimeSpan.FromSeconds(20),
             null,
             cancellation

@@ -17,7 +17,7 @@ public sealed class EtcdHistoryTests
         await using var etcd = await RealStore.StartAsync("etcd");
         var address = EtcdAddress.Parse(etcd.Url, out _)!;
         using var store = new EtcdStore(address, "c", static _ => { }, historyBytes: 50_000);
-        using var channel = GrpcChannel.ForAddress(address.Urls.First());
+        using var channel = GrpcChannel.ForAddress($"http://{StoreUrl.Show(address.Servers)}");
         var keys = new Concord.Protocol.Etcd.KV.KVClient(channel);
         var key = ByteString.CopyFromUtf8("other");
         var first = (await keys.PutAsync(new() { Key = key }, new CallOptions())).Header.Revision + 1;

@@ -3,6 +3,7 @@ using System.Globalization;
 using Concord.Connectors;
 using Concord.Tests.Client;
 using Concord.Tests.Redis;
+using Concord.Tests.Tls;
 
 namespace Concord.Tests.Mirrors;
 
@@ -13,6 +14,11 @@ namespace Concord.Tests.Mirrors;
 internal sealed class RealStore : IAsyncDisposable
 {
     private const string ZooKeeperProgram = "/usr/share/java/zookeeper.jar";
+
+    /// <summary>TLS needs these libraries, which Debian's ZooKeeper does not list.</summary>
+    private const string Netty =
+        "/usr/share/java/netty-codec.jar:/usr/share/java/netty-resolver.jar:"
+        + "/usr/share/java/netty-transport-native-unix-common.jar";
 
     private readonly DirectoryInfo _directory;
     private readonly ProcessStartInfo _start;
@@ -33,24 +39,66 @@ internal sealed class RealStore : IAsyncDisposable
     /// <param name="more">Further arguments; for ZooKeeper, those of the virtual machine.</param>
     public static async Task<RealStore> StartAsync(string kind, params string[] more)
     {
+        var store = Start(kind, ReservedPorts.Next(), "", more);
+        await store.ReadyAsync();
+        return store;
+    }
+
+    /// <summary>Starts a store that also has a TLS port, where it requires a client certificate.</summary>
+    public static async Task<RealStore> StartWithTlsAsync(string kind, int tlsPort, TestAuthority authority)
+    {
+        var (port, own) = (ReservedPorts.Next(), authority.Issue("store"));
+        await File.WriteAllTextAsync(
+            own.File + ".pem",
+            $"{File.ReadAllText(own.KeyFile)}\n{File.ReadAllText(own.File)}"
+        );
+        var store = kind switch
+        {
+            "redis" => Start(kind, port, RedisTls(tlsPort, own, authority)),
+            "etcd" => Start(
+                kind,
+                port,
+                "",
+                $"--listen-client-urls=http://127.0.0.1:{port},https://127.0.0.1:{tlsPort}",
+                $"--cert-file={own.File}",
+                $"--key-file={own.KeyFile}",
+                $"--trusted-ca-file={authority.File}",
+                "--client-cert-auth"
+            ),
+            _ => Start(
+                kind,
+                port,
+                $"""
+                secureClientPort={tlsPort}
+                secureClientPortAddress=127.0.0.1
+                serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory
+                ssl.keyStore.location={own.File}.pem
+                ssl.trustStore.location={authority.File}
+                """
+            ),
+        };
+        await store.ReadyAsync();
+        return store;
+    }
+
+    public static string RedisTls(int port, IssuedCertificate own, TestAuthority authority) =>
+        $"tls-port {port}\ntls-cert-file {own.File}\ntls-key-file {own.KeyFile}\ntls-ca-cert-file {authority.File}\n";
+
+    /// <summary>Does not wait until the store answers.</summary>
+    /// <param name="settings">Lines for the configuration file of Redis or ZooKeeper.</param>
+    public static RealStore Start(string kind, int port, string settings, params string[] more)
+    {
         var directory = Directory.CreateTempSubdirectory($"concord-{kind}-");
-        var port = ReservedPorts.Next();
-        var store = new RealStore(
+        return new(
             $"{kind}://127.0.0.1:{port}",
             directory,
             kind switch
             {
-                "redis" => Program(
-                    "redis-server",
-                    "redis-server",
-                    ["--port", Text(port), "--bind", "127.0.0.1", "--save", "", .. more]
-                ),
+                "redis" => Redis(directory, port, settings, more),
                 "etcd" => Program("etcd", "etcd-server", [.. EtcdArguments(port), .. more]),
-                _ => ZooKeeper(directory, port, more),
+                _ => ZooKeeper(directory, port, settings, more),
             }
         );
-        await store.ReadyAsync();
-        return store;
     }
 
     public async Task KillAsync()
@@ -127,6 +175,15 @@ internal sealed class RealStore : IAsyncDisposable
         return new(name, arguments);
     }
 
+    private static ProcessStartInfo Redis(DirectoryInfo directory, int port, string settings, string[] more)
+    {
+        File.WriteAllText(
+            Path.Combine(directory.FullName, "redis.conf"),
+            $"port {port}\nbind 127.0.0.1\nsave \"\"\n{settings}\n"
+        );
+        return Program("redis-server", "redis-server", ["redis.conf", .. more]);
+    }
+
     private static string[] EtcdArguments(int client)
     {
         var (url, peer) = ($"http://127.0.0.1:{client}", $"http://127.0.0.1:{ReservedPorts.Next()}");
@@ -149,7 +206,7 @@ internal sealed class RealStore : IAsyncDisposable
         ];
     }
 
-    private static ProcessStartInfo ZooKeeper(DirectoryInfo directory, int port, string[] more)
+    private static ProcessStartInfo ZooKeeper(DirectoryInfo directory, int port, string settings, string[] more)
     {
         Assert.SkipUnless(
             File.Exists(ZooKeeperProgram),
@@ -162,6 +219,7 @@ internal sealed class RealStore : IAsyncDisposable
             clientPort={Text(port)}
             clientPortAddress=127.0.0.1
             admin.enableServer=false
+            {settings}
             """
         );
 
@@ -170,7 +228,14 @@ internal sealed class RealStore : IAsyncDisposable
         return Program(
             "java",
             "default-jre-headless",
-            [.. soon, .. more, "-cp", ZooKeeperProgram, "org.apache.zookeeper.server.quorum.QuorumPeerMain", "zoo.cfg"]
+            [
+                .. soon,
+                .. more,
+                "-cp",
+                $"{ZooKeeperProgram}:{Netty}",
+                "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                "zoo.cfg",
+            ]
         );
     }
 
