@@ -23,6 +23,10 @@ internal static class MembershipReport
             [.. leaving.Select(member => member.Id)],
             stop
         );
+
+        // A member that is replaced at its own address has left already.
+        var replacedMembers = newcomers.Select(one => one.Replaces).OfType<Member>();
+        leaving = [.. leaving, .. replacedMembers.Where(old => members.All(member => member.Id != old.Id))];
         MemberAdded[] added =
         [
             .. newcomers.Select(

@@ -12,7 +12,11 @@ namespace Concord.Operations;
 /// <summary>A member to add.</summary>
 /// <param name="IsLearner">The member stays without a vote. Others get one as soon as they have caught up.</param>
 /// <param name="Replaces">The voter that is removed when this member gets its vote; 0 for none.</param>
-public sealed record MemberAddition(IReadOnlyList<string> PeerUrls, bool IsLearner = false, ulong Replaces = 0);
+public sealed record MemberAddition(IReadOnlyList<string> PeerUrls, bool IsLearner = false, ulong Replaces = 0)
+{
+    /// <summary>The id that a joining server has chosen; null for a new random one.</summary>
+    public ulong? Id { get; init; }
+}
 
 /// <summary>Changes the members when an operator asks for it. Every member accepts these calls.</summary>
 public sealed class MemberEditor(LocalReplica replica, ServerOptions options, RescueAudit auditLog)
@@ -37,7 +41,7 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options, Re
     public async Task<IReadOnlyList<ulong>> ReconfigureAsync(
         IReadOnlyList<MemberAddition> add,
         IReadOnlyList<ulong> remove,
-        RequestContext request,
+        RequestContext? request,
         CancellationToken cancellation
     )
     {
@@ -60,6 +64,14 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options, Re
 
         var members = await ListAsync(cancellation).ConfigureAwait(false);
         CheckLeaving(members, [.. remove, .. add.Where(one => one.Replaces != 0).Select(one => one.Replaces)]);
+
+        // Two members cannot share an address, so one that is replaced at its own address leaves at once.
+        var displaced = add.Where(one =>
+                one.Replaces != 0 && Find(members, one.Replaces).PeerUrls.Intersect(one.PeerUrls.Select(Checked)).Any()
+            )
+            .ToArray();
+        remove = [.. remove, .. displaced.Select(static one => one.Replaces)];
+        add = [.. add.Select(one => displaced.Contains(one) ? one with { Replaces = 0 } : one)];
         CheckLearners(members.Where(member => !remove.Contains(member.Id)), add);
         var changes = remove.Select(id => new MemberChange(MemberChangeKind.Remove, new(id))).ToList();
         var info = new Dictionary<MemberId, MemberInfo>();
@@ -70,7 +82,7 @@ public sealed class MemberEditor(LocalReplica replica, ServerOptions options, Re
         foreach (var one in add)
         {
             var urls = Checked(one.PeerUrls, taken);
-            var id = NewId(urls);
+            var id = one.Id is { } chosen ? new(chosen) : NewId(urls);
 
             // Each member begins as a learner. A voter that has not caught up, or was never started, would raise the
             // majority without being part of it.

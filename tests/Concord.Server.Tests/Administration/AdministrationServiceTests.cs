@@ -155,6 +155,25 @@ public sealed class ReconfigurationTests
         Assert.Contains(added, cluster.Voters(asked));
     }
 
+    [Fact]
+    public async Task A_member_that_lost_its_data_is_replaced_at_its_own_address()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        var leader = await cluster.LeaderAsync();
+        var lost = (leader + 1) % 3;
+        var (old, directory) = (cluster.Id(lost), cluster.Server(lost).DataDirectory);
+        await cluster.StopAsync(lost);
+        Directory.Delete(directory, recursive: true);
+        Directory.CreateDirectory(directory);
+
+        var addition = new MemberAddition { PeerUrls = { cluster.PeerUrl(lost) + "/" }, Replaces = old };
+        var added = (await cluster.Administration(leader).ReconfigureAsync(new() { Add = { addition } })).Added[0];
+        await cluster.StartAsync(lost, "existing");
+
+        Assert.Contains(added, await cluster.VotersAsync(leader, 3));
+        Assert.DoesNotContain(old, cluster.Voters(leader));
+    }
+
     /// <summary>A member that was added as a learner can still replace another member.</summary>
     [Fact]
     public async Task A_learner_that_is_given_its_vote_by_hand_takes_the_place_that_it_was_added_for()

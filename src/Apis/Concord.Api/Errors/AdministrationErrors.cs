@@ -25,7 +25,7 @@ public static class AdministrationErrors
                 StatusCode.AlreadyExists,
                 "address_taken",
                 error.Message,
-                "See 'concord cluster members'. If the member has lost its data, remove the old one first."
+                "See 'concord cluster members'. If the member has lost its data, use 'concord cluster replace'."
             ),
             MembershipProblem.TooManyLearners => Make(
                 StatusCode.FailedPrecondition,
