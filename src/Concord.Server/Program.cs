@@ -1,5 +1,6 @@
 using System.CommandLine.Invocation;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Concord.Configuration.Encryption;
 using Concord.Http.Tls;
 using Concord.Node;
@@ -43,6 +44,10 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
     ConcordServer server;
     try
     {
+        // The wait for the others has no time limit, and the first process of a container has no default handler.
+        using var waiting = options.BootstrapsAutomatically
+            ? PosixSignalRegistration.Create(PosixSignal.SIGTERM, static _ => Environment.Exit(ExitCode.Stopped))
+            : null;
         server = await ConcordServer.StartAsync(options, logging, cancellation);
     }
     catch (Exception error) when (Explain(error, options) is { } explanation)

@@ -1,4 +1,5 @@
 using Concord.Backups;
+using Concord.Mvcc;
 using Concord.Storage;
 
 namespace Concord.Server.Administration;
@@ -9,13 +10,14 @@ namespace Concord.Server.Administration;
 /// </summary>
 internal static partial class BackupFounding
 {
+    /// <param name="prepare">Changes the data before it is written.</param>
     /// <exception cref="FoundingException">The backup cannot be restored.</exception>
     public static Founding Restore(
         Founding founding,
         FileDisk disk,
         string backup,
         ILoggerFactory logging,
-        CancellationToken cancellation
+        CancellationToken cancellation, Action<KeySpace>? prepare = null
     )
     {
         var logger = logging.CreateLogger(typeof(BackupFounding));
@@ -37,6 +39,7 @@ internal static partial class BackupFounding
                 progress: null,
                 cancellation
             );
+            prepare?.Invoke(space);
             var member = RestoredMember.Of(space, file.ClusterId, founding.Identity, founding.First);
             new NewDataDirectory(disk.Root).Fill(member, progress: null, cancellation);
             Restored(logger, member.Identity.ClusterId, member.View.Revision);

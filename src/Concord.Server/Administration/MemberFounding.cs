@@ -77,7 +77,7 @@ internal static class MemberFounding
 
     private static Founding Again(MemberIdentity known, MemberIdentity founded, ServerOptions options)
     {
-        if (options.InitialClusterState == "existing")
+        if (options.InitialClusterState == "existing" || options.BootstrapsAutomatically)
         {
             return new(known, Membership.Empty, null);
         }

@@ -50,6 +50,24 @@ internal static class MembersCheck
                     + "list the members of the cluster to join too"
             );
         }
+
+        if (options is { BootstrapsAutomatically: true, Engine: not null })
+        {
+            yield return new("--initial-cluster-state", "is 'auto', but servers join through --engine; leave it out");
+        }
+        else if (options is { BootstrapsAutomatically: true, HasPeerPort: true, PeerTls.DemandsCertificate: false })
+        {
+            yield return new(
+                "--initial-cluster-state",
+                "is 'auto', so anybody who reaches the peer port could join; "
+                    + "set --peer-cert-file, --peer-key-file and --peer-trusted-ca-file"
+            );
+        }
+
+        if (options is { BootstrapsAutomatically: false, InitialRootPasswordFile.Length: > 0 })
+        {
+            yield return new("--initial-root-password-file", "would have no effect; add --initial-cluster-state auto");
+        }
     }
 
     private static IEnumerable<string> Sorted(IEnumerable<Uri> urls) =>

@@ -64,11 +64,12 @@ internal static class ServerFlags
         ),
         new(
             "initial-cluster-state",
-            "new|existing",
-            "Start a new cluster, or join an existing one",
+            "new|existing|auto",
+            "Start a new cluster, or join an existing one. auto: start one only if all servers of --initial-cluster "
+                + "are empty; otherwise join by itself, also after the loss of the data directory",
             o => o.InitialClusterState,
             static (ref o, text) =>
-                FlagValue.OneOf(text, ["new", "existing"], ref o, static (o, v) => o with { InitialClusterState = v })
+                FlagValue.OneOf(text, ["new", "existing", "auto"], ref o, static (o, v) => o with { InitialClusterState = v })
         ),
         new(
             "initial-cluster-token",
@@ -76,6 +77,15 @@ internal static class ServerFlags
             "A text that is different for every cluster",
             o => o.InitialClusterToken,
             static (ref o, text) => FlagValue.NotEmpty(text, ref o, static (o, v) => o with { InitialClusterToken = v })
+        ),
+        new(
+            "initial-root-password-file",
+            "FILE",
+            "A cluster that --initial-cluster-state auto founds has access control from its first moment, "
+                + "with this password for root. No effect later",
+            o => o.InitialRootPasswordFile,
+            static (ref o, text) =>
+                FlagValue.NotEmpty(text, ref o, static (o, v) => o with { InitialRootPasswordFile = v })
         ),
         new(
             "engine",

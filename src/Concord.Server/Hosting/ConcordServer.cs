@@ -5,10 +5,12 @@ using Concord.Http;
 using Concord.Http.InProcess;
 using Concord.Http.Tls;
 using Concord.Node;
+using Concord.Operations;
 using Concord.Regions;
 using Concord.Replica;
 using Concord.Replica.Peers;
 using Concord.Server.Administration;
+using Concord.Server.Bootstrap;
 using Concord.Server.CommandLine;
 using Concord.Server.Hosting.Logging;
 using Concord.Server.Members;
@@ -173,6 +175,12 @@ internal sealed class ConcordServer : IAsyncDisposable
             var app = builder.Build();
             Slices.Map(app);
             replica = await loading;
+            if (options.BootstrapsAutomatically)
+            {
+                var editor = app.Services.GetRequiredService<MemberEditor>();
+                replica.AdmitWith(peers => new JoinRequests(editor, peers).Admit);
+            }
+
             if (engine is { Id.IsNone: true })
             {
                 // The cluster has left this store.
@@ -334,13 +342,18 @@ internal sealed class ConcordServer : IAsyncDisposable
                 Tls = tls is null ? null : new(tls.ForConnect, tls.ForAccept),
             };
 
+        if (options.BootstrapsAutomatically)
+        {
+            await AutoBootstrap.PrepareAsync(disk, options, Peers, logging, cancellation);
+        }
+
         var (tick, ticksPerHeartbeat) = TicksOf(options.HeartbeatInterval, options.HasPeerPort);
 
         // This blocks while it asks the other members for its identity.
         var (founding, voter) = engine is null
             ? (await Task.Run(() => MemberFounding.Decide(disk, options, Peers, cancellation), cancellation), null)
             : await EngineFounding.DecideAsync(engine, disk, options, cancellation);
-        if (options.Backups.RestoreFrom.Length > 0)
+        if (options.Backups.RestoreFrom.Length > 0 && !options.BootstrapsAutomatically)
         {
             founding = BackupFounding.Restore(founding, disk, options.Backups.RestoreFrom, logging, cancellation);
         }

@@ -19,7 +19,9 @@ public sealed class TokenKeyRotation(IStore store, TimeProvider time)
     /// </summary>
     public static TimeSpan IsKnownFor { get; } = 2 * Serves;
 
-    public EnableAuth Enabling() => new(NewSecret(), Now());
+    public EnableAuth Enabling() => EnablingAt(time.GetUtcNow());
+
+    public static EnableAuth EnablingAt(DateTimeOffset now) => new(NewSecret(), now.ToUnixTimeSeconds());
 
     /// <summary>Returns the state for issuing a token. Its key is not too old.</summary>
     public async ValueTask<AuthState> RenewAsync(AuthState state, CancellationToken cancellation)

@@ -73,6 +73,12 @@ public sealed record ServerOptions
 
     public string InitialClusterState { get; init; } = "new";
 
+    /// <summary>An empty data directory founds or joins the cluster, depending on the other servers.</summary>
+    public bool BootstrapsAutomatically => InitialClusterState == "auto";
+
+    /// <summary>With it, a new cluster begins with access control. Empty: without.</summary>
+    public string InitialRootPasswordFile { get; init; } = "";
+
     public string InitialClusterToken { get; init; } = "concord-cluster";
 
     /// <summary>

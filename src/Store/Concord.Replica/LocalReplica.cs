@@ -498,6 +498,10 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     public void Answer(Func<string, ReadOnlyMemory<byte>> answer) => _engine.Network?.Answer = answer;
 
+    /// <summary>Sets <see cref="PeerNetwork.Admit"/>.</summary>
+    internal void AdmitWith(Func<PeerOptions, Func<PeerHello, string?>> create) =>
+        _engine.Network?.Admit = create(_options.Peers!);
+
     public async Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>> AskOthersAsync(
         string question,
         CancellationToken cancellation

@@ -64,19 +64,20 @@ internal sealed record ClusterInfo(
         Uri url,
         PeerOptions options,
         CancellationToken cancellation
+    ) => Ask(url, Question(options), options, cancellation);
+
+    public static PeerHello Question(PeerOptions options) =>
+        new(options.Versions, PeerConnectionKind.Question, 0, MemberId.None, MemberId.None, options.Identity.Name, []);
+
+    public static (ClusterInfo? Facts, string? Problem) Ask(
+        Uri url,
+        PeerHello hello,
+        PeerOptions options,
+        CancellationToken cancellation
     )
     {
         try
         {
-            var hello = new PeerHello(
-                options.Versions,
-                PeerConnectionKind.Question,
-                0,
-                MemberId.None,
-                MemberId.None,
-                options.Identity.Name,
-                []
-            );
             using var connection = PeerConnection.Open(url, hello, options, cancellation);
             if (!connection.Reader.TryRead(out var payload, BytesMax))
             {

@@ -13,6 +13,7 @@ internal enum PeerConnectionKind : byte
 
     /// <summary>
     /// A question for the cluster's members. Any server may ask it, because one that wants to join is not a member yet.
+    /// With <see cref="PeerHello.From"/>, the server also asks to be added under that id.
     /// </summary>
     Question = 2,
 
@@ -123,6 +124,9 @@ internal enum PeerRefusal : byte
 
     /// <summary>The connecting member has the same id as the receiver.</summary>
     SameMember = 5,
+
+    /// <summary>The connecting server asked to be added, and that is not possible now.</summary>
+    NotAdded = 6,
 }
 
 /// <summary>

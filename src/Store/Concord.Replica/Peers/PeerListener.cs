@@ -30,7 +30,7 @@ internal sealed class PeerListener : IDisposable
     private readonly SemaphoreSlim _inquiries = new(InquiriesMax);
 
     /// <summary>Set before the first connection is accepted.</summary>
-    private PeerNetwork _network = null!;
+    private IPeerHost _network = null!;
 
     private long _lastNumber;
 
@@ -63,7 +63,7 @@ internal sealed class PeerListener : IDisposable
     /// <summary>The bound addresses with their actual ports.</summary>
     public IReadOnlyList<IPEndPoint> Endpoints { get; }
 
-    public void Start(PeerNetwork network)
+    public void Start(IPeerHost network)
     {
         _network = network;
         foreach (var (_, thread) in _listeners)

@@ -10,7 +10,7 @@ namespace Concord.Replica.Peers;
 /// and events. Its callers never wait for the network. It decides who is accepted and who is connected to, and an
 /// <see cref="IPeerTransport"/> moves the bytes.
 /// </summary>
-internal sealed class PeerNetwork : IPeerNetwork, IDisposable
+internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
 {
     /// <summary>
     /// The most members whose addresses are taken from their hello. Each costs a thread, and a cluster has only a few
@@ -69,6 +69,12 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
 
     /// <summary>As <see cref="Tell"/>, for an inquiry with a question.</summary>
     public Func<string, ReadOnlyMemory<byte>> Answer { get; set; } = static _ => default;
+
+    /// <summary>
+    /// Adds the sender of a hello to the cluster, or returns why not. It blocks the thread of the connection.
+    /// </summary>
+    public Func<PeerHello, string?> Admit { get; set; } =
+        static _ => "it is still starting, or does not have --initial-cluster-state auto";
 
     /// <summary>The traffic with the members that messages are sent to now.</summary>
     public IReadOnlyList<PeerTraffic> Traffic => [.. _senders.Keys.Order().Select(TrafficOf)];
@@ -367,7 +373,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IDisposable
 
         if (hello.Lane == PeerConnectionKind.Question)
         {
-            return null;
+            return !hello.From.IsNone && Admit(hello) is { } reason ? new(PeerRefusal.NotAdded, reason) : null;
         }
 
         if (hello.ClusterId != _options.Identity.ClusterId)
