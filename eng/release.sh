@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Makes what a release consists of, in artifacts/release/: the packages, manifests for Kubernetes and checksums, and for
-# each kind of machine an archive with the server and the command line, a Debian package, a container image and lists of
+# Makes what a release consists of, in artifacts/release/: the packages, manifests, Helm chart and checksums, and for
+# each kind of machine an archive with the server and the command line, a Debian package, container images and lists of
 # what is inside (CycloneDX).
 #   eng/release.sh [PROPERTY…]     PROPERTIES are those of the image: eng/image.sh
 # RUNTIME names the kinds of machines. The default is "linux-x64 linux-arm64".
@@ -53,6 +53,9 @@ dotnet pack Concord.slnx -c Release -v quiet "-p:Version=$version" -o "$folder/p
 clients/pack "$folder/packages" >/dev/null
 cp deploy/kubernetes/*.yaml "$folder"
 sed -i "s/image: concord-server:.*/image: concord-server:$version/" "$folder"/*.yaml
+cp -r deploy/helm/concord "$folder"
+sed -i -E "s/^(version|appVersion):.*/\1: $version/" "$folder/concord/Chart.yaml"
+tar -czf "$folder/concord-$version.tgz" --owner=0 --group=0 --remove-files -C "$folder" concord
 
 for runtime in $runtimes; do
     say "$runtime: the server"
@@ -71,6 +74,15 @@ for runtime in $runtimes; do
     architecture=${runtime#linux-}
     eng/debian.sh "$version" "${architecture/x64/amd64}" "$server" "$command_line" "$folder" >/dev/null
     eng/image.sh "$version" "$runtime" "$server" "$command_line" "$folder" "$@" >/dev/null
+
+    say "$runtime: the container images of the gateway and the agent"
+    for program in Gateway Agent; do
+        name=concord-${program,}
+        dotnet publish "src/Concord.$program" -c Release -r "$runtime" --self-contained -v quiet -t:PublishContainer \
+            "-p:Version=$version" "-p:ContainerRepository=$name" "-p:ContainerImageTag=$version" \
+            -p:ContainerFamily=noble-chiseled-extra -p:ContainerUser=1654 -p:ContainerImageFormat=Docker \
+            "-p:ContainerArchiveOutputPath=$folder/$name-$version-$runtime.image.tar" "$@"
+    done
 done
 
 (cd "$folder" && find . -type f ! -name SHA256SUMS -printf '%P\n' | sort | xargs sha256sum > SHA256SUMS)

@@ -17,7 +17,8 @@ internal static partial class BackupFounding
         FileDisk disk,
         string backup,
         ILoggerFactory logging,
-        CancellationToken cancellation, Action<KeySpace>? prepare = null
+        CancellationToken cancellation,
+        Action<KeySpace>? prepare = null
     )
     {
         var logger = logging.CreateLogger(typeof(BackupFounding));

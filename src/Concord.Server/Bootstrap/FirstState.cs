@@ -52,7 +52,9 @@ internal static class FirstState
         {
             using var folder = BackupFolder.At(address, Environment.GetEnvironmentVariable);
             var names = folder.List(cancellation).Select(static file => file.Name);
-            if (names.Where(static name => BackupName.Parse(name) is not null).Max(StringComparer.Ordinal) is { } newest)
+            if (
+                names.Where(static name => BackupName.Parse(name) is not null).Max(StringComparer.Ordinal) is { } newest
+            )
             {
                 throw new FoundingException(
                     "all data directories are empty, but --backup-to has backups of a cluster. "

@@ -69,7 +69,12 @@ internal static class ServerFlags
                 + "are empty; otherwise join by itself, also after the loss of the data directory",
             o => o.InitialClusterState,
             static (ref o, text) =>
-                FlagValue.OneOf(text, ["new", "existing", "auto"], ref o, static (o, v) => o with { InitialClusterState = v })
+                FlagValue.OneOf(text, ["new", "existing", "auto"], ref o, static (o, v) =>
+                    o with
+                    {
+                        InitialClusterState = v,
+                    }
+                )
         ),
         new(
             "initial-cluster-token",

@@ -40,7 +40,10 @@ public sealed class BootstrapSimulationTests
 
     [Fact]
     public void A_server_does_not_choose_between_two_clusters() =>
-        Assert.Equal(BootstrapStep.Wait, BootstrapRule.Decide(true, [new(new(1), 7, false), new(new(2), 8, false)], []));
+        Assert.Equal(
+            BootstrapStep.Wait,
+            BootstrapRule.Decide(true, [new(new(1), 7, false), new(new(2), 8, false)], [])
+        );
 
     private static Answers Heard(Answers answers) => [.. answers.Where(one => one is not null)];
 
@@ -120,7 +123,8 @@ public sealed class BootstrapSimulationTests
                 Step(step % _pods.Count, isAnswerLost: false);
             }
 
-            var isWhole = _pods.All(pod => pod.HasData)
+            var isWhole =
+                _pods.All(pod => pod.HasData)
                 && _clusters[_pods[0].ClusterId].Voters.SetEquals(_pods.Select(pod => pod.Id));
             Assert.True(isWhole || !canHeal, "a pod has not joined");
             return canHeal;
@@ -165,7 +169,11 @@ public sealed class BootstrapSimulationTests
         private BootstrapAnswer? Ask(Pod asker, Pod other) =>
             other.Replicas == 0 || (other.ClusterId == 0 && other.Replicas != asker.Replicas)
                 ? null
-                : new(new(other.Id), other.ClusterId, other.HasData && _clusters[other.ClusterId].Members.ContainsValue(asker.Id));
+                : new(
+                    new(other.Id),
+                    other.ClusterId,
+                    other.HasData && _clusters[other.ClusterId].Members.ContainsValue(asker.Id)
+                );
 
         private void Act(int index, Pod pod)
         {
@@ -190,7 +198,8 @@ public sealed class BootstrapSimulationTests
             }
         }
 
-        private bool HasLeader(ulong cluster) => HasQuorum(cluster, pod => pod.Replicas > 0 && pod.ClusterId == cluster);
+        private bool HasLeader(ulong cluster) =>
+            HasQuorum(cluster, pod => pod.Replicas > 0 && pod.ClusterId == cluster);
 
         private bool HasQuorum(ulong cluster, Func<Pod, bool> votes)
         {

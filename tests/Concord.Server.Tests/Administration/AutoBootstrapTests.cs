@@ -24,7 +24,9 @@ public sealed class AutoBootstrapTests : IAsyncDisposable
     private readonly List<Task<ConcordServer>> _servers = [];
     private readonly InitialMember[] _members =
     [
-        .. Enumerable.Range(0, 3).Select(i => new InitialMember($"n{i}", [new($"https://127.0.0.1:{ReservedPorts.Next()}")])),
+        .. Enumerable
+            .Range(0, 3)
+            .Select(i => new InitialMember($"n{i}", [new($"https://127.0.0.1:{ReservedPorts.Next()}")])),
     ];
 
     public AutoBootstrapTests() => _logging = LoggerFactory.Create(builder => builder.AddProvider(_log));
@@ -183,7 +185,12 @@ public sealed class AutoBootstrapTests : IAsyncDisposable
             InitialAdvertisePeerUrls = urls,
             InitialCluster = _members[..count],
             InitialClusterState = "auto",
-            PeerTls = new() { CertFile = certificate.File, KeyFile = certificate.KeyFile, TrustedCaFile = _authority.File },
+            PeerTls = new()
+            {
+                CertFile = certificate.File,
+                KeyFile = certificate.KeyFile,
+                TrustedCaFile = _authority.File,
+            },
         };
     }
 
