@@ -25,6 +25,9 @@ internal sealed class CliHost : IDisposable
 
     public bool ErrorIsTerminal { get; init; }
 
+    /// <summary>False if the terminal would print escape sequences as text.</summary>
+    public bool SupportsAnsi { get; init; } = true;
+
     /// <summary>Finds out whether a person has typed the command at a terminal.</summary>
     public Func<bool> IsTyped { get; init; } = static () => false;
 
@@ -53,6 +56,8 @@ internal sealed class CliHost : IDisposable
             In = Console.OpenStandardInput(),
             OutIsTerminal = !Console.IsOutputRedirected,
             ErrorIsTerminal = !Console.IsErrorRedirected,
+            // The classic Windows console has them switched off. The detection switches them on where it can.
+            SupportsAnsi = !OperatingSystem.IsWindows() || Spectre.Console.AnsiConsole.Profile.Capabilities.Ansi,
             IsTyped = Question.IsProcessTyped,
             RelaySignals = signals.RelayTo,
             Width = WidthOfTerminal(),
@@ -76,7 +81,8 @@ internal sealed class CliHost : IDisposable
     }
 
     /// <summary>By convention, NO_COLOR with any value and TERM=dumb switch colours off.</summary>
-    private bool ColorsWanted => string.IsNullOrEmpty(Variable("NO_COLOR")) && Variable("TERM") != "dumb";
+    private bool ColorsWanted =>
+        SupportsAnsi && string.IsNullOrEmpty(Variable("NO_COLOR")) && Variable("TERM") != "dumb";
 
     private static int WidthOfTerminal()
     {

@@ -6,7 +6,7 @@ namespace Concord.Tests.Compatible;
 /// <summary>Runs a script of this project with a real client from npm, which .ci/run installs.</summary>
 internal static class NodeScript
 {
-    public static string Modules => Repository.PathOf("artifacts/clients/node_modules");
+    public static string Modules => OutsideProgram.NodeModules;
 
     /// <summary>Returns the output. The script must succeed. The test is skipped if the package is missing.</summary>
     public static async Task<string> RunAsync(string script, string? package, params string[] args)

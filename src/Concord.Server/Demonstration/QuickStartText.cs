@@ -2,6 +2,7 @@ namespace Concord.Server.Demonstration;
 
 /// <summary>
 /// The text that `--dev` prints: three commands that can be pasted into another terminal, and where to find more.
+/// They use no syntax that differs between Bash and PowerShell.
 /// </summary>
 internal static class QuickStartText
 {
@@ -22,6 +23,9 @@ internal static class QuickStartText
             : $"dotnet run --project {Project(clone, CommandLineProject, shellDirectory)} --";
         // The command finds a server on the usual port without --endpoints.
         var endpoint = address.Port == 2379 ? "" : $" --endpoints {url}";
+        var variable = address.Port == 2379 ? "" : $" -e CONCORD_ENDPOINTS={url}";
+        // In Windows PowerShell, curl is an alias of Invoke-WebRequest.
+        var curl = OperatingSystem.IsWindows() ? "curl.exe" : "curl";
         return $"""
 
             Concord is running at {url} with a demonstration application in it. Three things to try in other terminals:
@@ -30,14 +34,15 @@ internal static class QuickStartText
                  {concord} config explain orders/dev{endpoint}
 
               2. Follow it live (leave this running, it shows what the next command changes):
-                 curl -sN {url}/v1/apps/orders/dev/effective/watch
+                 {curl} -sN {url}/v1/apps/orders/dev/effective/watch
 
               3. Change the discount and publish it:
-                 {concord} config put orders/dev Pricing:Discount=0.25{endpoint} && {concord} config publish orders/dev -m "Try it"{endpoint}
+                 {concord} config put orders/dev Pricing:Discount=0.25{endpoint}
+                 {concord} config publish orders/dev -m "Try it"{endpoint}
             {(
                 clone is null
                     ? ""
-                    : $"\n  A real service that follows it:  CONCORD_ENDPOINTS={url} dotnet run --project {Project(clone, SampleProject, shellDirectory)}"
+                    : $"\n  A real service that follows it:  dotnet run{variable} --project {Project(clone, SampleProject, shellDirectory)}"
             )}
               The same and more in a browser:  {url}
               API, to read and to try in the browser:  {url}/docs
@@ -57,6 +62,9 @@ internal static class QuickStartText
         return candidate?.FullName;
     }
 
-    private static string Project(string clone, string project, string? shellDirectory) =>
-        clone == shellDirectory ? project : Path.Combine(clone, project);
+    private static string Project(string clone, string project, string? shellDirectory)
+    {
+        var path = clone == shellDirectory ? project : Path.Combine(clone, project);
+        return path.Contains(' ', StringComparison.Ordinal) ? $"\"{path}\"" : path;
+    }
 }

@@ -22,7 +22,7 @@ public sealed class QuickStartTextTests : IDisposable
             StringComparison.Ordinal
         );
         Assert.Contains(
-            $" dotnet run --project {_clone.FullName}/src/Concord.Cli -- config explain",
+            $" dotnet run --project {Path.Combine(_clone.FullName, "src/Concord.Cli")} -- config explain",
             QuickStartText.For(Address, project, "/elsewhere"),
             StringComparison.Ordinal
         );

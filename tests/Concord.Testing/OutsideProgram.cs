@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using Concord.Tests.Client;
 using Concord.Tests.Redis;
+using Concord.Tests.Rules;
 
-namespace Concord.Tests.Compatible;
+namespace Concord.Tests;
 
 /// <summary>A process that ends with its test. The test is skipped if the program is missing.</summary>
 internal sealed class OutsideProgram : IAsyncDisposable
@@ -19,11 +20,13 @@ internal sealed class OutsideProgram : IAsyncDisposable
         // Proxies, tokens and server addresses of the developer must not lead a client elsewhere.
         start.Environment.Clear();
         start.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
-        start.Environment["NODE_PATH"] = NodeScript.Modules;
+        start.Environment["NODE_PATH"] = NodeModules;
         start.Environment["CHECKPOINT_DISABLE"] = "1";
         _process = Process.Start(start)!;
         _errors = _process.StandardError.ReadToEndAsync();
     }
+
+    public static string NodeModules => Repository.PathOf("artifacts/clients/node_modules");
 
     public async Task<string> ReadLineAsync() =>
         await _process.StandardOutput.ReadLineAsync().WaitAsync(Wait.Bound)
