@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Concord.Cli.Approvals;
-using Concord.Cli.Errors;
 using Concord.Cli.Output;
+using Concord.Cli.Regions;
 using Concord.Cli.Rollouts;
 using Concord.Client;
 using Concord.Client.Approvals;
@@ -30,10 +30,7 @@ internal sealed class PublishCommand : CliCommand
             + "If a draft contains edits by others, nothing is published and the exit code is 3",
     };
 
-    private readonly Option<bool> _allRegions = new("--all-regions")
-    {
-        Description = "Also make it the release of all regions. They publish it as soon as they can be reached",
-    };
+    private readonly AllRegionsOption _allRegions = new();
 
     public PublishCommand()
         : base("publish", "Publish drafts as one release: all of them or none. Running services get it at once.")
@@ -65,16 +62,7 @@ internal sealed class PublishCommand : CliCommand
             return await ScheduleAsync(call, targets, options, at, stop);
         }
 
-        var isForAll = call.Get(_allRegions);
-        if (isForAll && (await call.Client.Regions.ListAsync(stop)).Count == 0)
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                "This cluster shares nothing with other regions, so nothing is published.",
-                "Add a region first: concord region add NAME URL --here NAME. Or leave out --all-regions."
-            );
-        }
-
+        var isForAll = await _allRegions.IsSetAsync(call, stop);
         PublishResult result;
         try
         {
@@ -89,15 +77,14 @@ internal sealed class PublishCommand : CliCommand
             when (isForAll && !options.DryRun && nothing.Code == "nothing_to_publish")
         {
             // It is published here already, perhaps by a first try that did not reach the other regions.
-            await SpreadAsync(call, targets, "Nothing new is published here, and", stop);
-            call.Screen.Line("What is published here is the release of all regions now.");
+            await AllRegionsOption.SpreadAsync(call, targets, null, "Repeat the command", stop);
             return ExitCode.Ok;
         }
 
         NoteOthers(call, result);
         if (isForAll && !result.DryRun)
         {
-            await SpreadAsync(call, targets, $"Release {result.Release} is published here, but", stop);
+            await AllRegionsOption.SpreadAsync(call, targets, result.Release, "Repeat the command", stop);
         }
 
         var exit = await _wait.ReportAsync(call, result, $"Release {result.Release} is published.", stop);
@@ -198,33 +185,6 @@ internal sealed class PublishCommand : CliCommand
                 $"{drafted.Path} {(result.DryRun ? "holds" : "held")} changes "
                     + $"that {Visible.Of(string.Join(", ", drafted.Authors))} drafted."
             );
-        }
-    }
-
-    private static async Task SpreadAsync(
-        Invocation call,
-        ReleaseTarget[] targets,
-        string before,
-        CancellationToken stop
-    )
-    {
-        foreach (var target in targets.DistinctBy(static one => (one.Application, one.Environment)))
-        {
-            try
-            {
-                await call.Client.Regions.SpreadReleaseAsync(target.Application, target.Environment, stop);
-            }
-            catch (ConcordException error)
-            {
-                throw new CommandException(
-                    error is ConcordServerException refused ? ServerErrors.ExitCodeOf(refused) : ExitCode.Unavailable,
-                    $"{before} {target.Application}/{target.Environment} is not the release of all regions: "
-                        + $"{error.Message}",
-                    error is ConcordServerException { Code: "invalid_request" }
-                        ? "Leave out --all-regions."
-                        : "Repeat the command when the other regions answer."
-                );
-            }
         }
     }
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Cli.Regions;
 using Concord.Cli.Rollouts;
+using Concord.Client;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Config;
@@ -20,6 +22,7 @@ internal sealed class RollbackCommand : CliCommand
     );
     private readonly PublishArguments _publish = new();
     private readonly ReleaseWait _wait = new();
+    private readonly AllRegionsOption _allRegions = new();
 
     public RollbackCommand()
         : base("rollback", "Go back to an earlier release. This makes a new release; the history stays.")
@@ -28,6 +31,7 @@ internal sealed class RollbackCommand : CliCommand
         Add(_to);
         _publish.AddTo(this);
         _wait.AddTo(this);
+        Add(_allRegions);
         Add(OutputOption.TableOrJson());
         Validators.Add(result =>
         {
@@ -46,19 +50,57 @@ internal sealed class RollbackCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var to = call.Get(_to) ?? await PreviousAsync(call.Client.Configs, call.Get(_targets), stop);
-        var result = await call.Client.Configs.RollbackAsync(
-            to,
-            call.GetOptional(_targets) ?? [],
-            _publish.Options(call),
-            stop
-        );
-        return await _wait.ReportAsync(
-            call,
-            result,
-            $"Release {result.Release} is published: back to the state of release {to}.",
-            stop
-        );
+        var targets = call.GetOptional(_targets) ?? [];
+        if (call.Get(_allRegions) && targets.Length == 0)
+        {
+            // Later releases may have changed environments that each region keeps for itself.
+            throw new CommandException(
+                ExitCode.Usage,
+                "--all-regions needs targets.",
+                "Name each APP/ENV that the other regions should get."
+            );
+        }
+
+        var options = _publish.Options(call);
+        var isForAll = await _allRegions.IsSetAsync(call, stop);
+        var spreads = isForAll && !options.DryRun;
+        var to = call.Get(_to) ?? await PreviousAsync(call.Client.Configs, targets, stop);
+
+        // Without --to, a second rollback would undo the first.
+        var retry = $"Repeat the command with --to {to}";
+        PublishResult result;
+        try
+        {
+            result = await call.Client.Configs.RollbackAsync(to, targets, options, stop);
+        }
+        catch (ConcordServerException nothing) when (spreads && nothing.Code == "nothing_to_publish")
+        {
+            await AllRegionsOption.SpreadAsync(call, targets, null, retry, stop);
+            return ExitCode.Ok;
+        }
+
+        if (isForAll)
+        {
+            // The server does not know of the option, and recommends it.
+            result = result with
+            {
+                Warnings = [.. result.Warnings.Where(one => !one.Contains(_allRegions.Name, StringComparison.Ordinal))],
+            };
+        }
+
+        if (spreads)
+        {
+            await AllRegionsOption.SpreadAsync(call, targets, result.Release, retry, stop);
+        }
+
+        var done = $"Release {result.Release} is published: back to the state of release {to}.";
+        var exit = await _wait.ReportAsync(call, result, done, stop);
+        if (spreads && !call.WantsJson)
+        {
+            call.Screen.Line("The other regions publish it as soon as they can be reached.");
+        }
+
+        return exit;
     }
 
     private static async Task<long> PreviousAsync(

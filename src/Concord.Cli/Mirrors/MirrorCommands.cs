@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Concord.Cli.Output;
 using Concord.Client.Kv;
 using Concord.Connectors;
 
@@ -154,17 +153,12 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
             );
         }
 
-        await call.Client.Kv.PutAsync(
+        var added = await call.Client.Kv.PutAsync(
             MirrorCommands.KeyOf(name),
             MirrorRecords.Encode(record),
             cancellationToken: stop
         );
-        call.Screen.Line(
-            "Mirror ",
-            Ink.Strong(Visible.Of(name)),
-            $" keeps {application}/{environment} in '{Visible.Of(record.Key)}' at {MirrorStores.Show(url)}"
-        );
-        call.Screen.Hint("Look:  concord mirror list");
+        await MirrorFirstResult.ReportAsync(call, name, record, added.Revision, stop);
         return ExitCode.Ok;
     }
 

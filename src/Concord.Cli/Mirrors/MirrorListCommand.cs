@@ -43,7 +43,7 @@ internal sealed class MirrorListCommand : CliCommand
         {
             if (MirrorRecords.DecodeRecord(pair.Value.Span) is { } record && pair.Key.TryGetText(out var key))
             {
-                mirrors.Add(await LookAsync(call, key[MirrorRecords.Prefix.Length..], record, stop));
+                mirrors.Add(await LookAsync(call, key[MirrorRecords.Prefix.Length..], record, pair.ModRevision, stop));
             }
         }
 
@@ -92,11 +92,12 @@ internal sealed class MirrorListCommand : CliCommand
         Invocation call,
         string name,
         MirrorRecord record,
+        long added,
         CancellationToken stop
     )
     {
         var stored = await call.Client.Kv.GetAsync(MirrorRecords.StatePrefix + name, cancellationToken: stop);
-        var state = stored is null ? null : MirrorRecords.DecodeState(stored.Value.Span);
+        var state = stored is null || stored.ModRevision < added ? null : MirrorRecords.DecodeState(stored.Value.Span);
         var newest = 0L;
         try
         {

@@ -59,6 +59,7 @@ internal static class RegionCommands
                 Visible.Of(string.Join(' ', region.Urls)),
                 region.IsHere ? "here"
                     : region.Heard is { } heard ? Moment.Since(heard, call.Host.Time)
+                    : region.Problem.Length == 0 ? "no failure known"
                     : "not by this server"
             );
         }

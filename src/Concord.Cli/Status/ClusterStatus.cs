@@ -11,6 +11,9 @@ internal sealed record ClusterStatus
 
     public required IReadOnlyList<EndpointJson> Endpoints { get; init; }
 
+    /// <summary>Failing background work. It makes no endpoint unhealthy. Null if no endpoint can tell.</summary>
+    public IReadOnlyList<ClusterProblem>? Warnings { get; init; }
+
     public static ClusterStatus Of(IReadOnlyList<EndpointStatus> asked)
     {
         // Any member knows the names of all.
@@ -19,7 +22,19 @@ internal sealed record ClusterStatus
             .DistinctBy(member => member.Id)
             .ToDictionary(member => member.Id, member => member.Name);
         EndpointJson[] endpoints = [.. asked.Select(one => EndpointJson.Of(one, names))];
-        return new() { Healthy = endpoints.All(one => one.State == "healthy"), Endpoints = endpoints };
+
+        // A member that is behind may still report what has been repaired since.
+        var newest = asked
+            .Where(one => one.Warnings is not null)
+            .OrderByDescending(one => one.Status!.Revision)
+            .DistinctBy(one => one.Status!.ClusterId)
+            .ToList();
+        return new()
+        {
+            Healthy = endpoints.All(one => one.State == "healthy"),
+            Endpoints = endpoints,
+            Warnings = newest.Count == 0 ? null : [.. newest.SelectMany(one => one.Warnings!)],
+        };
     }
 }
 

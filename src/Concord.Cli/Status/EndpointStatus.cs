@@ -17,7 +17,15 @@ internal sealed record EndpointStatus(
     /// <summary>What to do about it; empty if the problem says that itself.</summary>
     public string Remedy { get; init; } = "";
 
-    public static async Task<EndpointStatus> AskAsync(Invocation call, Uri endpoint, CancellationToken stop)
+    /// <summary>Null if the endpoint cannot tell.</summary>
+    public IReadOnlyList<ClusterProblem>? Warnings { get; init; }
+
+    public static async Task<EndpointStatus> AskAsync(
+        Invocation call,
+        Uri endpoint,
+        CancellationToken stop,
+        bool withWarnings = false
+    )
     {
         await using var client = call.Connect([endpoint]);
         try
@@ -26,7 +34,11 @@ internal sealed record EndpointStatus(
             var members = await client.Cluster.ListMembersAsync(stop);
             var started = Stopwatch.GetTimestamp();
             var status = await client.Cluster.GetStatusAsync(stop);
-            return new(endpoint, status, members, Stopwatch.GetElapsedTime(started), Problem: null);
+            return new(endpoint, status, members, Stopwatch.GetElapsedTime(started), Problem: null)
+            {
+                // A member without a leader may be out of date, or still wait to join.
+                Warnings = withWarnings && status.LeaderId != 0 ? await WarningsAsync(client, stop) : null,
+            };
         }
         catch (ConcordException exception)
         {
@@ -39,6 +51,22 @@ internal sealed record EndpointStatus(
                     _ => "",
                 },
             };
+        }
+    }
+
+    private static async Task<IReadOnlyList<ClusterProblem>?> WarningsAsync(
+        ConcordClient client,
+        CancellationToken stop
+    )
+    {
+        try
+        {
+            return await client.Cluster.ListProblemsAsync(stop);
+        }
+        catch (ConcordException)
+        {
+            // Earlier versions, agents and etcd lack the call. That says nothing about their health.
+            return null;
         }
     }
 }

@@ -14,7 +14,7 @@ internal sealed class StatusCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var asked = await Task.WhenAll(
-            call.Endpoints.Select(endpoint => EndpointStatus.AskAsync(call, endpoint, stop))
+            call.Endpoints.Select(endpoint => EndpointStatus.AskAsync(call, endpoint, stop, withWarnings: true))
         );
         var status = ClusterStatus.Of(asked);
         if (call.WantsJson)
@@ -68,6 +68,11 @@ internal sealed class StatusCommand : CliCommand
                     new Ink(Visible.Of(problem), Palette.Problem)
                 );
             }
+        }
+
+        foreach (var warning in status.Warnings ?? [])
+        {
+            screen.Line(new Ink("warning: ", Palette.Warning), Visible.Of($"{warning.Summary}. {warning.Detail}"));
         }
 
         if (remedy.Length > 0 && status.Endpoints.All(one => one.State == "unreachable"))

@@ -18,7 +18,8 @@ internal sealed class AdministrationService(
     ICluster cluster,
     MemberEditor editor,
     BackupLimit backups,
-    RescueAudit audit
+    RescueAudit audit,
+    BackupSchedule? schedule = null
 ) : Protocol.V1.Cluster.ClusterBase
 {
     public override async Task<ListMembersResponse> ListMembers(ListMembersRequest request, ServerCallContext context)
@@ -28,6 +29,14 @@ internal sealed class AdministrationService(
         var answer = new ListMembersResponse { ClusterId = status.ClusterId, LeaderId = status.LeaderId };
         answer.Members.AddRange(members.Select(Show));
         return answer;
+    }
+
+    public override Task<ListProblemsResponse> ListProblems(ListProblemsRequest request, ServerCallContext context)
+    {
+        var view = store.View;
+        var isRoot =
+            AuthGate.Evaluate(view.Auth, context.GetHttpContext().Caller(), AccessLevel.Root) == AuthRefusal.None;
+        return Task.FromResult(new ListProblemsResponse { Problems = { ClusterProblems.In(view, schedule, isRoot) } });
     }
 
     public override async Task<ReconfigureResponse> Reconfigure(ReconfigureRequest request, ServerCallContext context)

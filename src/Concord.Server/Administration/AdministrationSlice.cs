@@ -34,6 +34,7 @@ internal static class AdministrationSlice
     public static void MapAdministration(this LazyRoutes routes) =>
         routes.AddGrpc<AdministrationService>("concord.v1.Cluster", static method => method switch
             {
+                "ListProblems" => EndpointPolicy.User,
                 "ListMembers" => EndpointPolicy.MemberStatus,
                 "Reconfigure" or "SaveSnapshot" => EndpointPolicy.Root,
                 _ => null,

@@ -61,6 +61,7 @@ internal static class TelemetrySlice
             services.GetRequiredService<ConfigHub>(),
             services.GetRequiredService<ConfigStore>()
         );
+        MirrorAndRegionInstruments.Add(telemetry.Meter, services);
         RegistryInstruments.Add(
             telemetry.Meter,
             services.GetRequiredService<RegistryHub>(),

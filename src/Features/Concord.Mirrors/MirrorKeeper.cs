@@ -102,7 +102,7 @@ public sealed class MirrorKeeper(
     /// </summary>
     private async Task ArrangeAsync(CancellationToken stopping)
     {
-        var wanted = Leads ? Records() : [];
+        var wanted = Leads ? StoredMirrors.Records(keys.View) : [];
         foreach (var (name, kept) in _kept.ToList())
         {
             if (!wanted.TryGetValue(name, out var asked) || asked.Revision != kept.Revision || kept.Work.IsCompleted)
@@ -137,7 +137,7 @@ public sealed class MirrorKeeper(
     {
         await using var mirror = MirrorTargets.Open(options, record);
         var cluster = keys.Status.ClusterId.ToString("x", CultureInfo.InvariantCulture);
-        var state = StateSince(name, asked);
+        var state = StoredMirrors.StateSince(keys.View, name, asked);
         var original = state?.Cluster is { } other && other != cluster ? other : null;
         MirrorWriter? writer = null;
         var failures = 0;
@@ -148,6 +148,7 @@ public sealed class MirrorKeeper(
             {
                 Error = null,
                 Remedy = null,
+                NeedsAction = false,
                 BehindSinceUnixMs = null,
                 Cluster = original ?? cluster,
             };
@@ -191,6 +192,7 @@ public sealed class MirrorKeeper(
                 {
                     Error = known?.Message ?? "The server failed to write it.",
                     Remedy = known?.Remedy ?? "See the leader's log for the reason.",
+                    NeedsAction = known is not { IsTransient: true },
                     BehindSinceUnixMs = state?.BehindSinceUnixMs ?? WaitingSince(record, now.Revision),
                     HasYielded = now.HasYielded || writer is { HasYielded: true },
                 };
@@ -290,7 +292,7 @@ public sealed class MirrorKeeper(
     )
     {
         // A former leader that was paused may have stored its outdated state since.
-        var isStored = StateSince(name, asked)?.TimeUnixMs == before?.TimeUnixMs;
+        var isStored = StoredMirrors.StateSince(keys.View, name, asked)?.TimeUnixMs == before?.TimeUnixMs;
         if (
             now is null
             || (
@@ -325,38 +327,6 @@ public sealed class MirrorKeeper(
         // The mirror must remember that it has written or yielded, even if its state could not be stored.
         return now;
     }
-
-    private Dictionary<string, (MirrorRecord Record, long Revision)> Records()
-    {
-        var records = new Dictionary<string, (MirrorRecord Record, long Revision)>(StringComparer.Ordinal);
-        foreach (var item in Items(MirrorRecords.Prefix))
-        {
-            if (
-                MirrorRecords.DecodeRecord(item.ValueSpan) is { } record
-                && MirrorStores.Problem(record.Url, record.Key) is null
-            )
-            {
-                records.Add(
-                    Encoding.UTF8.GetString(item.KeySpan[MirrorRecords.Prefix.Length..]),
-                    (record, item.ModRevision)
-                );
-            }
-        }
-
-        return records;
-    }
-
-    /// <summary>The state of a mirror. Null if none was stored since the mirror was added.</summary>
-    private MirrorState? StateSince(string name, long asked) =>
-        keys.View.Get(Encoding.UTF8.GetBytes(MirrorRecords.StatePrefix + name)) is { } item && item.ModRevision >= asked
-            ? MirrorRecords.DecodeState(item.ValueSpan)
-            : null;
-
-    private IReadOnlyList<KeyVersion> Items(string prefix) =>
-        keys.View.Range(new RangeOperation(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix))), out var result)
-        == StoreError.None
-            ? result!.Items
-            : [];
 
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

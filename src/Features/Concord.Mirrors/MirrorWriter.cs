@@ -42,7 +42,16 @@ internal sealed class MirrorWriter(
     {
         var scheduler = admission.Scheduler(_hasFailed ? WorkClass.MirrorRetry : WorkClass.MirrorWrite);
         _hasFailed = true;
-        _isLarge ??= MirrorSize.IsLarge(await ResolveAsync(cancellation).ConfigureAwait(false));
+        try
+        {
+            _isLarge ??= MirrorSize.IsLarge(await ResolveAsync(cancellation).ConfigureAwait(false));
+        }
+        catch (MirrorException unpublished) when (unpublished.IsTransient)
+        {
+            // The comparison reports this too, but reads the store first. So a wrong password shows at once.
+            _isLarge = false;
+        }
+
         var outcome = _isLarge.Value ? null : await CompareSmallAsync().ConfigureAwait(false);
         outcome ??= await CompareLargeAsync().ConfigureAwait(false);
         _hasFailed = false;
@@ -131,7 +140,10 @@ internal sealed class MirrorWriter(
                 $"Nothing is published for {record.Application}/{record.Environment}; the mirror is not changed.",
                 $"Publish settings ('concord config publish {record.Application}/{record.Environment} -m REASON'), "
                     + $"or remove the mirror."
-            );
+            )
+            {
+                IsTransient = true,
+            };
         }
 
         if (view.Access.HasSecretsOutside(key.Application))

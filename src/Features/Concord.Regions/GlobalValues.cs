@@ -82,17 +82,24 @@ public sealed class GlobalValues(RegionDirectory regions, IStore store)
     )
     {
         var view = store.View;
-        if (regions.Connected is null)
+        var isAlone = LoneRegion.Is(view);
+        if (!isAlone && regions.Connected is null)
         {
             throw new RegionRefusalException(
                 "This cluster shares no values with other regions. "
-                    + "Add one first: concord region add NAME URL --here NAME."
+                    + "Add one first: concord region add NAME URL --here NAME. "
+                    + "If no other region decides them any more, go on alone: concord region leave."
             );
         }
 
         if (KnownValues.Get(view, key).Version == 0 && KnownValues.Count(view) >= CountMax)
         {
             throw TooMany();
+        }
+
+        if (isAlone)
+        {
+            return await LoneRegion.ChangeAsync(store, key, change, cancellation).ConfigureAwait(false);
         }
 
         var group = regions.Group ?? throw new RegionsChangedException();

@@ -19,6 +19,12 @@ public sealed class KnownValues(IStore store)
     public static RegisterValue Get(KeySpaceView view, string key) =>
         new(Number(view, RegionKeys.Versions + key), view.Get(Bytes(RegionKeys.Values + key))?.Value ?? default);
 
+    public IReadOnlyDictionary<string, RegisterValue> All()
+    {
+        var view = store.View;
+        return Names(view).ToDictionary(static key => key, key => Get(view, key));
+    }
+
     public static int Count(KeySpaceView view)
     {
         view.Range(new(KeyRange.Prefix(Bytes(RegionKeys.Versions))) { CountOnly = true }, out var found);

@@ -109,6 +109,7 @@ public sealed class RegionDirectory : IDisposable
     {
         var list = await ReadListAsync(cancellation).ConfigureAwait(false);
         var isFounder = list.Regions.Count == 0;
+        var wasAlone = LoneRegion.Is(_store.View);
         if (isFounder)
         {
             // If the other address is wrong, nothing is left behind.
@@ -117,9 +118,7 @@ public sealed class RegionDirectory : IDisposable
                 await _mover.RequireFreeAsync(other, cancellation).ConfigureAwait(false);
             }
 
-            var view = _store.View;
-            var known = KnownValues.Names(view).ToDictionary(static key => key, key => KnownValues.Get(view, key));
-            await RegionMover.FoundAsync(_local, here, known, cancellation).ConfigureAwait(false);
+            await RegionMover.FoundAsync(_local, here, _known.All, cancellation).ConfigureAwait(false);
             list = await ReadListAsync(cancellation).ConfigureAwait(false);
         }
 
@@ -150,6 +149,11 @@ public sealed class RegionDirectory : IDisposable
                 // The other region cannot be added, so this cluster does not become a region either. But a call on
                 // another server may have added a third one meanwhile.
                 await LeaveAsync(static now => now is { Before: 0, Next: null }, cancellation).ConfigureAwait(false);
+                if (wasAlone)
+                {
+                    await LoneRegion.BeginAsync(_local, cancellation).ConfigureAwait(false);
+                }
+
                 throw;
             }
             catch (NoMajorityException error)
@@ -198,7 +202,12 @@ public sealed class RegionDirectory : IDisposable
     /// be more than it has learned.
     /// </summary>
     /// <returns>False if the cluster was not in a group of regions.</returns>
-    public Task<bool> LeaveAsync(CancellationToken cancellation) => LeaveAsync(static _ => true, cancellation);
+    public async Task<bool> LeaveAsync(CancellationToken cancellation)
+    {
+        var hasLeft = await LeaveAsync(static _ => true, cancellation).ConfigureAwait(false);
+        await LoneRegion.BeginAsync(_local, cancellation).ConfigureAwait(false);
+        return hasLeft;
+    }
 
     private async Task<bool> LeaveAsync(Func<RegionList, bool> shouldLeave, CancellationToken cancellation)
     {
@@ -267,7 +276,7 @@ public sealed class RegionDirectory : IDisposable
         }
     }
 
-    private static RegionList ListIn(KeySpaceView view) =>
+    internal static RegionList ListIn(KeySpaceView view) =>
         view.Get(KnownValues.Bytes(RegionKeys.List)) is { } found
             ? RegionList.Decode(found.ValueSpan)
             : RegionList.Empty;

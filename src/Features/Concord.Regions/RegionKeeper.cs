@@ -52,9 +52,13 @@ public sealed class RegionKeeper(
     private sealed record Changes(IReadOnlyList<(string Key, byte[] Value)> Items, long Revision);
 
     /// <summary>
-    /// When a region last answered, in milliseconds since 1970, or 0. Also why it does not answer now.
+    /// When a region last answered, in milliseconds since 1970, or 0. Also why it does not answer now. Followers and
+    /// a new leader know only the stored failures.
     /// </summary>
-    public (long Heard, string Problem) Look(string region) => _looks.GetValueOrDefault(region, (0, ""));
+    public (long Heard, string Problem) Look(string region) =>
+        _looks.TryGetValue(region, out var own) ? own
+        : RegionHealth.Read(store.View).FailureOf(region) is { } stored ? (stored.HeardUnixMs, stored.Problem)
+        : (0, "");
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -70,6 +74,7 @@ public sealed class RegionKeeper(
                 else if (regions.Connected is { } group)
                 {
                     await StepAsync(group, stoppingToken).ConfigureAwait(false);
+                    await StoreHealthAsync(group.List, stoppingToken).ConfigureAwait(false);
                 }
                 else
                 {
@@ -142,6 +147,22 @@ public sealed class RegionKeeper(
         }
 
         await releases.FollowAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private async Task StoreHealthAsync(RegionList list, CancellationToken cancellation)
+    {
+        var failures =
+            from region in list.Regions
+            let look = Look(region.Name)
+            where look.Problem.Length > 0
+            select new RegionFailure(region.Name, look.Problem, look.Heard);
+        var found = new RegionHealth(list.Number, [.. failures], [.. releases.Refused()]).Encode();
+        var stored = RegionHealth.Read(store.View);
+        if (stored.List == list.Number && !found.AsSpan().SequenceEqual(stored.Encode()))
+        {
+            using var local = new LocalRegion(store);
+            await local.RunAsync(new([], [], [(RegionKeys.Health, found)]), cancellation).ConfigureAwait(false);
+        }
     }
 
     /// <returns>Whether this region knows everything that was decided before this step.</returns>

@@ -83,18 +83,26 @@ public sealed record RegionList(
 /// <param name="IsStopped">It takes no requests, because the next list is about to begin.</param>
 public readonly record struct RegionEpoch(long Number, string Region, bool IsStopped)
 {
+    /// <summary>
+    /// An operator has told the cluster to decide without other regions. Earlier versions read this as stopped.
+    /// </summary>
+    public bool IsAlone { get; init; }
+
+    private string Suffix =>
+        IsAlone ? " alone"
+        : IsStopped ? " stopped"
+        : "";
+
     public static RegionEpoch Parse(ReadOnlySpan<byte> stored)
     {
         var parts = Encoding.UTF8.GetString(stored).Split(' ');
         return long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? new(number, parts.Length > 1 ? parts[1] : "", parts.Length > 2)
+            ? new(number, parts.Length > 1 ? parts[1] : "", parts.Length > 2) { IsAlone = parts is [_, "", "alone"] }
             : new(0, "", IsStopped: true);
     }
 
     public byte[] Encode() =>
-        Encoding.UTF8.GetBytes(
-            string.Create(CultureInfo.InvariantCulture, $"{Number} {Region}{(IsStopped ? " stopped" : "")}")
-        );
+        Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Number} {Region}{Suffix}"));
 }
 
 /// <summary>A configuration as one region has published it for all.</summary>
@@ -150,5 +158,6 @@ public sealed record SharedRelease(
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(RegionList))]
+[JsonSerializable(typeof(RegionHealth))]
 [JsonSerializable(typeof(SharedRelease))]
 public sealed partial class RegionJson : JsonSerializerContext;

@@ -16,12 +16,14 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
     private const int AttemptsMax = 10;
 
     /// <summary>Makes this region the first one of a list.</summary>
-    /// <param name="values">The shared values that it knows from earlier. Their versions continue.</param>
+    /// <param name="readValues">
+    /// Reads the shared values that it knows from earlier, once nobody can change them. Their versions continue.
+    /// </param>
     /// <exception cref="RegionsChangedException">Somebody else does so at the same time.</exception>
     public static async Task FoundAsync(
         IRegionStore local,
         Region here,
-        IReadOnlyDictionary<string, RegisterValue> values,
+        Func<IReadOnlyDictionary<string, RegisterValue>> readValues,
         CancellationToken cancellation
     )
     {
@@ -38,10 +40,11 @@ internal sealed class RegionMover(Func<Region, IRegionStore> open)
 
         var list = new RegionList(number + 1, [here], Group: here.Id);
         var copies = Copies(
-            values.ToDictionary(
-                static one => one.Key,
-                static one => one.Value with { Data = ChangeIdHistory.Write(default, 0, one.Value.Data.Span) }
-            )
+            readValues()
+                .ToDictionary(
+                    static one => one.Key,
+                    static one => one.Value with { Data = ChangeIdHistory.Write(default, 0, one.Value.Data.Span) }
+                )
         );
         await BeginAsync(local, here, list, copies, cancellation).ConfigureAwait(false);
     }

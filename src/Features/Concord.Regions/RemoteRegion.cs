@@ -260,11 +260,16 @@ internal sealed class RemoteRegion : IRegionStore
     private string Problem(RpcException error)
     {
         var cause = (error.Status.DebugException ?? error).GetBaseException();
+
+        // An address may contain a password, and these messages are stored and shown.
+        var urls = _region
+            .Urls.Select(static url => new Uri(url).GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped))
+            .ToList();
         return error switch
         {
             _ when IsWrongPassword(error) =>
                 $"Region '{_region.Name}' refuses user '{_region.User}' with this password. Write the right one: "
-                    + $"concord region add {_region.Name} {_region.Urls[0]} --region-user NAME:PASSWORD.",
+                    + $"concord region add {_region.Name} {urls[0]} --region-user NAME:PASSWORD.",
             _ when error.Status.Detail.Contains("user name is empty", StringComparison.Ordinal) =>
                 $"Region '{_region.Name}' checks access. "
                     + $"Name a user who has the root role there: --region-user NAME:PASSWORD.",
@@ -275,7 +280,7 @@ internal sealed class RemoteRegion : IRegionStore
                 $"The certificate of region '{_region.Name}' is not trusted here: {cause.Message.TrimEnd('.')}. "
                     + $"The servers of this region must know its authority (docs/operate/regions.md).",
             { StatusCode: StatusCode.Unavailable } or { Status.DebugException: not null } =>
-                $"Region '{_region.Name}' does not answer at {string.Join(", ", _region.Urls)}: "
+                $"Region '{_region.Name}' does not answer at {string.Join(", ", urls)}: "
                     + $"{cause.Message.TrimEnd('.')}.",
             _ => $"Region '{_region.Name}' refuses: {error.Status.Detail.TrimEnd('.')}.",
         };

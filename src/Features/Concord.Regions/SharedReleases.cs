@@ -30,7 +30,9 @@ public sealed class SharedReleases(
     /// <summary>How long to wait before a release that breaks a rule of this region is tried again.</summary>
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<string, (long Version, long Time)> _refused = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Version, long Time, string Reason)> _refused = new(
+        StringComparer.Ordinal
+    );
 
     /// <summary>Makes what is published here the release of all regions.</summary>
     public async Task<Paxos.RegisterValue> SpreadAsync(
@@ -39,6 +41,13 @@ public sealed class SharedReleases(
         CancellationToken cancellation
     )
     {
+        if (LoneRegion.Is(store.View))
+        {
+            throw new RegionRefusalException(
+                "This region has left the others. Add one first: concord region add NAME URL --here NAME."
+            );
+        }
+
         using var permit = await configs
             .Admission.Scheduler(WorkClass.RegionRelease)
             .AcquireAsync(application, cancellation)
@@ -99,19 +108,28 @@ public sealed class SharedReleases(
             }
 
             var noted = ReleaseNote.Read(view, target);
-            if (!await TryPublishAsync(target, value, noted, cancellation).ConfigureAwait(false))
+            if (await TryPublishAsync(target, value, noted, cancellation).ConfigureAwait(false) is { } reason)
             {
-                _refused[target] = (value.Version, store.Time.GetTimestamp());
+                _refused[target] = (value.Version, store.Time.GetTimestamp(), reason);
             }
         }
     }
+
+    /// <summary>What <see cref="FollowAsync"/> could not publish. The two must not run at the same time.</summary>
+    internal IEnumerable<RefusedRelease> Refused() =>
+        _refused
+            .Where(one =>
+                one.Value.Version == values.Known.Get(RegionKeys.Releases + one.Key).Version
+                && one.Value.Version > KnownValues.Number(store.View, RegionKeys.Followed + one.Key)
+            )
+            .Select(static one => new RefusedRelease(one.Key, one.Value.Reason));
 
     /// <summary>
     /// Regions may have different names for one environment. Two values have no order, so a region that catches up
     /// could publish the older one last. Therefore all regions use the shorter name. The longer one has its own value
     /// only if some region has both environments.
     /// </summary>
-    private static string SharedName(ConfigState state, string application, string environment)
+    internal static string SharedName(ConfigState state, string application, string environment)
     {
         var own = $"{application}/{environment}";
         return
@@ -214,10 +232,10 @@ public sealed class SharedReleases(
         ];
 
     /// <summary>
-    /// False if this region cannot publish the release. The note is part of the same transaction. Otherwise a crash or
-    /// a lost answer would make the region publish the release again, and that would undo later changes.
+    /// Returns why this region cannot publish the release, or null. The note is in the same transaction. Otherwise a
+    /// crash or a lost answer would make the region publish the release again, and that would undo later changes.
     /// </summary>
-    private async Task<bool> TryPublishAsync(
+    private async Task<string?> TryPublishAsync(
         string target,
         Paxos.RegisterValue value,
         ReleaseNote noted,
@@ -229,15 +247,16 @@ public sealed class SharedReleases(
             || SharedRelease.Decode(value.Data.Span) is not { } release
         )
         {
-            _log.Refused(target, "?", "It is not a release, or a newer version of Concord has made it.");
-            return false;
+            const string Reason = "It is not a release, or a newer version of Concord has made it.";
+            _log.Refused(target, "?", Reason);
+            return Reason;
         }
 
         if (IsOwn(release) && noted.ReplacedAt <= release.Revision)
         {
             // The documents come from here, and no other shared release has replaced them since.
             await WriteAsync(noted.Own(value.Version), cancellation).ConfigureAwait(false);
-            return true;
+            return null;
         }
 
         // The message may already have the maximum length.
@@ -276,7 +295,7 @@ public sealed class SharedReleases(
                 )
                 .ConfigureAwait(false);
             _log.Released(target, release.Region);
-            return true;
+            return null;
         }
         catch (ConfigException error) when (error.Error.Code == ConfigErrorCode.NothingToPublish)
         {
@@ -285,19 +304,19 @@ public sealed class SharedReleases(
                 await WriteAsync(note, cancellation).ConfigureAwait(false);
             }
 
-            return true;
+            return null;
         }
         catch (Exception error)
             when (error is ConfigException or StoreException or InvalidOperationException or ArgumentException)
         {
             // The others must not wait for this one.
             _log.Refused(target, release.Region, error.Message);
-            return false;
+            return error.Message;
         }
     }
 
     /// <summary>The other region has published it, perhaps with an earlier version that had fewer limits.</summary>
-    private static ConfigDocument Document(SharedDocument document) =>
+    internal static ConfigDocument Document(SharedDocument document) =>
         new(Enum.Parse<ConfigFormat>(document.Format), document.Content)
         {
             KeepsReferences = document.KeepsReferences,

@@ -36,6 +36,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         "concord.v1.Approvals/ListReviews",
         "concord.v1.Approvals/RequestReview",
         "concord.v1.Cluster/ListMembers",
+        "concord.v1.Cluster/ListProblems",
         "concord.v1.Gossip/ListGossipMembers",
         "concord.v1.Identities/ChangeOwnPassword",
         "concord.v1.Identities/GrantRight",

@@ -33,7 +33,7 @@ internal sealed class MemoryWorld(Random random, params string[] names)
         RegionMover.FoundAsync(
             _regions[name].Connect(),
             Of(name),
-            new Dictionary<string, RegisterValue>(),
+            static () => new Dictionary<string, RegisterValue>(),
             Cancellation
         );
 

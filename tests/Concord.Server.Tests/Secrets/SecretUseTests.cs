@@ -85,7 +85,7 @@ public sealed class SecretUseTests : SecretServers
         await using var other = await ConcordServer.StartAsync(Options(null, 2));
         await ReleaseAsync(server, "hunter");
         var add = $"mirror add etcd://{other.ClientUrls[0].Authority} --app orders --env prod";
-        await RunAsync(server, add);
+        await RunAsync(server, add, exitCode: 1);
         await Wait.UntilAsync(
             () =>
                 Text(server.Replica.View, "/concord/mirror-states/orders-prod")

@@ -7,6 +7,7 @@ using Concord.Configuration.Secrets;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Http;
+using Concord.Regions;
 
 namespace Concord.Api.Native.Configs;
 
@@ -23,6 +24,8 @@ public sealed class ConfigAccess(
     ILogger<ConfigReleases> logger
 )
 {
+    private static readonly ChangePipeline Pipeline = ChangePipeline.Default.With(new RegionDriftPolicy());
+
     public ConfigStore Store(HttpContext http) => store.For(http.Context());
 
     public ConfigReader Reader(HttpContext http) => reader.For(http.Context());
@@ -38,7 +41,12 @@ public sealed class ConfigAccess(
     public ConfigDrafts Drafts(HttpContext http) => new(Store(http), time);
 
     public ConfigReleases Releases(HttpContext http) =>
-        new(Store(http), time, logger) { TakeCensus = fleet.TakeCensusAsync, WarnOfSecrets = secrets.OfAsync };
+        new(Store(http), time, logger)
+        {
+            Pipeline = Pipeline,
+            TakeCensus = fleet.TakeCensusAsync,
+            WarnOfSecrets = secrets.OfAsync,
+        };
 
     public ConfigSchemas Schemas(HttpContext http) => new(Store(http));
 }

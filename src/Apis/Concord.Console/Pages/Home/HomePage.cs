@@ -8,7 +8,7 @@ using Grpc.Core;
 namespace Concord.WebConsole.Pages.Home;
 
 /// <summary>Something that needs attention.</summary>
-/// <param name="Place">The page where it is dealt with.</param>
+/// <param name="Place">The page where it is dealt with. Empty if there is none.</param>
 /// <param name="Environment">Empty if it is not about an environment.</param>
 /// <param name="Text">Details.</param>
 public sealed record Need(
@@ -26,6 +26,7 @@ public enum NeedKind
     Cluster,
     Service,
     Rejection,
+    Background,
     Draft,
 }
 
@@ -52,10 +53,9 @@ internal static class HomePage
             new() { Limit = ReleasesShown },
             cancellationToken: visit.Aborted
         );
-        var members = new Protocol.V1.Cluster.ClusterClient(visit.Api).ListMembersAsync(
-            new(),
-            cancellationToken: visit.Aborted
-        );
+        var cluster = new Protocol.V1.Cluster.ClusterClient(visit.Api);
+        var problems = cluster.ListProblemsAsync(new(), cancellationToken: visit.Aborted);
+        var members = cluster.ListMembersAsync(new(), cancellationToken: visit.Aborted);
         var alarms = new Maintenance.MaintenanceClient(visit.Api).AlarmAsync(new(), cancellationToken: visit.Aborted);
 
         // A long list can take all the room for a moment, so the other calls of the page must end first.
@@ -63,6 +63,7 @@ internal static class HomePage
             applications.ResponseAsync,
             releases.ResponseAsync,
             members.ResponseAsync,
+            problems.ResponseAsync,
             alarms.ResponseAsync
         );
         var known = await ServicesAsync(visit);
@@ -85,6 +86,12 @@ internal static class HomePage
                         .Entries.Where(static one => one.RejectedRelease > 0)
                         .GroupBy(static one => (one.View.Application, one.View.Environment))
                         .Select(OfRejections),
+                    .. (await problems).Problems.Select(static one => new Need(
+                        NeedKind.Background,
+                        one.Summary,
+                        "",
+                        Text: one.Detail
+                    )),
                     .. (await applications).Applications.SelectMany(static application =>
                         application
                             .Environments.Where(static one => one.Drafts > 0)

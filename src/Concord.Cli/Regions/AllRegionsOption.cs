@@ -1,0 +1,62 @@
+using System.CommandLine;
+using Concord.Cli.Errors;
+using Concord.Client;
+using Concord.Client.Configs;
+
+namespace Concord.Cli.Regions;
+
+/// <summary><c>--all-regions</c> of publish and rollback.</summary>
+internal sealed class AllRegionsOption : Option<bool>
+{
+    public AllRegionsOption()
+        : base("--all-regions") =>
+        Description = "Also make it the release of all regions. They publish it as soon as they can be reached";
+
+    /// <summary>Ask before the release is made: this fails without regions, and without the root role.</summary>
+    public async Task<bool> IsSetAsync(Invocation call, CancellationToken stop) =>
+        call.Get(this) && (await call.Client.Regions.ListAsync(stop)).Count == 0
+            ? throw new CommandException(
+                ExitCode.Usage,
+                "This cluster shares nothing with other regions, so nothing is published.",
+                "Add a region first: concord region add NAME URL --here NAME. Or leave out --all-regions."
+            )
+            : call.Get(this);
+
+    /// <param name="release">The release that was just made. Null if there was nothing new to publish.</param>
+    /// <param name="retry">How to repeat the command safely.</param>
+    public static async Task SpreadAsync(
+        Invocation call,
+        ReleaseTarget[] targets,
+        long? release,
+        string retry,
+        CancellationToken stop
+    )
+    {
+        var here = release is null ? "Nothing new is published here, and" : $"Release {release} is published here, but";
+        foreach (var target in targets.DistinctBy(static one => (one.Application, one.Environment)))
+        {
+            try
+            {
+                await call.Client.Regions.SpreadReleaseAsync(target.Application, target.Environment, stop);
+            }
+            catch (ConcordException error)
+            {
+                throw new CommandException(
+                    error is ConcordServerException refused ? ServerErrors.ExitCodeOf(refused) : ExitCode.Unavailable,
+                    $"{here} {target.Application}/{target.Environment} is not the release of all regions: "
+                        + error.Message,
+                    error is ConcordServerException { Code: "invalid_request" or "unknown_environment" or "too_large" }
+                        ? "Leave out --all-regions. Make the change in each of the other regions."
+                        : $"{retry} when the other regions answer."
+                );
+            }
+        }
+
+        if (release is null)
+        {
+            (call.WantsJson ? call.ErrorScreen : call.Screen).Line(
+                "What is published here is the release of all regions now."
+            );
+        }
+    }
+}

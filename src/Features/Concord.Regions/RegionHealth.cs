@@ -1,0 +1,47 @@
+using System.Text.Json;
+using Concord.Mvcc;
+using Concord.Protocol.V1;
+
+namespace Concord.Regions;
+
+/// <param name="HeardUnixMs">When the region last answered; 0 if that is not known.</param>
+public sealed record RegionFailure(string Name, string Problem, long HeardUnixMs);
+
+/// <summary>A release of all regions that this one cannot publish.</summary>
+public sealed record RefusedRelease(string Target, string Reason);
+
+/// <summary>
+/// What is failing between the regions. Only the leader can know it, and stores each change for the other members.
+/// </summary>
+/// <param name="List">The number of the list of regions that it is about.</param>
+public sealed record RegionHealth(
+    long List,
+    IReadOnlyList<RegionFailure> Failures,
+    IReadOnlyList<RefusedRelease> Refused,
+    int Format = 1
+)
+{
+    public static RegionHealth Read(KeySpaceView view)
+    {
+        var healthy = new RegionHealth(RegionDirectory.ListIn(view).Number, [], []);
+        try
+        {
+            return
+                view.Get(KnownValues.Bytes(RegionKeys.Health)) is { } item
+                && JsonSerializer.Deserialize(item.ValueSpan, RegionJson.Default.RegionHealth)
+                    is { Format: 1, Failures: not null, Refused: not null } stored
+                && stored.List == healthy.List
+                ? stored
+                : healthy;
+        }
+        catch (JsonException)
+        {
+            // Root can write anything there. The leader replaces it when it has something to report.
+            return healthy;
+        }
+    }
+
+    public RegionFailure? FailureOf(string region) => Failures.FirstOrDefault(one => one.Name == region);
+
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, RegionJson.Default.RegionHealth);
+}

@@ -1,0 +1,113 @@
+using Concord.Tests.Cli;
+using Concord.Tests.Client;
+
+namespace Concord.Tests.Regions;
+
+[SystemTest]
+public sealed class RegionCommandTests : IAsyncLifetime
+{
+    private RegionWorld _world = null!;
+
+    public async ValueTask InitializeAsync() => _world = await RegionWorld.StartAsync(2);
+
+    public ValueTask DisposeAsync() => _world.DisposeAsync();
+
+    [Fact]
+    public async Task A_rollback_warns_only_if_the_regions_will_differ()
+    {
+        await PublishAsync("1", "");
+        await PublishAsync("2", "");
+        Assert.Empty((await RunAsync(0, "config rollback orders/prod --dry-run")).Error);
+        await PublishAsync("3");
+        await PublishAsync("hotfix", "");
+        Assert.Empty((await RunAsync(0, "config rollback orders/prod -m m")).Error);
+        Assert.Contains(
+            "will differ",
+            (await RunAsync(0, "config rollback orders/prod --dry-run")).Error,
+            StringComparison.Ordinal
+        );
+        await ShowsAsync(1, "config get orders/prod", "v3");
+
+        var warning = (await RunAsync(0, "config rollback orders/prod --to 1 -m m")).Error;
+        await RunAsync(0, warning.Split("concord ")[1].Trim());
+
+        await ShowsAsync(1, "config get orders/prod", "v1");
+    }
+
+    [Fact]
+    public async Task A_rollback_of_all_regions_can_be_repeated_after_an_outage()
+    {
+        await PublishAsync("1");
+        await PublishAsync("2");
+        await PublishAsync("3");
+        await ShowsAsync(1, "config get orders/prod", "v3");
+        await RunAsync(0, "config rollback --to 1 --all-regions -m m", exitCode: 2);
+        Assert.Empty((await RunAsync(0, "config rollback orders/prod --all-regions -m m")).Error);
+        await ShowsAsync(1, "config get orders/prod", "v2");
+
+        await _world.StopAsync(1);
+        await RunAsync(0, "config rollback orders/prod --all-regions --dry-run");
+        var failed = await RunAsync(0, "config rollback orders/prod --all-regions -m m", exitCode: 5);
+        Assert.Contains("with --to 3", failed.Error, StringComparison.Ordinal);
+        await ShowsAsync(0, "status", "The region region1 is failing");
+        await _world.RestartAsync(1);
+        await ShowsAsync(0, "status -o json", "\"warnings\": []");
+        await RunAsync(0, "config rollback orders/prod --to 3 --all-regions -m m");
+
+        await ShowsAsync(1, "config get orders/prod", "v3");
+    }
+
+    [Fact]
+    public async Task A_refused_release_shows_until_a_later_one_is_published()
+    {
+        using var folder = new TemporaryDirectory();
+        var schema = folder.Write("schema.json", """{"properties": {"limit": {"enum": ["v2"]}}}""");
+        await RunAsync(1, $"schema put orders --file {schema}");
+
+        await PublishAsync("1");
+        await ShowsAsync(1, "status", "The shared release orders/prod is failing");
+        await PublishAsync("2");
+        await ShowsAsync(1, "status -o json", "\"warnings\": []");
+    }
+
+    [Fact]
+    public async Task A_region_that_has_left_goes_on_alone_and_brings_its_values_into_a_new_group()
+    {
+        await RunAsync(1, "global set switch together");
+        await _world.ReplaceAsync(1);
+        await RunAsync(0, "region leave");
+
+        Assert.Equal("together\n", (await RunAsync(0, "global get switch")).Out);
+        await RunAsync(0, "global set switch alone --expect 1");
+        await _world.StopAsync(0);
+        await _world.RestartAsync(0);
+        await RunAsync(0, "global set switch twice --expect 1", exitCode: 3);
+
+        await _world.AddAsync(0, 1);
+        Assert.Equal("alone\n", (await RunAsync(1, "global get switch")).Out);
+
+        // The other region goes on deciding, so one that is merely removed must not.
+        await RunAsync(1, "region remove region0");
+        await ShowsAsync(0, "global set switch removed", "concord region leave");
+    }
+
+    private async Task PublishAsync(string version, string option = " --all-regions")
+    {
+        await RunAsync(0, $"config put orders/prod limit=v{version}");
+        await RunAsync(0, $"config publish orders/prod -m m{option}");
+    }
+
+    private Task ShowsAsync(int region, string line, string text) =>
+        Wait.UntilAsync(
+            async () => $"{await RunAsync(region, line, exitCode: null)}".Contains(text, StringComparison.Ordinal),
+            $"'{line}' shows {text}"
+        );
+
+    private async Task<CliRun> RunAsync(int region, string line, int? exitCode = 0)
+    {
+        var cli = new CliStart { Endpoint = _world.Region(region).Urls[0], Time = TimeProvider.System };
+        var run = await cli.RunAsync(line.Split(' '));
+        Assert.True(exitCode is null || run.ExitCode == exitCode, $"{line}: {run}");
+        return run;
+    }
+}
