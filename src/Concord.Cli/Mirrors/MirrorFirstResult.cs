@@ -43,7 +43,7 @@ internal static class MirrorFirstResult
             return;
         }
 
-        // Scripts may add a mirror before they start its store or publish, so this is not a failure.
+        // Scripts may add a mirror before they start its store, so this is not a failure.
         var problem = state is null ? "The first copy is not confirmed yet." : $"{state.Error} {state.Remedy}";
         call.Screen.Flush();
         call.ErrorScreen.Line(

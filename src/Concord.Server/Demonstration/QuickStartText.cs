@@ -26,6 +26,10 @@ internal static class QuickStartText
         var variable = address.Port == 2379 ? "" : $" -e CONCORD_ENDPOINTS={url}";
         // In Windows PowerShell, curl is an alias of Invoke-WebRequest.
         var curl = OperatingSystem.IsWindows() ? "curl.exe" : "curl";
+        var sample = clone is null
+            ? ""
+            : $"\n  A real service that follows it:  dotnet run{variable} "
+                + $"--project {Project(clone, SampleProject, shellDirectory)}";
         return $"""
 
             Concord is running at {url} with a demonstration application in it. Three things to try in other terminals:
@@ -39,11 +43,7 @@ internal static class QuickStartText
               3. Change the discount and publish it:
                  {concord} config put orders/dev Pricing:Discount=0.25{endpoint}
                  {concord} config publish orders/dev -m "Try it"{endpoint}
-            {(
-                clone is null
-                    ? ""
-                    : $"\n  A real service that follows it:  dotnet run{variable} --project {Project(clone, SampleProject, shellDirectory)}"
-            )}
+            {sample}
               The same and more in a browser:  {url}
               API, to read and to try in the browser:  {url}/docs
               Stop with Ctrl+C.

@@ -42,16 +42,7 @@ internal sealed class MirrorWriter(
     {
         var scheduler = admission.Scheduler(_hasFailed ? WorkClass.MirrorRetry : WorkClass.MirrorWrite);
         _hasFailed = true;
-        try
-        {
-            _isLarge ??= MirrorSize.IsLarge(await ResolveAsync(cancellation).ConfigureAwait(false));
-        }
-        catch (MirrorException unpublished) when (unpublished.IsTransient)
-        {
-            // The comparison reports this too, but reads the store first. So a wrong password shows at once.
-            _isLarge = false;
-        }
-
+        _isLarge ??= MirrorSize.IsLarge(await ResolveAsync(cancellation).ConfigureAwait(false));
         var outcome = _isLarge.Value ? null : await CompareSmallAsync().ConfigureAwait(false);
         outcome ??= await CompareLargeAsync().ConfigureAwait(false);
         _hasFailed = false;

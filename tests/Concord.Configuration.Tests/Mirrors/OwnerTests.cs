@@ -196,8 +196,8 @@ public sealed class OwnerTests
             $"mirror add {url} --app orders --env prod --store-key {key} --name {name}".Split(' ')
         );
 
-        Assert.Equal(refusal is null, run.ExitCode == 0);
-        Assert.Contains(refusal ?? "", run.Error, StringComparison.Ordinal);
+        Assert.Equal(refusal is null ? 1 : 3, run.ExitCode);
+        Assert.Contains(refusal ?? "is added", run.Error, StringComparison.Ordinal);
     }
 
     [SystemTest]

@@ -19,10 +19,6 @@ public sealed class BackgroundFailureTests
         await using var cluster = await TestCluster.StartAsync(3);
         var follower = cluster.ClientUrl((await cluster.LeaderAsync() + 1) % 3);
         var rest = $"{store.Server.ClientUrls[0].Authority} --app orders --env prod";
-        await RunAsync(follower, "config put orders/dev a=1");
-        await RunAsync(follower, "config publish orders/dev -m m");
-        var early = await RunAsync(follower, $"mirror add etcd://root:hunter@{rest}", exitCode: 1);
-        Assert.Contains("password", early.Error, StringComparison.Ordinal);
         await RunAsync(follower, "config put orders/prod a=1");
         await RunAsync(follower, "config publish orders/prod -m m");
 
@@ -65,7 +61,9 @@ public sealed class BackgroundFailureTests
             StringComparison.Ordinal
         );
         Assert.Equal(
-            """[{"kind":"mirror","name":"","summary":"A mirror is failing","detail":"The root role can see the cause."}]""",
+            """
+            [{"kind":"mirror","name":"","summary":"A mirror is failing","detail":"The root role can see the cause."}]
+            """,
             JsonNode.Parse((await RunAsync(server.Url, "status -o json --user alice:alice")).Out)![
                 "warnings"
             ]!.ToJsonString()
