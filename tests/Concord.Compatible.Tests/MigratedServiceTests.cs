@@ -84,14 +84,16 @@ public sealed class MigratedServiceTests
     }
 
     [Fact]
-    public async Task Apollo_gets_its_cluster()
+    public async Task Apollo_gets_its_cluster_and_a_namespace_with_a_reserved_name()
     {
         await using var host = await MigrateAsync(
             "apollo",
             ("ann/Orders/PRO/Orders+default+application.properties", "db.pool=1"),
-            ("ann/Orders/PRO/Orders+East+application.properties", "db.pool=2")
+            ("ann/Orders/PRO/Orders+East+application.properties", "db.pool=2"),
+            ("ann/Orders/PRO/Orders+default+flags.properties", "beta=on")
         );
 
+        (await host.SendAsync("apollo", "GET /env/prod/configs/Orders/default/flags")).Is(200, """{"beta":"on"}""");
         (await host.SendAsync("apollo", "GET /env/prod/configs/Orders/East/application")).Is(
             200,
             """{"db.pool":"2"}"""

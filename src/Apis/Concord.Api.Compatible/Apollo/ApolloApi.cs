@@ -235,7 +235,7 @@ internal sealed class ApolloApi(
         var key = ViewKey.From(
             ForeignNames.Application(Parameter(http, "appId") ?? ""),
             Parameter(http, "env") ?? options.Environment,
-            [ForeignNames.Fold(document.Stem)],
+            [ForeignNames.Configuration(document.Stem)],
             from label in labels
             where label.Value is not null
             select KeyValuePair.Create(label.Name, label.Value),

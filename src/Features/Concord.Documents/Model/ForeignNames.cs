@@ -21,6 +21,10 @@ public static class ForeignNames
     public static string Application(string name) =>
         Fold(name) is var folded && TrafficDocuments.IsJudged(folded) ? $"{folded}-app" : folded;
 
+    /// <summary>Avoids the names of the documents that Concord interprets.</summary>
+    public static string Configuration(string name) =>
+        Fold(name) is var folded && folded is ConfigNames.ImportsName or FlagDocuments.Name ? $"{folded}-settings" : folded;
+
     /// <summary>A hash keeps names apart that lose letters, such as Chinese or very long ones.</summary>
     public static string WithHash(string name)
     {

@@ -26,7 +26,7 @@ public static partial class Names
         };
 
     internal static string Configuration(string name) =>
-        Valid(name) is var valid && valid is ConfigNames.ImportsName or Flags ? valid + "-settings" : valid;
+        ForeignNames.Configuration(Valid(name));
 
     internal static bool IsUsualEnvironment(string name) => UsualEnvironment().IsMatch(name);
 
