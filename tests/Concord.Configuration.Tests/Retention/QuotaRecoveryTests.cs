@@ -29,6 +29,7 @@ public sealed class QuotaRecoveryTests
         );
         using var http = new HttpClient { BaseAddress = server.ClientUrls[0] };
         var store = server.Services.GetRequiredService<IStoreMaintenance>();
+        var answer = "";
         foreach (var letter in "abc")
         {
             Assert.Equal(HttpStatusCode.OK, await PutAsync(letter));
@@ -37,6 +38,7 @@ public sealed class QuotaRecoveryTests
 
         await Wait.UntilAsync(() => store.IsOverQuota, "the store is full");
         Assert.Equal(HttpStatusCode.InsufficientStorage, await PutAsync('d'));
+        Assert.Contains("concord config prune", answer, StringComparison.Ordinal);
 
         Assert.Equal(HttpStatusCode.Created, await SendAsync(HttpMethod.Post, "/v1/releases/1/rollback", Targets));
         Assert.Equal(HttpStatusCode.OK, await SendAsync(HttpMethod.Delete, Configuration, ""));
@@ -58,6 +60,7 @@ public sealed class QuotaRecoveryTests
         {
             using var request = new HttpRequestMessage(method, path) { Content = new StringContent(body) };
             using var response = await http.SendAsync(request, cancellation);
+            answer = await response.Content.ReadAsStringAsync(cancellation);
             return response.StatusCode;
         }
     }

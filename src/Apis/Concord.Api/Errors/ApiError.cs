@@ -70,7 +70,7 @@ public sealed record ApiError(ErrorKind Kind, string Word, string Message, strin
             StoreFailure.NoSpace => (
                 ErrorKind.NoSpace,
                 "no_space",
-                "Raise the quota of the key space, or delete and compact."
+                "If old releases fill the store, remove them with 'concord config prune'."
             ),
             StoreFailure.RequestTooLarge => (ErrorKind.TooLarge, "too_large", "Split the change into smaller ones."),
             StoreFailure.MembersOutdated => (
