@@ -21,12 +21,14 @@ public sealed class MigratedServiceTests
         (await host.SendAsync("spring", "GET /new/docker")).Is(200, """{"db.host":"docker"}""");
     }
 
-    [Fact]
-    public async Task A_name_with_other_letters_is_not_taken_for_its_latin_part()
+    [Theory]
+    [InlineData("订单api")]
+    [InlineData("api_with_a_name_that_is_longer_than_the_sixty_three_allowed_characters")]
+    public async Task A_name_that_needs_a_hash_is_found(string name)
     {
-        await using var host = await MigrateAsync("spring", ("订单api.yml", "a: own"), ("api.yml", "a: other"));
+        await using var host = await MigrateAsync("spring", ($"{name}.yml", "a: own"), ("api.yml", "a: other"));
 
-        (await host.SendAsync("spring", "GET /订单api/default")).Is(200, """{"a":"own"}""");
+        (await host.SendAsync("spring", $"GET /{name}/default")).Is(200, """{"a":"own"}""");
     }
 
     [Fact]

@@ -17,16 +17,20 @@ public static class ForeignNames
 
     public static string Fold(string name) => Ascii.IsValid(name) ? ReplaceCharacters(name) : WithHash(name);
 
+    /// <summary>Also shortens a name that is too long for an application.</summary>
+    public static string Fit(string name) =>
+        Fold(name) is { Length: <= ConfigLimits.ApplicationCharacters } folded ? folded : WithHash(name);
+
     /// <summary>Avoids the names that Concord reserves for traffic rules.</summary>
     public static string Application(string name) =>
-        Fold(name) is var folded && TrafficDocuments.IsJudged(folded) ? $"{folded}-app" : folded;
+        Fit(name) is var folded && TrafficDocuments.IsJudged(folded) ? $"{folded}-app" : folded;
 
     /// <summary>Avoids the names of the documents that Concord interprets.</summary>
     public static string Configuration(string name) =>
         Fold(name) is var folded && folded is ConfigNames.ImportsName or FlagDocuments.Name ? $"{folded}-settings" : folded;
 
     /// <summary>A hash keeps names apart that lose letters, such as Chinese or very long ones.</summary>
-    public static string WithHash(string name)
+    private static string WithHash(string name)
     {
         var start = string.Concat(ReplaceCharacters(name).Take(ConfigLimits.ApplicationCharacters - HashCharacters));
         var hash = name.Aggregate(uint.MaxValue, static (sum, c) => BitOperations.Crc32C(sum, (ushort)c));

@@ -30,10 +30,7 @@ public static partial class Names
 
     internal static bool IsUsualEnvironment(string name) => UsualEnvironment().IsMatch(name);
 
-    internal static string Valid(string name) =>
-        ForeignNames.Fold(name) is { Length: > 0 and <= ConfigLimits.ApplicationCharacters } folded
-            ? folded
-            : ForeignNames.WithHash(name);
+    internal static string Valid(string name) => ForeignNames.Fit(name) is { Length: > 0 } valid ? valid : "unnamed";
 
     [GeneratedRegex(
         @"\A(?:dev(?:elop(?:ment)?)?|local|test(?:ing)?|qa|sit|uat|fat|stag(?:e|ing)|stg|pre(?:prod)?|prd"
