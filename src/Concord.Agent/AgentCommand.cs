@@ -50,7 +50,7 @@ internal static class AgentCommand
         var keys = Text(
             "--gossip-key-file",
             "FILE",
-            "The keyring file, the same as on the servers. It is rewritten when keys are exchanged"
+            "The keyring file, the same as on the servers. It is rewritten when keys are rotated"
         );
         var profile = Text(
             "--gossip-profile",

@@ -11,7 +11,7 @@ internal static class KeyringCommands
     public static CommandGroup Create() =>
         new(
             "keyring",
-            "The keys that encrypt gossip. They can be exchanged while all members run.",
+            "The keys that encrypt gossip. They can be rotated while all members run.",
             new KeyringGenerateCommand(),
             new KeyringListCommand(),
             new KeyringAddCommand(),
@@ -85,7 +85,7 @@ internal sealed class KeyringGenerateCommand : CliCommand
             throw new CommandException(
                 ExitCode.Conflict,
                 $"'{path}' already exists.",
-                "Choose another file. To exchange the key of running members, use 'concord keyring add'."
+                "Choose another file. To rotate the key of running members, use 'concord keyring add'."
             );
         }
 

@@ -39,7 +39,7 @@ internal static class GossipFlags
             "gossip-key-file",
             "FILE",
             "The keyring file that encrypts gossip ('concord keyring generate'). "
-                + "It is rewritten when keys are exchanged",
+                + "It is rewritten when keys are rotated",
             o => o.GossipKeyFile,
             static (ref o, text) => FlagValue.NotEmpty(text, ref o, static (o, v) => o with { GossipKeyFile = v })
         ),
