@@ -92,13 +92,13 @@ internal static class AgentCommand
             Runs the agent of a host. The processes of the host use it in place of the servers.
 
             The agent shares their watches, runs the health checks of their instances, and answers from what it has seen while the
-            servers are away. It gossips with the servers: when the host dies, its instances become critical within seconds.
+            servers are down. It gossips with the servers: when the host dies, its instances become critical within seconds.
             CONCORD_CACERT, CONCORD_CERT and CONCORD_KEY set its certificates.
 
             Example:
               concord-agent --endpoints http://10.0.0.1:2379 --gossip-listen 10.0.0.7:7946
 
-            Exit codes: 0 stopped normally; 1 wrong settings, or an address is in use; 5 a bug in the program.
+            Exit codes: 0 stopped normally; 1 wrong settings, or an address is in use; 5 a bug; 8 out of memory.
             """
         )
         {

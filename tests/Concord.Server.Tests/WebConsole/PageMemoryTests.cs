@@ -185,7 +185,7 @@ public sealed class PageMemoryTests
                     ("", "too many connected instances"),
                     ("apps", "instances are not known"),
                     ("apps/shop/prod/changes", "name=\"seen\""),
-                    ("apps/shop/prod/instances", "no room for the connected instances"),
+                    ("apps/shop/prod/instances", "instances exceed the memory limit"),
                     ("releases/1", "instances are not known"),
                 ]
         )
