@@ -41,7 +41,11 @@ internal sealed record NacosDataId(
 
     /// <summary>Spring also asks for each name without its extension, and must not get the settings twice.</summary>
     public ConfigQuery? Locate(ConfigSnapshot published) =>
-        (Group is null ? FindApplication(published) : KeyOf(ForeignNames.Application(Group), Environment, ForeignNames.Configuration(_stem)))
+        (
+            Group is null
+                ? FindApplication(published)
+                : KeyOf(ForeignNames.Application(Group), Environment, ForeignNames.Configuration(_stem))
+        )
             is { } key
         && published.HasView(key)
         && (

@@ -27,7 +27,9 @@ public static class ForeignNames
 
     /// <summary>Avoids the names of the documents that Concord interprets.</summary>
     public static string Configuration(string name) =>
-        Fold(name) is var folded && folded is ConfigNames.ImportsName or FlagDocuments.Name ? $"{folded}-settings" : folded;
+        Fold(name) is var folded && folded is ConfigNames.ImportsName or FlagDocuments.Name
+            ? $"{folded}-settings"
+            : folded;
 
     /// <summary>A hash keeps names apart that lose letters, such as Chinese or very long ones.</summary>
     private static string WithHash(string name)

@@ -25,8 +25,7 @@ public static partial class Names
             var other => other,
         };
 
-    internal static string Configuration(string name) =>
-        ForeignNames.Configuration(Valid(name));
+    internal static string Configuration(string name) => ForeignNames.Configuration(Valid(name));
 
     internal static bool IsUsualEnvironment(string name) => UsualEnvironment().IsMatch(name);
 
