@@ -70,17 +70,14 @@ internal sealed class SnapshotListCommand : CliCommand
         }
         else
         {
-            var table = new TableView(
-                new("AGE", KeepWidth: true),
-                new("SIZE", Right: true, KeepWidth: true),
-                new("FILE", KeepWidth: true)
-            );
+            var table = new TableView(new("AGE"), new("SIZE", Right: true), new("FILE"));
             foreach (var one in backups)
             {
                 table.Row(Moment.Since(one.Time, call.Host.Time), ByteSize.Of(one.FileBytes), Visible.Of(one.File));
             }
 
-            call.Screen.Table(table);
+            // People copy the addresses, so no terminal width may split them.
+            table.WritePlain(call.Host.Out);
         }
 
         return Task.FromResult(ExitCode.Ok);

@@ -20,8 +20,11 @@ public abstract class BackupFolder : IDisposable
     {
         name = Path.GetFileName(file);
         var folder = file[..^name.Length];
-        return name.Length == 0 || folder.EndsWith("://", StringComparison.Ordinal) || Directory.Exists(file)
-            ? throw new BackupException("This is a folder. Name one backup; 'concord snapshot list' shows them.")
+        var isFolder = IsUrl(file)
+            ? !Path.HasExtension(name) || folder.EndsWith("://", StringComparison.Ordinal)
+            : name.Length == 0 || Directory.Exists(file);
+        return isFolder
+            ? throw new BackupException("Name one NAME.snapshot, not a folder. 'concord snapshot list' shows them.")
             {
                 Failure = BackupFailure.InvalidSettings,
             }

@@ -66,6 +66,7 @@ concord snapshot status "$newest" -o json | jq -e '.fileBytes > 18000000'
 mkdir volume
 mount -t tmpfs none volume
 mkdir volume/lost+found
+exits 2 concord snapshot restore "$target" --data-dir volume
 concord snapshot restore "$newest" --data-dir volume
 start --data-dir volume
 concord kv get greeting | grep hello
