@@ -51,6 +51,7 @@ public sealed class ChartTests
             """
             apiVersion: v1
             kind: PersistentVolumeClaim
+            metadata: { name: data-concord-1 }
             spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
             """,
             HttpStatusCode.Created
@@ -129,7 +130,7 @@ public sealed class ChartTests
             await RunAsync(0, $"service register shop --id s1 --address {address} --check {address}/livez");
             await RunAsync(0, "config put gateway/prod routes:shop:service=shop routes:shop:match:path=/livez");
             await RunAsync(0, "config publish gateway/prod -m first");
-            await ShownAsync("service show shop -o json", "\"healthy\"");
+            await ShownAsync("service show shop", "passing");
             await pods.ServesAsync(PodRunner.Gateway, 8080, "/livez");
             await ShownAsync("members", $"node-{PodRunner.Agent}");
             await pods.KillAsync(PodRunner.Gateway, PodRunner.Agent);

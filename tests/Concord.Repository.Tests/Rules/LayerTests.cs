@@ -74,7 +74,7 @@ public sealed partial class LayerTests
     [InlineData(
         "Concord.Server",
         "concord-server",
-        "Secrets Administration Members Health Telemetry WebConsole Demonstration CommandLine Hosting"
+        "Secrets Administration Members Health Telemetry WebConsole Demonstration CommandLine Bootstrap Hosting"
     )]
     public void A_folder_uses_only_the_folders_before_it(string project, string assembly, string order)
     {

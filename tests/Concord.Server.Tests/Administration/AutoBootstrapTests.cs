@@ -114,6 +114,29 @@ public sealed class AutoBootstrapTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData(false, "new")]
+    [InlineData(true, "old")]
+    public async Task A_restored_cluster_has_the_root_of_its_backup_or_else_gets_one(bool hadRoot, string password)
+    {
+        var before = Options(0, 1) with { HasPeerPort = false };
+        await StartAsync(before with { InitialRootPasswordFile = hadRoot ? _folder.Write("old", "old") : "" });
+        var backup = Directory.GetFiles(Path.Combine(before.DataDir, "snapshots")).Single();
+
+        var restored = await StartAsync(
+            before with
+            {
+                DataDir = Path.Combine(_folder.Path, "restored"),
+                InitialRootPasswordFile = _folder.Write("new", "new"),
+                Backups = new() { RestoreFrom = backup },
+            }
+        );
+
+        var view = restored.Replica.View;
+        Assert.True(view is { Auth.IsEnabled: true, Revision: > 1_000_000_000 });
+        Assert.True(PasswordHashes.Verify(password, view.Auth.User("root")!.PasswordHash));
+    }
+
+    [Theory]
     [InlineData("\n", 1)]
     [InlineData("line\n", 2)]
     [InlineData("x", 73)]
