@@ -80,12 +80,14 @@ internal static class FirstState
         {
             var password = File.ReadAllText(file).TrimEnd('\r', '\n');
             var isText = !password.Any(static one => char.IsControl(one) || one == '\uFFFD');
-            if (isText && password.Length > 0 && !PasswordHashes.IsTooLong(password))
+            if (isText && password == password.Trim() && password.Length > 0 && !PasswordHashes.IsTooLong(password))
             {
                 return password;
             }
 
-            problem = $"'{file}' must have one line of UTF-8, with 1 to {PasswordHashes.PasswordBytesMax} bytes.";
+            problem =
+                $"'{file}' must have one line of UTF-8, with 1 to {PasswordHashes.PasswordBytesMax} bytes "
+                + "and no space at either end.";
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -122,12 +122,14 @@ public sealed class ChartTests
                 $"{{ apiVersion: v1, kind: Secret, metadata: {{ name: edge }}, stringData: {{ token: {token} }} }}",
                 HttpStatusCode.Created
             );
+
+            // The metrics port of a member stands in for a service's pod. Its check passes once the gateway runs.
+            var address = $"http://{pods.AddressOf(2)}:2381";
+            var check = $"--check tcp://{pods.AddressOf(PodRunner.Gateway)}:8080 --check-interval 1s";
+            await RunAsync(0, $"service register shop --id s1 --address {address} {check}");
+            await ShownAsync("service show shop", "critical");
             await pods.StartAsync(PodRunner.Gateway, PodRunner.Agent);
             await pods.ReadyAsync(PodRunner.Gateway);
-
-            // The metrics port of a member stands in for a service's pod.
-            var address = $"http://{pods.AddressOf(2)}:2381";
-            await RunAsync(0, $"service register shop --id s1 --address {address} --check {address}/livez");
             await RunAsync(0, "config put gateway/prod routes:shop:service=shop routes:shop:match:path=/livez");
             await RunAsync(0, "config publish gateway/prod -m first");
             await ShownAsync("service show shop", "passing");

@@ -140,6 +140,7 @@ public sealed class AutoBootstrapTests : IAsyncDisposable
     [InlineData("\n", 1)]
     [InlineData("line\n", 2)]
     [InlineData("x", 73)]
+    [InlineData("x \n", 1)]
     public async Task A_bad_password_founds_nothing(string text, int times)
     {
         var file = _folder.Write("root", string.Concat(Enumerable.Repeat(text, times)));
