@@ -66,7 +66,7 @@ internal sealed class SnapshotListCommand : CliCommand
         }
         else if (backups.Count == 0)
         {
-            call.Screen.Hint("There are no scheduled backups. Servers write them with --backup-to.");
+            call.Screen.Line("There are no scheduled backups here. Name the servers' --backup-to, with its prefix.");
         }
         else
         {

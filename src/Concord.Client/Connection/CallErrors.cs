@@ -138,10 +138,10 @@ internal static class CallErrors
 
     /// <summary>
     /// With TLS 1.3, a client learns only after the handshake that the server refuses its certificate. It then sees the
-    /// end of the connection, and any part of the handler may notice this first.
+    /// end of the connection, and any part of the handler may notice this first. An HTTP/2 error proves a handshake.
     /// </summary>
     private static string Cause(Exception cause, Uri endpoint) =>
-        endpoint.Scheme == Uri.UriSchemeHttps && cause is IOException or HttpRequestException or ObjectDisposedException
+        endpoint.Scheme == Uri.UriSchemeHttps && cause is (IOException and not HttpProtocolException) or HttpRequestException or ObjectDisposedException
             ? $"{(cause is ObjectDisposedException ? "The server ended the connection." : cause.Message)} "
                 + $"If this happens every time, the server may require another client certificate."
             : cause.Message;

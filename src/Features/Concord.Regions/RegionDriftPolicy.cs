@@ -1,4 +1,3 @@
-using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;

@@ -45,7 +45,8 @@ public sealed record RedisAddress(
         {
             problem =
                 $"write redis://HOST:PORT, with commas between nodes of a cluster, or {SentinelForm}; "
-                + "with rediss for TLS and USER:PASSWORD@ before the hosts if it asks for one";
+                + "with rediss for TLS and USER:PASSWORD@ before the hosts if it asks for one, "
+ + "with %40 for '@' in the password";
             return null;
         }
 
@@ -61,6 +62,13 @@ public sealed record RedisAddress(
         }
 
         var path = url.AbsolutePath.Trim('/');
+        if (path.Contains('=', StringComparison.Ordinal))
+        {
+            // The path is shown, and this may be a password.
+            problem = "parameters begin with '?'";
+            return null;
+        }
+
         string? master = null;
         if (isSentinel)
         {

@@ -16,6 +16,8 @@ public sealed class RedisAddressTests
 
     [Theory]
     [InlineData("redis://a,", "commas")]
+    [InlineData("redis://:p@ss@a", "%40")]
+    [InlineData("redis+sentinel://a/m&sentinel-password=x", "begin with '?'")]
     [InlineData("redis://a:26379/main", "for Sentinels")]
     [InlineData("redis+sentinel://a", "name of the master")]
     [InlineData("redis+sentinel://a/m?sentinel-password=x&y", "%26")]
