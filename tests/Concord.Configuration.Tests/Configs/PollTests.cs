@@ -1,3 +1,4 @@
+using System.Text;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
@@ -51,6 +52,19 @@ public sealed class PollTests : IAsyncLifetime
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         Assert.Empty(Listed);
+    }
+
+    [Fact]
+    public async Task A_typed_poller_gets_booleans_from_a_format_without_types()
+    {
+        await _centre.PutAsync("shop/default", ConfigFormat.Json, """{"on":true,"text":"false"}""");
+        await _centre.PublishAsync("shop/default");
+        await _centre.PutAsync("shop/prod", ConfigFormat.Properties, "on=false\nversion=1.10");
+        await _centre.PublishAsync("shop/prod");
+
+        var answer = await _centre.Reader.PollEventAsync(Query with { IsTyped = true }, First, default);
+
+        Assert.Contains("""{"on":false,"text":"false","version":"1.10"}""", Encoding.UTF8.GetString(answer.Typed.Span), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -31,7 +31,7 @@ internal static class FlagWriter
             );
         }
 
-        var isTyped = document.Format is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Toml;
+        var isTyped = document.Format.HasTypes();
         var hasSameShape =
             before.Count == after.Count
             && after.All(one => before.TryGetValue(one.Key, out var old) && (!isTyped || old.Kind == one.Value.Kind));

@@ -59,12 +59,12 @@ public sealed class ViewRenderer
 
     /// <summary>Writes the settings as the members of an open JSON object, nested and with their types.</summary>
     internal static void WriteMembers(Utf8JsonWriter json, ResolvedView view) =>
-        new ViewRenderer(view.Settings).JsonMembers(json, view.Tree, null);
+        new ViewRenderer(Typed(view)).JsonMembers(json, view.Tree, null);
 
     /// <summary>Hashes the version and the shape. Texts are left out, because they may be secrets.</summary>
     internal static string TypedVersion(ResolvedView view)
     {
-        var shapes = view.Settings.Select(static one =>
+        var shapes = Typed(view).Select(static one =>
             KindOf(one) == ScalarKind.Text ? new(one.Key, "", one.Raw with { Kind = ScalarKind.Text }) : one
         );
         var buffer = new ArrayBufferWriter<byte>();
@@ -78,6 +78,14 @@ public sealed class ViewRenderer
 
         return Convert.ToHexStringLower(SHA256.HashData(buffer.WrittenSpan))[..SettingList.TextVersionDigits];
     }
+
+    /// <summary>Some formats cannot write a boolean, and the string "false" is true in Python and JavaScript.</summary>
+    private static IEnumerable<ResolvedSetting> Typed(ResolvedView view) =>
+        view.Settings.Select(one =>
+            one.Raw.Text is "true" or "false" && !view.Layers.Layers[one.Raw.Layer].Head.Format.HasTypes()
+                ? one with { Raw = one.Raw with { Kind = ScalarKind.Boolean } }
+                : one
+        );
 
     /// <summary>The length that the document may have, without the few signs around each setting.</summary>
     internal static long Characters(ConfigNode tree, IEnumerable<ResolvedSetting> settings, ConfigFormat format) =>
