@@ -33,11 +33,17 @@ internal sealed class AuthEnableCommand : CliCommand
         }
 
         await call.Client.Users.EnableAsync(stop);
-        return AccessReport.Write(
+        var exitCode = AccessReport.Write(
             call,
             new AccessJson(Enabled: true, Revision: null),
             "Access is checked from now on: name a user with --user name:password or CONCORD_USER."
         );
+        if (!call.WantsJson)
+        {
+            call.Screen.Hint("Services get no more releases without credentials:  concord token create --help");
+        }
+
+        return exitCode;
     }
 
     private static async Task AddRootAsync(Invocation call, string password, CancellationToken stop)

@@ -28,7 +28,7 @@ internal static class ReviewPrinter
             review.Release is { } release ? $" as release {release}: " : ": ",
             Subject(review)
         );
-        foreach (var line in Conditions(review, call.Host.Time))
+        foreach (var line in Conditions(review, call.Host.Time).Distinct())
         {
             screen.Line(Visible.Of(line));
         }

@@ -68,7 +68,7 @@ internal sealed class MirrorListCommand : CliCommand
                 Ink.Strong(Visible.Of(mirror.Name)),
                 $"{mirror.Application}/{mirror.Environment}",
                 $"{Visible.Of(mirror.Key)} at {mirror.Url}",
-                mirror.Error is not null ? new Ink(mirror.Behind ? "failing" : "failing, up to date", Palette.Removed)
+                mirror.Error is not null ? new Ink("failing", Palette.Removed)
                     : mirror.Behind ? new Ink("behind", Palette.Changed)
                     : new Ink("up to date", Palette.Added),
                 !mirror.Behind ? "-"
