@@ -29,19 +29,26 @@ internal static class FirstState
             : null;
         if (options.Backups.RestoreFrom is { Length: > 0 } backup)
         {
-            BackupFounding.Restore(founding, disk, backup, logging, cancellation, data => Protect(data, rootHash));
+            BackupFounding.Restore(founding, disk, backup, logging, cancellation, data =>
+            {
+                RequireNoBackupsSince(data.Publish().Revision, options.Backups.Target, cancellation);
+                Protect(data, rootHash);
+            });
             return;
         }
 
-        RequireNoBackups(options.Backups.Target, cancellation);
+        RequireNoBackupsSince(0, options.Backups.Target, cancellation);
         var space = new KeySpace();
         Protect(space, rootHash);
         var identity = founding.Identity with { HasDefaultRetention = true };
         new NewDataDirectory(disk.Root).Fill(new(identity, founding.First, space.Publish()), null, cancellation);
     }
 
-    /// <summary>When all volumes are lost, only the backups show that there was a cluster.</summary>
-    private static void RequireNoBackups(string address, CancellationToken cancellation)
+    /// <summary>
+    /// When all volumes are lost, only the backups show that there was a cluster. A restore raises the revision, so
+    /// they also show that <c>--restore-from</c> is left over from an earlier recovery.
+    /// </summary>
+    private static void RequireNoBackupsSince(long revision, string address, CancellationToken cancellation)
     {
         if (address.Length == 0)
         {
@@ -51,15 +58,17 @@ internal static class FirstState
         try
         {
             using var folder = BackupFolder.At(address, Environment.GetEnvironmentVariable);
-            var names = folder.List(cancellation).Select(static file => file.Name);
-            if (
-                names.Where(static name => BackupName.Parse(name) is not null).Max(StringComparer.Ordinal) is { } newest
-            )
+            var newest = folder
+                .List(cancellation)
+                .Select(static file => file.Name)
+                .Where(name => BackupName.Parse(name)?.Revision >= revision)
+                .Max(StringComparer.Ordinal);
+            if (newest is not null)
             {
                 throw new FoundingException(
-                    "all data directories are empty, but --backup-to has backups of a cluster. "
-                        + $"Add --restore-from {folder.AddressOf(newest)} to restore the newest. "
-                        + "For an empty cluster, choose another --backup-to."
+                    "all data directories are empty, but --backup-to has backups of a cluster with newer data. "
+                        + $"Set --restore-from {folder.AddressOf(newest)} to restore the newest. "
+                        + "To start without that data, choose another --backup-to."
                 );
             }
         }

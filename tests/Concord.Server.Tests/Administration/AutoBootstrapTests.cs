@@ -136,6 +136,28 @@ public sealed class AutoBootstrapTests : IAsyncDisposable
         Assert.True(PasswordHashes.Verify(password, view.Auth.User("root")!.PasswordHash));
     }
 
+    [Fact]
+    public async Task A_backup_is_not_restored_again_once_the_restored_cluster_has_backups()
+    {
+        var before = Options(0, 1) with { HasPeerPort = false };
+        await StartAsync(before);
+        var backup = Directory.GetFiles(Path.Combine(before.DataDir, "snapshots")).Single();
+        var options = before with
+        {
+            DataDir = Path.Combine(_folder.Path, "restored"),
+            Backups = new() { RestoreFrom = backup, Target = _folder.Path },
+        };
+        _folder.Write("20270101T000000Z-a-r900-000001.snapshot", "");
+        var newer = _folder.Write("20270102T000000Z-b-r1000000160-000002.snapshot", "");
+
+        var error = await Assert.ThrowsAsync<FoundingException>(() => StartAsync(options));
+        File.Delete(newer);
+        var restored = await StartAsync(options);
+
+        Assert.Contains($"--restore-from {newer}", error.Message, StringComparison.Ordinal);
+        Assert.InRange(restored.Replica.View.Revision, 1_000_000_000, 1_000_000_100);
+    }
+
     [Theory]
     [InlineData("\n", 1)]
     [InlineData("line\n", 2)]
