@@ -110,10 +110,13 @@ function encode(query: Query): string {
 }
 
 function parseEndpoint(text: string, scheme: string): string {
-  const url = URL.parse(text.includes("://") ? text : `${scheme}://${text}`);
+  const written = text.includes("://") ? text : `${scheme}://${text}`;
+  const url = URL.parse(written);
   if (!url || !["http:", "https:"].includes(url.protocol) || url.username) {
     throw new TypeError("Write each endpoint as http://HOST:PORT or https://HOST:PORT.");
   }
+  // URL hides the ports 80 and 443, so only the text shows whether there is one.
+  if (!/^\w+:\/\/[^/]*:\d+(\/|$)/.test(written)) url.port = "2379";
   return url.origin + url.pathname.replace(/\/$/, "");
 }
 

@@ -136,7 +136,7 @@ def _endpoint(text: str, scheme: str) -> SplitResult:
     url = urlsplit(text if "://" in text else f"{scheme}://{text}")
     if url.scheme not in ("http", "https") or not url.hostname or url.username or url.port == 0:
         raise ValueError("Write each endpoint as http://HOST:PORT or https://HOST:PORT.")
-    return url
+    return url if url.port else url._replace(netloc=f"{url.netloc.rstrip(':')}:2379")
 
 
 def _tls_from_environment() -> ssl.SSLContext | None:
