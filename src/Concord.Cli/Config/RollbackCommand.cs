@@ -65,8 +65,6 @@ internal sealed class RollbackCommand : CliCommand
         var isForAll = await _allRegions.IsSetAsync(call, stop);
         var spreads = isForAll && !options.DryRun;
         var to = call.Get(_to) ?? await PreviousAsync(call.Client.Configs, targets, stop);
-
-        // Without --to, a second rollback would undo the first.
         var retry = $"Repeat the command with --to {to}";
         PublishResult result;
         try
@@ -109,23 +107,32 @@ internal sealed class RollbackCommand : CliCommand
         CancellationToken stop
     )
     {
-        var releases = new SortedSet<long>();
+        var releases = new List<Release>();
         foreach (var target in targets)
         {
-            releases.UnionWith(await LastLiveAsync(configs, target, stop));
+            releases.AddRange(await LastLiveAsync(configs, target, stop));
         }
 
-        return releases.Count > 1
-            ? releases.Reverse().ElementAt(1)
-            : throw new CommandException(
+        return releases.DistinctBy(static one => one.Number).OrderBy(static one => one.Number).ToList() switch
+        {
+            // A retry, or a colleague in the same incident, would bring the bad release back.
+            [.., var previous, { RollbackTo: not null } newest] => throw new CommandException(
+                ExitCode.Conflict,
+                $"The newest release, {newest.Number}, is a rollback already.",
+                $"Use --to {newest.Number} to keep its state, --to {previous.Number} to undo it, "
+                    + "or an earlier release from 'concord config history'."
+            ),
+            [.., var previous, _] => previous.Number,
+            _ => throw new CommandException(
                 ExitCode.NotFound,
                 "There is no earlier release to go back to.",
                 "See 'concord config history'. 'concord config delete' takes a first release back."
-            );
+            ),
+        };
     }
 
     /// <summary>The newest releases. An aborted rollout and the release that has taken it back cancel out.</summary>
-    private static async Task<List<long>> LastLiveAsync(
+    private static async Task<List<Release>> LastLiveAsync(
         ConfigsClient configs,
         ReleaseTarget target,
         CancellationToken stop
@@ -134,7 +141,7 @@ internal sealed class RollbackCommand : CliCommand
         var name = target.Name is null
             ? null
             : new ConfigurationPath(target.Application, target.Environment, target.Name, target.Labels).LocalName;
-        var (live, before) = (new List<long>(), 0L);
+        var (live, before) = (new List<Release>(), 0L);
         do
         {
             var page = await configs.ListReleasesAsync(
@@ -145,7 +152,7 @@ internal sealed class RollbackCommand : CliCommand
             );
             foreach (var release in page.Releases.Where(one => one.Items.Any(item => Includes(item.Path))))
             {
-                live = release.Status == "aborted" ? [.. live.SkipLast(1)] : [.. live, release.Number];
+                live = release.Status == "aborted" ? [.. live.SkipLast(1)] : [.. live, release];
             }
 
             before = page.More ? page.Releases[^1].Number : 0;

@@ -153,7 +153,9 @@ public sealed class EnvironmentCommandTests : TeamTest
         await ReleaseAsync("shop/prod/other", "b=1");
 
         await RunAsync("config rollback shop/prod/application -m x");
+        var repeated = await RunAsync("config rollback shop/prod/application -m x", 3);
 
+        Assert.Matches("--to 2 to undo it", repeated);
         Assert.Equal("1", await ValueAsync("shop/prod", "a"));
     }
 }

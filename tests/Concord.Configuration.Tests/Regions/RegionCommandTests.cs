@@ -23,12 +23,13 @@ public sealed class RegionCommandTests : IAsyncLifetime
         Assert.Empty((await RunAsync(0, "config rollback orders/prod -m m")).Error);
         Assert.Contains(
             "will differ",
-            (await RunAsync(0, "config rollback orders/prod --dry-run")).Error,
+            (await RunAsync(0, "config rollback orders/prod --to 4 --dry-run")).Error,
             StringComparison.Ordinal
         );
         await ShowsAsync(1, "config get orders/prod", "v3");
 
         var warning = (await RunAsync(0, "config rollback orders/prod --to 1 -m m")).Error;
+        await RunAsync(0, "config rollback orders/prod --all-regions -m m", exitCode: 3);
         await RunAsync(0, warning.Split("concord ")[1].Trim());
 
         await ShowsAsync(1, "config get orders/prod", "v1");
@@ -46,8 +47,8 @@ public sealed class RegionCommandTests : IAsyncLifetime
         await ShowsAsync(1, "config get orders/prod", "v2");
 
         await _world.StopAsync(1);
-        await RunAsync(0, "config rollback orders/prod --all-regions --dry-run");
-        var failed = await RunAsync(0, "config rollback orders/prod --all-regions -m m", exitCode: 5);
+        await RunAsync(0, "config rollback orders/prod --to 3 --all-regions --dry-run");
+        var failed = await RunAsync(0, "config rollback orders/prod --to 3 --all-regions -m m", exitCode: 5);
         Assert.Contains("with --to 3", failed.Error, StringComparison.Ordinal);
         await ShowsAsync(0, "status", "The region region1 is failing");
         await _world.RestartAsync(1);
