@@ -167,5 +167,11 @@ internal static class CallErrors
     }
 
     private static ErrorDetail Plain(RpcException error) =>
-        new() { Code = error.StatusCode.ToString(), Message = error.Status.Detail };
+        new() { Code = error.StatusCode.ToString(), Message = error.Status.Detail,
+
+            // Only this text of the gRPC server tells that a proxy has downgraded the call.
+            Remedy = error.Status.Detail.StartsWith("Request protocol 'HTTP/1", StringComparison.Ordinal)
+                ? "Let the proxy forward gRPC over HTTP/2; in nginx, use grpc_pass."
+                : "",
+        };
 }

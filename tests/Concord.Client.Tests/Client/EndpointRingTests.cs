@@ -40,6 +40,18 @@ public sealed class EndpointRingTests
         );
     }
 
+    [Fact]
+    public void The_errors_of_a_proxy_get_the_right_advice()
+    {
+        var downgraded = Translate(new(StatusCode.Internal, "Request protocol 'HTTP/1.1' is not supported."));
+        var reset = Translate(new(StatusCode.Internal, "", new HttpProtocolException(2, "INTERNAL_ERROR", null)));
+
+        Assert.Contains("HTTP/2", ((ConcordServerException)downgraded).Remedy, StringComparison.Ordinal);
+        Assert.DoesNotContain("certificate", reset.Message, StringComparison.Ordinal);
+
+        static Exception Translate(Status status) => CallErrors.From(new(status), new("https://proxy"), default);
+    }
+
     /// <summary>
     /// The HTTP library has the same error text for a server that does not answer its pings and for a program with
     /// another protocol.
