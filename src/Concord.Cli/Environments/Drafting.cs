@@ -62,7 +62,7 @@ internal static class Drafting
             drafted.Drafts.Count == 0 ? "No new drafts."
             : options.DryRun ? $"Dry run: {ChangeList.Summary(diff)}. Nothing is written."
             : $"Drafted: {ChangeList.Summary(diff)}. Next: concord config publish {targets} -m REASON"
- + " (for an approval: concord review request)"
+                + " (for an approval: concord review request)"
         );
         return ExitCode.Ok;
     }

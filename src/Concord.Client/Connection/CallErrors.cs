@@ -141,7 +141,8 @@ internal static class CallErrors
     /// end of the connection, and any part of the handler may notice this first. An HTTP/2 error proves a handshake.
     /// </summary>
     private static string Cause(Exception cause, Uri endpoint) =>
-        endpoint.Scheme == Uri.UriSchemeHttps && cause is (IOException and not HttpProtocolException) or HttpRequestException or ObjectDisposedException
+        endpoint.Scheme == Uri.UriSchemeHttps
+        && cause is (IOException and not HttpProtocolException) or HttpRequestException or ObjectDisposedException
             ? $"{(cause is ObjectDisposedException ? "The server ended the connection." : cause.Message)} "
                 + $"If this happens every time, the server may require another client certificate."
             : cause.Message;
@@ -167,7 +168,10 @@ internal static class CallErrors
     }
 
     private static ErrorDetail Plain(RpcException error) =>
-        new() { Code = error.StatusCode.ToString(), Message = error.Status.Detail,
+        new()
+        {
+            Code = error.StatusCode.ToString(),
+            Message = error.Status.Detail,
 
             // Only this text of the gRPC server tells that a proxy has downgraded the call.
             Remedy = error.Status.Detail.StartsWith("Request protocol 'HTTP/1", StringComparison.Ordinal)

@@ -22,7 +22,18 @@ internal static class ClusterProblems
         var isOverdue = backups is not null && backups.Age > (2 * backups.Interval) + BackupGrace;
         return
         [
-            .. Of("backup", isOverdue ? [("schedule", backups!.LastError ?? "See the leader's log. It reports a stalled upload after a minute.")] : []),
+            .. Of(
+                "backup",
+                isOverdue
+                    ?
+                    [
+                        (
+                            "schedule",
+                            backups!.LastError ?? "See the leader's log. It reports a stalled upload after a minute."
+                        ),
+                    ]
+                    : []
+            ),
             .. Of("region", regions.Failures.Select(static one => (one.Name, one.Problem))),
             .. Of(
                 "shared release",

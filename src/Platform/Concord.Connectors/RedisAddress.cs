@@ -46,7 +46,7 @@ public sealed record RedisAddress(
             problem =
                 $"write redis://HOST:PORT, with commas between nodes of a cluster, or {SentinelForm}; "
                 + "with rediss for TLS and USER:PASSWORD@ before the hosts if it asks for one, "
- + "with %40 for '@' in the password";
+                + "with %40 for '@' in the password";
             return null;
         }
 

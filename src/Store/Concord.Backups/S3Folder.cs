@@ -152,7 +152,10 @@ internal sealed class S3Folder(S3Address address) : BackupFolder
             ),
 
             // Some stores serve a prefix as an object without a checksum, which the SDK cannot parse.
-            ArgumentOutOfRangeException => (BackupFailure.Other, $"{error.Message} If this is a prefix, 'concord snapshot list' shows its files."),
+            ArgumentOutOfRangeException => (
+                BackupFailure.Other,
+                $"{error.Message} If this is a prefix, 'concord snapshot list' shows its files."
+            ),
             _ => (BackupFailure.Other, error.Message),
         };
 

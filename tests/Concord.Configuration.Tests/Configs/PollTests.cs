@@ -64,7 +64,11 @@ public sealed class PollTests : IAsyncLifetime
 
         var answer = await _centre.Reader.PollEventAsync(Query with { IsTyped = true }, First, default);
 
-        Assert.Contains("""{"on":false,"text":"false","version":"1.10"}""", Encoding.UTF8.GetString(answer.Typed.Span), StringComparison.Ordinal);
+        Assert.Contains(
+            """{"on":false,"text":"false","version":"1.10"}""",
+            Encoding.UTF8.GetString(answer.Typed.Span),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]

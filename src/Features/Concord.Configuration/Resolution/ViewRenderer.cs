@@ -64,9 +64,10 @@ public sealed class ViewRenderer
     /// <summary>Hashes the version and the shape. Texts are left out, because they may be secrets.</summary>
     internal static string TypedVersion(ResolvedView view)
     {
-        var shapes = Typed(view).Select(static one =>
-            KindOf(one) == ScalarKind.Text ? new(one.Key, "", one.Raw with { Kind = ScalarKind.Text }) : one
-        );
+        var shapes = Typed(view)
+            .Select(static one =>
+                KindOf(one) == ScalarKind.Text ? new(one.Key, "", one.Raw with { Kind = ScalarKind.Text }) : one
+            );
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer))
         {
@@ -83,7 +84,10 @@ public sealed class ViewRenderer
     private static IEnumerable<ResolvedSetting> Typed(ResolvedView view) =>
         view.Settings.Select(one =>
             one.Raw.Text is "true" or "false" && !view.Layers.Layers[one.Raw.Layer].Head.Format.HasTypes()
-                ? one with { Raw = one.Raw with { Kind = ScalarKind.Boolean } }
+                ? one with
+                {
+                    Raw = one.Raw with { Kind = ScalarKind.Boolean },
+                }
                 : one
         );
 

@@ -143,7 +143,8 @@ internal sealed class RolloutController
         var step = rollout.Plan.Steps[rollout.Passed];
         if (seen.Fleet.Choose(RolloutStep.Parse(step)) is not { } canaries)
         {
-            var reason = $"No connected instance whose settings change matches the step {step}. "
+            var reason =
+                $"No connected instance whose settings change matches the step {step}. "
                 + "If 'concord config instances' lacks a service, check its endpoints and credentials.";
             return new(Wait(rollout, seen, reason));
         }

@@ -20,7 +20,8 @@ public static class ConfigFormats
     public const string Words = "json, yaml, properties, toml, xml, text, ini, env";
 
     /// <summary>Whether it distinguishes numbers and booleans from strings.</summary>
-    public static bool HasTypes(this ConfigFormat format) => format is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Toml;
+    public static bool HasTypes(this ConfigFormat format) =>
+        format is ConfigFormat.Json or ConfigFormat.Yaml or ConfigFormat.Toml;
 
     public static string Word(this ConfigFormat format) =>
         format switch
