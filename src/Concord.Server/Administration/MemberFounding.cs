@@ -209,7 +209,10 @@ internal static class MemberFounding
         foreach (var cluster in known.GroupBy(static facts => facts.ClusterId))
         {
             var directory = MemberDirectory.Of(cluster.MaxBy(static facts => facts.Applied)!.Membership);
+
+            // The directory lists a removed member until the next change, and its successor may have its address.
             var self = directory
+                .Without(directory.Removed)
                 .Members.FirstOrDefault(member =>
                     member.Value.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls)
                 )

@@ -43,6 +43,26 @@ public sealed class MemberFoundingTests
         Assert.Equal(hasRun, problem?.Contains("has run before", StringComparison.Ordinal) == true);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_successor_is_not_taken_for_the_removed_member_at_its_address(bool hasRun)
+    {
+        var directory = MemberDirectory
+            .Empty.With(new(6), new("n7", ["http://h7:2380"], hasRun ? ["http://h7:2379"] : []))
+            .With(new(7), new("", ["http://h7:2380"], []))
+            .WithRemoved([new(6)]);
+        var members = Membership.Of(new MemberId(1), new MemberId(7)) with { Context = directory.Encode() };
+
+        var founding = MemberFounding.Join(
+            new() { Name = "n7", InitialAdvertisePeerUrls = [new("http://h7:2380")] },
+            [new(1, new(1), new(1), new(5), members)],
+            out _
+        );
+
+        Assert.Equal(7ul, founding?.Identity.MemberId);
+    }
+
     /// <summary>
     /// Two of three founders were replaced, and their hosts start again with empty directories and the old flags.
     /// Together they have a majority of the first configuration.
