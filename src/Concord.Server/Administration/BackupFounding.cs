@@ -10,7 +10,7 @@ namespace Concord.Server.Administration;
 /// </summary>
 internal static partial class BackupFounding
 {
-    /// <param name="prepare">Changes the data before it is written.</param>
+    /// <param name="prepare">Checks or changes the data before it is written.</param>
     /// <exception cref="FoundingException">The backup cannot be restored.</exception>
     public static Founding Restore(
         Founding founding,
@@ -18,7 +18,7 @@ internal static partial class BackupFounding
         string backup,
         ILoggerFactory logging,
         CancellationToken cancellation,
-        Action<KeySpace>? prepare = null
+        Action<KeySpace> prepare
     )
     {
         var logger = logging.CreateLogger(typeof(BackupFounding));
@@ -40,7 +40,7 @@ internal static partial class BackupFounding
                 progress: null,
                 cancellation
             );
-            prepare?.Invoke(space);
+            prepare(space);
             var member = RestoredMember.Of(space, file.ClusterId, founding.Identity, founding.First);
             new NewDataDirectory(disk.Root).Fill(member, progress: null, cancellation);
             Restored(logger, member.Identity.ClusterId, member.View.Revision);
@@ -56,6 +56,44 @@ internal static partial class BackupFounding
         catch (Exception error) when (error is BackupException or DiskException or IOException)
         {
             throw new FoundingException($"--restore-from: {error.Message}");
+        }
+    }
+
+    /// <summary>
+    /// When all volumes are lost, only the backups show that there was a cluster. A restore raises the revision, so
+    /// they also show that <c>--restore-from</c> is left over from an earlier recovery.
+    /// </summary>
+    public static void RequireNoBackupsSince(long revision, string address, CancellationToken cancellation)
+    {
+        if (address.Length == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            using var folder = BackupFolder.At(address, Environment.GetEnvironmentVariable);
+            var newest = folder
+                .List(cancellation)
+                .Select(static file => file.Name)
+                .Where(name => BackupName.Parse(name)?.Revision >= revision)
+                .Max(StringComparer.Ordinal);
+            if (newest is not null)
+            {
+                throw new FoundingException(
+                    "no member with data was found, but --backup-to has backups of a cluster with newer data. "
+                        + $"Set --restore-from {folder.AddressOf(newest)} to restore the newest. "
+                        + "To start without that data, choose another --backup-to."
+                );
+            }
+        }
+        catch (BackupException error) when (error.Failure == BackupFailure.NotFound)
+        {
+            // The first backup creates the directory.
+        }
+        catch (Exception error) when (error is BackupException or DiskException)
+        {
+            throw new FoundingException($"cannot check --backup-to for backups of a lost cluster: {error.Message}");
         }
     }
 

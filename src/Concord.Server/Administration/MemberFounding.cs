@@ -55,6 +55,9 @@ internal static class MemberFounding
         return new(founded with { HasDefaultRetention = true }, Founders(options), null);
     }
 
+    public static bool ReachesAnother(ServerOptions options, PeerOptions peers, CancellationToken cancellation) =>
+        AskAll(OthersOf(options), peers, cancellation).Any(static answer => answer.Facts is not null);
+
     internal static MemberIdentity Found(ServerOptions options)
     {
         var self = ClusterFounding.IdOf(Texts(options.InitialAdvertisePeerUrls), options.InitialClusterToken);

@@ -31,55 +31,17 @@ internal static class FirstState
         {
             BackupFounding.Restore(founding, disk, backup, logging, cancellation, data =>
             {
-                RequireNoBackupsSince(data.Publish().Revision, options.Backups.Target, cancellation);
+                BackupFounding.RequireNoBackupsSince(data.Publish().Revision, options.Backups.Target, cancellation);
                 Protect(data, rootHash);
             });
             return;
         }
 
-        RequireNoBackupsSince(0, options.Backups.Target, cancellation);
+        BackupFounding.RequireNoBackupsSince(0, options.Backups.Target, cancellation);
         var space = new KeySpace();
         Protect(space, rootHash);
         var identity = founding.Identity with { HasDefaultRetention = true };
         new NewDataDirectory(disk.Root).Fill(new(identity, founding.First, space.Publish()), null, cancellation);
-    }
-
-    /// <summary>
-    /// When all volumes are lost, only the backups show that there was a cluster. A restore raises the revision, so
-    /// they also show that <c>--restore-from</c> is left over from an earlier recovery.
-    /// </summary>
-    private static void RequireNoBackupsSince(long revision, string address, CancellationToken cancellation)
-    {
-        if (address.Length == 0)
-        {
-            return;
-        }
-
-        try
-        {
-            using var folder = BackupFolder.At(address, Environment.GetEnvironmentVariable);
-            var newest = folder
-                .List(cancellation)
-                .Select(static file => file.Name)
-                .Where(name => BackupName.Parse(name)?.Revision >= revision)
-                .Max(StringComparer.Ordinal);
-            if (newest is not null)
-            {
-                throw new FoundingException(
-                    "all data directories are empty, but --backup-to has backups of a cluster with newer data. "
-                        + $"Set --restore-from {folder.AddressOf(newest)} to restore the newest. "
-                        + "To start without that data, choose another --backup-to."
-                );
-            }
-        }
-        catch (BackupException error) when (error.Failure == BackupFailure.NotFound)
-        {
-            // The first backup creates the directory.
-        }
-        catch (Exception error) when (error is BackupException or DiskException)
-        {
-            throw new FoundingException($"cannot check --backup-to for backups of a lost cluster: {error.Message}");
-        }
     }
 
     private static string ReadPassword(string file)

@@ -355,7 +355,25 @@ internal sealed class ConcordServer : IAsyncDisposable
             : await EngineFounding.DecideAsync(engine, disk, options, cancellation);
         if (options.Backups.RestoreFrom.Length > 0 && !options.BootstrapsAutomatically)
         {
-            founding = BackupFounding.Restore(founding, disk, options.Backups.RestoreFrom, logging, cancellation);
+            founding = BackupFounding.Restore(
+                founding,
+                disk,
+                options.Backups.RestoreFrom,
+                logging,
+                cancellation,
+                data =>
+                {
+                    // Founders that have started earlier may have taken a backup already.
+                    if (!MemberFounding.ReachesAnother(options, Peers(founding.Identity), cancellation))
+                    {
+                        BackupFounding.RequireNoBackupsSince(
+                            data.Publish().Revision,
+                            options.Backups.Target,
+                            cancellation
+                        );
+                    }
+                }
+            );
         }
 
         var logBytes = ResourceLimits.LogBytes(ProcessLimits.MemoryBytes);

@@ -136,8 +136,10 @@ public sealed class AutoBootstrapTests : IAsyncDisposable
         Assert.True(PasswordHashes.Verify(password, view.Auth.User("root")!.PasswordHash));
     }
 
-    [Fact]
-    public async Task A_backup_is_not_restored_again_once_the_restored_cluster_has_backups()
+    [Theory]
+    [InlineData("auto")]
+    [InlineData("new")]
+    public async Task A_backup_is_not_restored_again_once_the_restored_cluster_has_backups(string state)
     {
         var before = Options(0, 1) with { HasPeerPort = false };
         await StartAsync(before);
@@ -145,6 +147,7 @@ public sealed class AutoBootstrapTests : IAsyncDisposable
         var options = before with
         {
             DataDir = Path.Combine(_folder.Path, "restored"),
+            InitialClusterState = state,
             Backups = new() { RestoreFrom = backup, Target = _folder.Path },
         };
         _folder.Write("20270101T000000Z-a-r900-000001.snapshot", "");
