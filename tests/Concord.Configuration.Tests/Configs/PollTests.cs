@@ -59,7 +59,7 @@ public sealed class PollTests : IAsyncLifetime
     {
         await _centre.PutAsync("shop/default", ConfigFormat.Json, """{"on":true,"text":"false"}""");
         await _centre.PublishAsync("shop/default");
-        await _centre.PutAsync("shop/prod", ConfigFormat.Properties, "on=false\nversion=1.10");
+        await _centre.PutAsync("shop/prod", ConfigFormat.Properties, "on=False\nversion=1.10");
         await _centre.PublishAsync("shop/prod");
 
         var answer = await _centre.Reader.PollEventAsync(Query with { IsTyped = true }, First, default);

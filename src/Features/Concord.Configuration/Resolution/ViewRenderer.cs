@@ -81,15 +81,17 @@ public sealed class ViewRenderer
     }
 
     /// <summary>Some formats cannot write a boolean, and the string "false" is true in Python and JavaScript.</summary>
-    private static IEnumerable<ResolvedSetting> Typed(ResolvedView view) =>
-        view.Settings.Select(one =>
-            one.Raw.Text is "true" or "false" && !view.Layers.Layers[one.Raw.Layer].Head.Format.HasTypes()
-                ? one with
-                {
-                    Raw = one.Raw with { Kind = ScalarKind.Boolean },
-                }
+    private static IEnumerable<ResolvedSetting> Typed(ResolvedView view)
+    {
+        return view.Settings.Select(one =>
+            bool.TryParse(one.Raw.Text, out var isOn) && !view.Layers.Layers[one.Raw.Layer].Head.Format.HasTypes()
+                ? AsBoolean(one, isOn ? "true" : "false")
                 : one
         );
+
+        static ResolvedSetting AsBoolean(ResolvedSetting setting, string text) =>
+            new(setting.Key, text, setting.Raw with { Text = text, Kind = ScalarKind.Boolean });
+    }
 
     /// <summary>The length that the document may have, without the few signs around each setting.</summary>
     internal static long Characters(ConfigNode tree, IEnumerable<ResolvedSetting> settings, ConfigFormat format) =>
