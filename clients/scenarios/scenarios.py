@@ -96,7 +96,7 @@ class Scenarios(unittest.TestCase):
 
     def test_one_call_gets_typed_settings_with_a_token_and_a_trusted_certificate(self):
         settings = {"on": False, "text": "false", "none": None, "db": {"ports": [1, 2.5], "name": 'é😀"\n'}, "list": []}
-        self.put({"on": True}, "@zone=a")
+        self.cluster.run(f"config put {self.scope}@zone=a --file - --format properties", "on=True")
         self.publish(**settings)
         token = self.folder / "token"
         token.write_text("wrong")

@@ -23,7 +23,8 @@ export class Client {
   /** Reads all settings of "APPLICATION/ENVIRONMENT" once, nested and with their types. */
   async get(scope: string, options: ViewOptions = {}): Promise<Settings> {
     const { path, query } = viewOf(scope, options);
-    return this.#context.transport.request("GET", path, { query: { ...query, format: "json" } });
+    const call = { query: { ...query, values: "typed" }, wait: 0 };
+    return (await this.#context.transport.request<{ settings: Settings }>("POST", [...path, "poll"], call)).settings;
   }
 
   /** Resolves with the first valid settings, and follows releases until it is closed. */

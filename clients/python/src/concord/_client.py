@@ -38,7 +38,8 @@ class Client:
     def get(self, scope: str, *, names: Sequence[str] = (), labels: Mapping[str, str] | None = None) -> Settings:
         """Reads all settings of "APPLICATION/ENVIRONMENT" once, nested and with their types."""
         view = View(scope, names, labels)
-        return dict(self._transport.request("GET", view.path, {**view.query, "format": "json"}))
+        query = {**view.query, "values": "typed"}
+        return dict(self._transport.request("POST", [*view.path, "poll"], query, wait=0)["settings"])
 
     def subscribe(
         self,
