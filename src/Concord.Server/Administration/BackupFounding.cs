@@ -1,5 +1,6 @@
 using Concord.Backups;
 using Concord.Mvcc;
+using Concord.Settings;
 using Concord.Storage;
 
 namespace Concord.Server.Administration;
@@ -10,15 +11,17 @@ namespace Concord.Server.Administration;
 /// </summary>
 internal static partial class BackupFounding
 {
-    /// <param name="prepare">Checks or changes the data before it is written.</param>
+    /// <param name="isRunning">Whether another member answers with this cluster id.</param>
+    /// <param name="prepare">Changes the data before it is written.</param>
     /// <exception cref="FoundingException">The backup cannot be restored.</exception>
     public static Founding Restore(
         Founding founding,
         FileDisk disk,
-        string backup,
+        BackupOptions options,
+        Predicate<ulong> isRunning,
         ILoggerFactory logging,
         CancellationToken cancellation,
-        Action<KeySpace> prepare
+        Action<KeySpace>? prepare = null
     )
     {
         var logger = logging.CreateLogger(typeof(BackupFounding));
@@ -30,8 +33,8 @@ internal static partial class BackupFounding
 
         try
         {
-            using var folder = BackupFolder.Of(backup, Environment.GetEnvironmentVariable, out var name);
-            Restoring(logger, backup);
+            using var folder = BackupFolder.Of(options.RestoreFrom, Environment.GetEnvironmentVariable, out var name);
+            Restoring(logger, options.RestoreFrom);
             using var file = folder.Open(name, cancellation);
             var space = BackupContent.Read(
                 file,
@@ -40,8 +43,15 @@ internal static partial class BackupFounding
                 progress: null,
                 cancellation
             );
-            prepare(space);
+            prepare?.Invoke(space);
             var member = RestoredMember.Of(space, file.ClusterId, founding.Identity, founding.First);
+
+            // Founders that have restored the same data earlier may have taken a backup already.
+            if (!isRunning(member.Identity.ClusterId))
+            {
+                RequireNoBackupsSince(member.View.Revision, options.Target, cancellation);
+            }
+
             new NewDataDirectory(disk.Root).Fill(member, progress: null, cancellation);
             Restored(logger, member.Identity.ClusterId, member.View.Revision);
             return founding with { Identity = member.Identity };
@@ -81,7 +91,7 @@ internal static partial class BackupFounding
             if (newest is not null)
             {
                 throw new FoundingException(
-                    "no member with data was found, but --backup-to has backups of a cluster with newer data. "
+                    "the data directory is empty, but --backup-to has backups of a cluster with newer data. "
                         + $"Set --restore-from {folder.AddressOf(newest)} to restore the newest. "
                         + "To start without that data, choose another --backup-to."
                 );

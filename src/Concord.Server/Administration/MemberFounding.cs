@@ -55,8 +55,12 @@ internal static class MemberFounding
         return new(founded with { HasDefaultRetention = true }, Founders(options), null);
     }
 
-    public static bool ReachesAnother(ServerOptions options, PeerOptions peers, CancellationToken cancellation) =>
-        AskAll(OthersOf(options), peers, cancellation).Any(static answer => answer.Facts is not null);
+    public static bool IsRunning(
+        ulong cluster,
+        ServerOptions options,
+        PeerOptions peers,
+        CancellationToken cancellation
+    ) => AskAll(OthersOf(options), peers, cancellation).Any(answer => answer.Facts?.ClusterId == cluster);
 
     internal static MemberIdentity Found(ServerOptions options)
     {

@@ -27,13 +27,17 @@ internal static class FirstState
         var rootHash = options.InitialRootPasswordFile is { Length: > 0 } file
             ? PasswordHashes.Hash(ReadPassword(file), options.BcryptCost)
             : null;
-        if (options.Backups.RestoreFrom is { Length: > 0 } backup)
+        if (options.Backups.RestoreFrom.Length > 0)
         {
-            BackupFounding.Restore(founding, disk, backup, logging, cancellation, data =>
-            {
-                BackupFounding.RequireNoBackupsSince(data.Publish().Revision, options.Backups.Target, cancellation);
-                Protect(data, rootHash);
-            });
+            BackupFounding.Restore(
+                founding,
+                disk,
+                options.Backups,
+                isRunning: static _ => false,
+                logging,
+                cancellation,
+                data => Protect(data, rootHash)
+            );
             return;
         }
 

@@ -358,21 +358,10 @@ internal sealed class ConcordServer : IAsyncDisposable
             founding = BackupFounding.Restore(
                 founding,
                 disk,
-                options.Backups.RestoreFrom,
+                options.Backups,
+                cluster => MemberFounding.IsRunning(cluster, options, Peers(founding.Identity), cancellation),
                 logging,
-                cancellation,
-                data =>
-                {
-                    // Founders that have started earlier may have taken a backup already.
-                    if (!MemberFounding.ReachesAnother(options, Peers(founding.Identity), cancellation))
-                    {
-                        BackupFounding.RequireNoBackupsSince(
-                            data.Publish().Revision,
-                            options.Backups.Target,
-                            cancellation
-                        );
-                    }
-                }
+                cancellation
             );
         }
 

@@ -51,6 +51,15 @@ public sealed class BackupClusterTests
         var refused = await Assert.ThrowsAsync<FoundingException>(() => cluster.StartAsync(2));
         Assert.Contains("has run before", refused.Message, StringComparison.Ordinal);
 
+        // After a second loss, only one member has got the new flag.
+        var newest = BackupLedger.Of(Store(0).View)!.Names.Single();
+        await Task.WhenAll(LoseAsync(0), LoseAsync(1));
+        backups = restoring with { RestoreFrom = Path.Combine(target.Path, newest) };
+        await cluster.StartAsync(0);
+        backups = restoring;
+        var stale = await Assert.ThrowsAsync<FoundingException>(() => cluster.StartAsync(1));
+        Assert.Contains("newer data", stale.Message, StringComparison.Ordinal);
+
         IStore Store(int member) => cluster.Server(member).Replica;
 
         BackupSchedule Schedule(int member) => cluster.Server(member).Services.GetRequiredService<BackupSchedule>();
