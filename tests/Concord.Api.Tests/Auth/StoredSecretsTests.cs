@@ -175,7 +175,10 @@ public sealed class StoredSecretsTests : IAsyncLifetime
     [InlineData($"redis://ann:12#{Secret}@store")]
     [InlineData($"redis://ann:12?{Secret}@store")]
     public void A_password_that_ends_the_host_is_refused_and_not_shown(string url) =>
-        Assert.Equal("'/', '?' and '#' in a password are written %2F, %3F and %23", MirrorStores.Problem(url, "k"));
+        Assert.Equal(
+            "'/', '?' and '#' in a password are written %2F, %3F and %23, and '@' is written %40",
+            MirrorStores.Problem(url, "k")
+        );
 
     private static async Task DeniedAsync(Func<Task> call) =>
         Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<RpcException>(call)).StatusCode);
