@@ -32,8 +32,8 @@ internal static class AuditFlags
         new(
             "defer-new-features",
             "",
-            "Keep a downgrade possible: the cluster has no audit log, and refuses the features that the previous "
-                + "version lacks. No effect once they were used",
+            "Keep a downgrade possible: the cluster refuses the features that are newer than its data. "
+                + "New data then has no audit log",
             o => o.DefersNewFeatures ? "true" : "false",
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>

@@ -19,7 +19,10 @@ internal static class MirrorTargets
     public static void Require(ServerOptions options, string url, IStore store)
     {
         Require(options, url, store.View.Auth.IsEnabled);
-        if (store.OutdatedMembers is { Count: > 0 } members && MirrorStores.NeedsNewFeatures(url, TlsOf(options)))
+        if (
+            store.MembersWithout(FeatureLevel.Third) is { Count: > 0 } members
+            && MirrorStores.NeedsNewFeatures(url, TlsOf(options))
+        )
         {
             throw new MirrorException(
                 "Sentinels, several Redis hosts and client certificates need this version on all members.",

@@ -9,7 +9,7 @@ internal static class AuditStamp
     /// <summary>Enough for dozens of paths. An entry then takes a few kilobytes at most.</summary>
     private const int CharactersMax = 1000;
 
-    public static AuditEvent Apply(AuditEvent audit, ReplicaOptions options)
+    public static AuditEvent Apply(AuditEvent audit, ReplicaOptions options, bool hasFourthLevel)
     {
         var now = options.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var since = options.AuditRetention > TimeSpan.Zero ? now - (long)options.AuditRetention.TotalMilliseconds : 0;
@@ -23,7 +23,12 @@ internal static class AuditStamp
             Address = Readable(audit.Address),
             Member = options.Identity.Name,
             TimeUnixMs = now,
-            Options = audit.Options with { KeepBytes = options.AuditRetentionBytes, KeepSinceUnixMs = since },
+            Options = audit.Options with
+            {
+                KeepBytes = options.AuditRetentionBytes,
+                KeepSinceUnixMs = since,
+                HasFourthLevel = hasFourthLevel,
+            },
         };
     }
 

@@ -122,11 +122,15 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     public bool IsAlone => Members.Count <= 1;
 
-    /// <remarks>An older member stops at the first audit entry, so from then on there is none.</remarks>
-    public IReadOnlyList<string> OutdatedMembers =>
-        View.Audit.Count > 0
+    public IReadOnlyList<string> MembersWithout(FeatureLevel level) =>
+        IsPermanent(level)
             ? []
-            : [.. Members.Where(MayBeOutdated).Select(static one => one.Name.Length > 0 ? one.Name : $"{one.Id:x}")];
+            :
+            [
+                .. Members
+                    .Where(one => MayLack(one, level))
+                    .Select(static one => one.Name.Length > 0 ? one.Name : $"{one.Id:x}"),
+            ];
 
     public long PendingBytes => _shared.CommandBytes;
 
@@ -343,14 +347,18 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             > voters.Count / 2;
     }
 
+    /// <summary>An older member stops at the first audit entry of a level, so from then on there is none.</summary>
+    private bool IsPermanent(FeatureLevel level) =>
+        level == FeatureLevel.Third ? View.Audit.Count > 0 : View.Audit.HasFourthLevel;
+
     /// <summary>A member that has never started holds nothing back: it has no version yet.</summary>
-    private bool MayBeOutdated(ClusterMember member)
+    private bool MayLack(ClusterMember member, FeatureLevel level)
     {
         var version =
             member.Id == _options.Identity.MemberId
                 ? (_options.Peers?.Versions ?? PeerVersions.Spoken).Newest
                 : _engine.Network?.LastVersionOf(new(member.Id)) ?? 0;
-        return version < PeerVersions.WithNewFeatures
+        return version < PeerVersions.With(level)
             && (version > 0 || member.ClientUrls.Count > 0 || member.Id == LeaderId);
     }
 
@@ -359,13 +367,18 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     private async ValueTask<CommandResult> ProposeAuditedAsync(Command command, CancellationToken cancellation)
     {
-        if (View.Audit.Count == 0 && !_engine.IsDiskFull)
+        var mayRaiseLevel =
+            !IsPermanent(FeatureLevel.Third)
+            || (!IsPermanent(FeatureLevel.Fourth) && this.HasNewFeatures(FeatureLevel.Fourth));
+        if (mayRaiseLevel && !_engine.IsDiskFull)
         {
-            // A member that lags knows neither whether the audit log has begun, nor who the members are.
+            // A member that lags knows neither the level of the audit log, nor who the members are.
             await ReadAsync(cancellation).ConfigureAwait(false);
         }
 
-        var audit = this.HasNewFeatures() ? AuditStamp.Apply(command.Audit!, _options) : null;
+        var audit = this.HasNewFeatures()
+            ? AuditStamp.Apply(command.Audit!, _options, this.HasNewFeatures(FeatureLevel.Fourth))
+            : null;
         return await Enqueue(command with { Audit = audit }, isBrief: false, cancellation).ConfigureAwait(false);
     }
 

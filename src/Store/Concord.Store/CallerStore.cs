@@ -28,10 +28,11 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// <summary>The newest applied view. It does not wait.</summary>
     public KeySpaceView View() => store.View;
 
-    public bool HasNewFeatures() => store.HasNewFeatures();
+    public bool HasNewFeatures(FeatureLevel level = FeatureLevel.Third) => store.HasNewFeatures(level);
 
     /// <inheritdoc cref="NewFeatures.RequireNewFeatures"/>
-    public void RequireNewFeatures(string feature) => store.RequireNewFeatures(feature);
+    public void RequireNewFeatures(string feature, FeatureLevel level = FeatureLevel.Third) =>
+        store.RequireNewFeatures(feature, level);
 
     /// <inheritdoc cref="Auditing.RecordAsync"/>
     public Task RecordAsync(AuditEvent audit, CancellationToken cancellation) =>

@@ -27,9 +27,6 @@ public interface IStore
     /// <summary>True if no other server shares the store.</summary>
     bool IsAlone { get; }
 
-    /// <summary>The names of the members that may not know the <see cref="NewFeatures"/>.</summary>
-    IReadOnlyList<string> OutdatedMembers { get; }
-
     /// <summary>The size of the calls of this server that the store has accepted and not answered yet.</summary>
     long PendingBytes { get; }
 
@@ -38,6 +35,9 @@ public interface IStore
 
     /// <summary>False if the data is older than the default retention of history, or of unknown origin.</summary>
     bool HasDefaultRetention => false;
+
+    /// <summary>The names of the members that may not know the <see cref="NewFeatures"/> of a level.</summary>
+    IReadOnlyList<string> MembersWithout(FeatureLevel level);
 
     /// <summary>Returns a view with every write that was acknowledged before this call (linearizable read).</summary>
     /// <exception cref="StoreException">There is no leader, the server stops, or the call timed out.</exception>

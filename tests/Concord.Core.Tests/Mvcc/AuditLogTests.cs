@@ -114,6 +114,34 @@ public sealed class AuditLogTests
     }
 
     [Fact]
+    public void The_fourth_level_outlives_retention_and_a_backup()
+    {
+        Apply(Put("a"), Event);
+        Assert.False(Log.HasFourthLevel);
+
+        Apply(Put("a"), Event with { Options = new(HasFourthLevel: true) });
+        Apply(Put("a"), Event with { Options = new(KeepBytes: 1) });
+
+        Assert.Equal(1, Log.Count);
+        Assert.True(AuditLog.Load([.. Log.Encoded]).HasFourthLevel);
+        Assert.Null(AuditVerifier.Verify(Log.Entries()).Problem);
+    }
+
+    /// <summary>The third release reads only the options 0 and 1, and entries of version 1.</summary>
+    [Theory]
+    [InlineData(false, 0, 1)]
+    [InlineData(true, 2, 2)]
+    public void Only_the_fourth_level_stops_the_third_release(bool hasLevel, byte option, byte version)
+    {
+        var audit = Event with { Options = new(HasFourthLevel: hasLevel) };
+        var commandBytes = CommandCodec.Encode(Put("a")).Length;
+        Apply(Put("a"), audit);
+
+        Assert.Equal(option, CommandCodec.Encode(Put("a") with { Audit = audit })[^commandBytes]);
+        Assert.Equal(version, Log.Encoded.Single()[0]);
+    }
+
+    [Fact]
     public void Any_changed_byte_is_found()
     {
         Chain(3);

@@ -47,12 +47,16 @@ public sealed class AuditClusterTests
 
         isOld = false;
         await RestartAsync(cluster, 2);
-        await Wait.UntilAsync(cluster.Server(0).Replica.HasNewFeatures, "the upgrade is seen");
+        await Wait.UntilAsync(
+            () => cluster.Server(0).Replica.HasNewFeatures(FeatureLevel.Fourth),
+            "the upgrade is seen"
+        );
         await AddRoleAsync(cluster, 0, "upgraded");
         await cluster.StopAsync(2);
         await RestartAsync(cluster, 0);
         await AddRoleAsync(cluster, 0, "new-is-down");
 
+        Assert.True(cluster.Server(0).Replica.HasNewFeatures(FeatureLevel.Fourth));
         Assert.Equal(
             ["upgraded", "new-is-down"],
             AuditTests.Changes(cluster.Server(0)).Select(static one => one.Target)

@@ -35,7 +35,14 @@ internal class BareStore : IStore, IDisposable
 
     public bool IsAlone { get; set; } = true;
 
+    /// <summary>The members that have no level of new features.</summary>
     public IReadOnlyList<string> OutdatedMembers { get; set; } = [];
+
+    /// <summary>The highest level that the other members have.</summary>
+    public FeatureLevel Level { get; set; } = FeatureLevel.Fourth;
+
+    public IReadOnlyList<string> MembersWithout(FeatureLevel level) =>
+        level > Level ? [.. OutdatedMembers, "previous"] : OutdatedMembers;
 
     public long PendingBytes => 0;
 

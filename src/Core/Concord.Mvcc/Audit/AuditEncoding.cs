@@ -8,25 +8,40 @@ internal static class AuditEncoding
 {
     private const byte EntryVersion = 1;
 
+    /// <summary>It has the same fields. The third release refuses it, as it refuses the bit in a command.</summary>
+    private const byte FourthLevelVersion = 2;
+
+    private const byte RawWriteBit = 1;
+    private const byte FourthLevelBit = 2;
+
     public static void Write(CommandWriter writer, AuditEvent audit)
     {
         WriteFields(writer, audit);
         writer.Number(audit.Options.KeepBytes);
         writer.Number(audit.Options.KeepSinceUnixMs);
-        writer.Byte(audit.Options.IsRawWrite ? (byte)1 : (byte)0);
+        writer.Byte(
+            (byte)((audit.Options.IsRawWrite ? RawWriteBit : 0) | (audit.Options.HasFourthLevel ? FourthLevelBit : 0))
+        );
     }
 
-    public static AuditEvent Read(ref CommandReader reader) =>
-        ReadFields(ref reader) with
+    public static AuditEvent Read(ref CommandReader reader)
+    {
+        var audit = ReadFields(ref reader);
+        var (keepBytes, keepSince) = (reader.Number(), reader.Number());
+        var bits = reader.Option(RawWriteBit | FourthLevelBit);
+        return audit with
         {
-            Options = new(reader.Number(), reader.Number(), reader.Option(1) == 1),
+            Options = new(keepBytes, keepSince, (bits & RawWriteBit) != 0, (bits & FourthLevelBit) != 0),
         };
+    }
 
-    public static byte[] Encode(AuditEntry entry)
+    public static bool HasFourthLevel(byte[] entry) => entry[0] == FourthLevelVersion;
+
+    public static byte[] Encode(AuditEntry entry, bool hasFourthLevel)
     {
         var buffer = new ArrayBufferWriter<byte>();
         var writer = new CommandWriter(buffer);
-        writer.Byte(EntryVersion);
+        writer.Byte(hasFourthLevel ? FourthLevelVersion : EntryVersion);
         writer.Number(entry.Sequence);
         writer.Number(entry.Oldest);
         writer.Number(entry.Revision);
@@ -40,9 +55,11 @@ internal static class AuditEncoding
     public static AuditEntry Decode(ReadOnlyMemory<byte> data)
     {
         var reader = new CommandReader(data);
-        if (reader.Byte() is not EntryVersion and var version)
+        if (reader.Byte() is not (EntryVersion or FourthLevelVersion) and var version)
         {
-            throw new FormatException($"An audit entry has version {version}; this program reads {EntryVersion}.");
+            throw new FormatException(
+                $"An audit entry has version {version}; this program reads up to {FourthLevelVersion}."
+            );
         }
 
         var entry = new AuditEntry(

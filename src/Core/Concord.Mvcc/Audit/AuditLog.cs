@@ -23,6 +23,12 @@ public sealed class AuditLog
 
     public long SizeBytes { get; }
 
+    /// <summary>
+    /// All members have had the features of the fourth release. Each entry inherits this from the one before, so
+    /// retention cannot drop it, and every snapshot and backup has it.
+    /// </summary>
+    public bool HasFourthLevel => Count > 0 && AuditEncoding.HasFourthLevel(_entries[^1]);
+
     public AuditEntry? Newest => Count == 0 ? null : this[Count - 1];
 
     /// <summary>The entries for a backup, oldest first. The caller must not change them.</summary>
@@ -58,7 +64,7 @@ public sealed class AuditLog
 
     internal AuditLog Append(AuditEvent audit, long revision)
     {
-        var (keepBytes, keepSince, _) = audit.Options;
+        var (keepBytes, keepSince, _, hasFourthLevel) = audit.Options;
         var (dropped, bytes) = (0, SizeBytes);
         while (dropped < Count && ((keepBytes > 0 && bytes > keepBytes) || this[dropped].Event.TimeUnixMs < keepSince))
         {
@@ -71,7 +77,7 @@ public sealed class AuditLog
         // Taken from the first stored entry, this number would cover up entries that somebody has removed.
         var oldest = (previous?.Oldest ?? 1) + dropped;
         var entry = new AuditEntry(sequence, oldest, revision, audit, previous?.Hash ?? "", "");
-        var encoded = AuditEncoding.Encode(entry with { Hash = entry.ComputeHash() });
+        var encoded = AuditEncoding.Encode(entry with { Hash = entry.ComputeHash() }, hasFourthLevel || HasFourthLevel);
         return new(_entries.RemoveRange(0, dropped).Add(encoded), bytes + SizeOf(encoded));
     }
 

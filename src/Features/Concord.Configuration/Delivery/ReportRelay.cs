@@ -41,7 +41,7 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
             if (!_isSending)
             {
                 _isSending = true;
-                _ = Task.Run(() => SendAllAsync(caller.HasNewFeatures));
+                _ = Task.Run(() => SendAllAsync(() => caller.HasNewFeatures()));
             }
         }
 

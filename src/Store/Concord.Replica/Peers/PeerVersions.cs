@@ -1,3 +1,5 @@
+using Concord.Store;
+
 namespace Concord.Replica.Peers;
 
 /// <summary>The versions of the peer protocol that a program speaks.</summary>
@@ -11,15 +13,16 @@ internal readonly record struct PeerVersions(int Oldest, int Newest)
     /// member says that its disk is full (<see cref="PeerMessage.Condition"/>). 5: questions for data that is in no log
     /// (<see cref="PeerConnectionKind.Inquiry"/>). 6: a change of a member may omit the name and addresses that do not
     /// change
-    /// (<see cref="PeerMessage.Change.LeavesOut"/>). 7: <see cref="WithNewFeatures"/>.
+    /// (<see cref="PeerMessage.Change.LeavesOut"/>). 7 and 8: no new messages; they announce a
+    /// <see cref="FeatureLevel"/>.
     /// </summary>
-    public static PeerVersions Spoken { get; } = new(1, 7);
+    public static PeerVersions Spoken { get; } = new(1, 8);
 
-    /// <summary>What a member announces to hold the new features back.</summary>
-    public static PeerVersions Deferring { get; } = Spoken with { Newest = WithNewFeatures - 1 };
-
-    /// <summary>It has no new messages. It announces audit events and <see cref="Store.NewFeatures"/>.</summary>
-    public const int WithNewFeatures = 7;
+    /// <summary>
+    /// What a member announces to hold back all levels. Those that the data already has stay on, so the data remains
+    /// readable by the release that wrote it.
+    /// </summary>
+    public static PeerVersions Deferring { get; } = Spoken with { Newest = With(FeatureLevel.Third) - 1 };
 
     /// <summary>The first version with <see cref="PeerConnectionKind.Inquiry"/>.</summary>
     public const int WithInquiries = 5;
@@ -29,6 +32,9 @@ internal readonly record struct PeerVersions(int Oldest, int Newest)
     /// has such a voter.
     /// </summary>
     public const int WithStores = 6;
+
+    /// <summary>The first version that announces a level.</summary>
+    public static int With(FeatureLevel level) => level == FeatureLevel.Third ? 7 : 8;
 
     /// <summary>The newest version that both speak, or null if there is none.</summary>
     public int? CommonWith(PeerVersions other)
