@@ -14,8 +14,6 @@ internal static class ChangeList
     /// </summary>
     private const int KeyColumnMax = 40;
 
-    private const string Null = "null";
-
     public static void Write(Screen screen, ConfigurationDiff diff)
     {
         foreach (var configuration in diff.Changes.GroupBy(change => change.Path))
@@ -40,8 +38,8 @@ internal static class ChangeList
                 screen,
                 change.Kind,
                 change.Key,
-                change.OldIsNull ? Null : change.OldValue,
-                change.NewIsNull ? Null : change.NewValue,
+                Typed(change.OldIsNull ? "null" : change.OldValue, change.OldType, [change.NewType]),
+                Typed(change.NewIsNull ? "null" : change.NewValue, change.NewType, [change.OldType]),
                 width
             );
         }
@@ -83,6 +81,19 @@ internal static class ChangeList
                 break;
         }
     }
+
+    /// <summary>A string gets quotes where people could take it for a number or a boolean.</summary>
+    /// <param name="beside">The types of the values that it is compared with.</param>
+    public static string? Typed(string? text, SettingType? type, IEnumerable<SettingType?> beside) =>
+        type switch
+        {
+            SettingType.EmptyObject => "{}",
+            SettingType.EmptyList => "[]",
+            SettingType.String
+                when text is "true" or "false"
+                    || beside.Any(static one => one is SettingType.Number or SettingType.Boolean) => $"\"{text}\"",
+            _ => text,
+        };
 
     /// <summary>"1 added, 2 changed, 1 removed".</summary>
     public static string Summary(ConfigurationDiff diff)

@@ -81,7 +81,11 @@ internal sealed class CompareCommand : CliCommand
         foreach (var (name, key, values, stays) in compared.Differences)
         {
             var shown = name == ConfigurationPath.DefaultName ? key : $"{name}/{key}";
-            table.Row([Ink.Strong(Visible.Of(shown)), .. values.Select(Cell), Ink.Dim(Drafting.Words(stays))]);
+            table.Row([
+                Ink.Strong(Visible.Of(shown)),
+                .. values.Select(one => Cell(one, values)),
+                Ink.Dim(Drafting.Words(stays)),
+            ]);
         }
 
         if (table.Count > 0)
@@ -94,13 +98,12 @@ internal sealed class CompareCommand : CliCommand
         );
     }
 
-    private static Ink Cell(ComparedValue? cell) =>
-        cell switch
+    private static Ink Cell(ComparedValue? cell, IReadOnlyList<ComparedValue?> row) =>
+        ChangeList.Typed(cell?.Value, cell?.Type, row.Select(static one => one?.Type)) switch
         {
-            null => Ink.Dim("(not set)"),
-            { Value: null } => Ink.Dim("null"),
-            { Value: "" } => "\"\"",
-            { Inherited: true } => Ink.Dim(Visible.Of(cell.Value)),
-            _ => Visible.Of(cell.Value),
+            null => Ink.Dim(cell is null ? "(not set)" : "null"),
+            "" => "\"\"",
+            var text when cell!.Inherited => Ink.Dim(Visible.Of(text)),
+            var text => Visible.Of(text),
         };
 }

@@ -137,6 +137,7 @@ internal sealed partial class OutputJson : JsonSerializerContext
                 new JsonStringEnumConverter<GateResult>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<DocumentFormat>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<ChangeKind>(JsonNamingPolicy.CamelCase),
+                new JsonStringEnumConverter<SettingType>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<SkipReason>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<ReleaseStatus>(JsonNamingPolicy.CamelCase),
             },

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 
 namespace Concord.Client.Configs;
@@ -7,6 +8,18 @@ public enum ChangeKind
     Added,
     Changed,
     Removed,
+}
+
+/// <summary>The type of a value, as typed subscribers get it.</summary>
+[SuppressMessage("Naming", "CA1720", Justification = "The members name types.")]
+public enum SettingType
+{
+    String,
+    Number,
+    Boolean,
+    Null,
+    EmptyObject,
+    EmptyList,
 }
 
 /// <summary>The change of one key. The old value is null if the key is added, the new one if it is removed.</summary>
@@ -19,6 +32,14 @@ public sealed record KeyChange(ConfigurationPath Path, string Key, ChangeKind Ki
     /// <inheritdoc cref="OldIsNull"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NewIsNull { get; init; }
+
+    /// <summary>Null if there is no such value, or if the server is older. The type may be all that changes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SettingType? OldType { get; init; }
+
+    /// <inheritdoc cref="OldType"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SettingType? NewType { get; init; }
 
     /// <summary>
     /// What to show people instead, if the elements of this key's list have moved: only those that were added, removed

@@ -130,9 +130,14 @@ internal static class ConfigsMapping
         {
             OldIsNull = change.OldIsNull,
             NewIsNull = change.NewIsNull,
+            OldType = change.OldType.ToRecord(),
+            NewType = change.NewType.ToRecord(),
             ByElement = change.ByElement?.Changes.Select(static one => one.ToRecord()).ToList(),
         };
     }
+
+    public static SettingType? ToRecord(this V1.SettingType type) =>
+        type == V1.SettingType.Unspecified ? null : (SettingType)(type - 1);
 
     public static ConfigurationDiff ToRecord(
         RepeatedField<V1.KeyChange> changes,

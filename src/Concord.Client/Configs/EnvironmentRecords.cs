@@ -22,7 +22,11 @@ public enum SkipReason
 public sealed record ComparedEnvironment(string Name, long Release, bool Restricted, bool HasOverlays);
 
 /// <summary>An effective value. It is null if the document has null.</summary>
-public sealed record ComparedValue(string? Value, bool Secret, bool Inherited);
+public sealed record ComparedValue(string? Value, bool Secret, bool Inherited)
+{
+    /// <summary>Null if the server is older.</summary>
+    public SettingType? Type { get; init; }
+}
 
 /// <summary>A key with its value in each environment, or null where it is not set.</summary>
 public sealed record ComparedSetting(

@@ -43,7 +43,9 @@ public sealed class EnvironmentsClient
         return new([.. columns], [.. rows], response.Total);
 
         static ComparedValue? Value(V1.CompareEnvironmentsResponse.Types.Cell cell) =>
-            cell.HasValue ? new(cell.IsNull ? null : cell.Value, cell.Secret, cell.Inherited) : null;
+            cell.HasValue
+                ? new(cell.IsNull ? null : cell.Value, cell.Secret, cell.Inherited) { Type = cell.Type.ToRecord() }
+                : null;
     }
 
     /// <summary>Drafts published values in another environment. Without a name or keys, it takes all.</summary>

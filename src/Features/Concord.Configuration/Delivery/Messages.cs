@@ -51,6 +51,8 @@ public static class Messages
             Notes = { draft.Notes },
         };
 
+    public static SettingType TypeOf(ScalarKind? type) => type is { } known ? (SettingType)(known + 1) : default;
+
     public static KeyChange Change(KeyDifference change) =>
         new()
         {
@@ -61,6 +63,8 @@ public static class Messages
             NewValue = change.New ?? "",
             OldIsNull = change.OldIsNull,
             NewIsNull = change.NewIsNull,
+            OldType = TypeOf(change.OldType),
+            NewType = TypeOf(change.NewType),
             ByElement = change.ByElement is { } list ? new() { Changes = { list.Changes.Select(Change) } } : null,
         };
 

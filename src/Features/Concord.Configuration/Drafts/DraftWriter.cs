@@ -148,9 +148,10 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     /// </summary>
     private void RequireSet(List<string> keys, ConfigDocument edited, ConfigDocument? merged, bool isPublished)
     {
-        var (here, there) = (KeyDiff.Settings(path, edited), KeyDiff.Settings(path, merged));
+        var settings = new ComparedSettings(path, edited, merged);
+        var (here, there) = (settings.Of(edited), settings.Of(merged));
         var lost = Named(keys, here)
-            .Select(key => new KeyCollision(key, here[key].Text, there.GetValueOrDefault(key).Text, here[key].Text))
+            .Select(key => DocumentMerge.CollisionOf(key, here[key], there.GetValueOrDefault(key), here[key]))
             .Where(static one => one.Theirs != one.Yours)
             .ToList();
         if (lost.Count > 0)

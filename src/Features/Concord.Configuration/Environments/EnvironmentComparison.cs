@@ -13,9 +13,11 @@ public sealed record ComparedColumn(Scope Scope, long Release, bool IsRestricted
 /// <param name="Value">Null if the key is not set.</param>
 public readonly record struct ComparedCell(string? Value, bool IsNull, bool IsInherited, bool HoldsSecret)
 {
+    public ScalarKind Type { get; init; }
+
     /// <summary>Each environment has its own masks, and only decrypting could tell whether they are equal.</summary>
-    internal (string?, bool) Compared =>
-        (SecretMask.IsIn(Value) ? SecretMask.Replace(Value!, static _ => SecretMask.Hidden) : Value, IsNull);
+    internal (string?, ScalarKind) Compared =>
+        (SecretMask.IsIn(Value) ? SecretMask.Replace(Value!, static _ => SecretMask.Hidden) : Value, Type);
 }
 
 public sealed record ComparedRow(
@@ -172,7 +174,10 @@ public sealed record EnvironmentComparison(
                         setting.IsNull,
                         new Scope(source.Application, source.Environment) != scope,
                         SecretMask.IsIn(setting.Raw.Text)
-                    );
+                    )
+                    {
+                        Type = view.TypeOf(setting),
+                    };
                 }
             }
         }

@@ -82,11 +82,14 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
                 .Except(view.Settings.SelectMany(static one => KeyText.Upwards(one.Key).Skip(1)), KeyText.Identity);
     }
 
-    private static HashSet<(string, string, bool)> AsWritten(IEnumerable<ResolvedSetting> settings) =>
+    private static HashSet<(string, string, ScalarKind)> AsWritten(
+        ResolvedView view,
+        IEnumerable<ResolvedSetting> settings
+    ) =>
         [
             .. settings
                 .Where(static one => one.Raw.Kind != ScalarKind.EmptyObject)
-                .Select(static one => (one.Key.ToUpperInvariant(), one.Raw.Text, one.IsNull)),
+                .Select(one => (one.Key.ToUpperInvariant(), one.Raw.Text, view.TypeOf(one))),
         ];
 
     private Scope Require(string environment, string field)
@@ -117,7 +120,10 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
             var both = wanted[unit].Concat(present[unit]).ToList();
             _seen.UnionWith(both.Select(static one => one.Key));
             var isNamed = both.Exists(one => _named.Includes(one.Key));
-            if ((request.Keys.Count > 0 && !isNamed) || AsWritten(wanted[unit]).SetEquals(AsWritten(present[unit])))
+            if (
+                (request.Keys.Count > 0 && !isNamed)
+                || AsWritten(source, wanted[unit]).SetEquals(AsWritten(target, present[unit]))
+            )
             {
                 continue;
             }

@@ -23,6 +23,7 @@ internal static class SecretDiffs
             ? change with
             {
                 Old = SecretMask.Hidden,
+                OldType = change.NewType,
             }
             : change;
 

@@ -30,24 +30,26 @@ public static class EffectiveDiff
         return new(before, after, ListDiff.Annotate(changes, Values(before), Values(after)));
 
         static IEnumerable<KeyValuePair<string, Written>> Values(ResolvedView view) =>
-            view.Settings.Select(static one => KeyValuePair.Create(one.Key, new Written(one.Value, one.IsNull, false)));
+            view.Settings.Select(one =>
+                KeyValuePair.Create(one.Key, new Written(one.Value, one.IsNull, false) { Type = view.TypeOf(one) })
+            );
     }
 
     private static IEnumerable<KeyDifference> Compare(ResolvedView before, ResolvedView after)
     {
-        var remaining = before
-            .Settings.ChangesFrom(after.Settings)
-            .Set.ToDictionary(static setting => setting.Key, KeyText.Identity);
-        foreach (var now in after.Settings.ChangesFrom(before.Settings).Set)
+        var remaining = Changed(before, after).ToDictionary(static setting => setting.Key, KeyText.Identity);
+        foreach (var now in Changed(after, before))
         {
             var existed = remaining.Remove(now.Key, out var old);
-            if (!existed || old.Value != now.Value || old.IsNull != now.IsNull)
+            if (!existed || old.Value != now.Value || before.TypeOf(old) != after.TypeOf(now))
             {
                 var kind = existed ? KeyChangeKind.Changed : KeyChangeKind.Added;
                 yield return new(after.Layers.Layers[now.Raw.Layer].Head.Path, now.Key, kind, old.Value, now.Value)
                 {
                     OldIsNull = old.IsNull,
                     NewIsNull = now.IsNull,
+                    OldType = existed ? before.TypeOf(old) : null,
+                    NewType = after.TypeOf(now),
                 };
             }
         }
@@ -55,7 +57,15 @@ public static class EffectiveDiff
         foreach (var old in remaining.Values)
         {
             var layer = before.Layers.Layers[old.Raw.Layer].Head.Path;
-            yield return new(layer, old.Key, KeyChangeKind.Removed, old.Value, null) { OldIsNull = old.IsNull };
+            yield return new(layer, old.Key, KeyChangeKind.Removed, old.Value, null)
+            {
+                OldIsNull = old.IsNull,
+                OldType = before.TypeOf(old),
+            };
         }
     }
+
+    /// <summary>The settings of a view that the other one lacks, or has with another text or type.</summary>
+    private static List<ResolvedSetting> Changed(ResolvedView view, ResolvedView other) =>
+        view.Settings.ChangesFrom(other.Settings, (own, theirs) => view.TypeOf(own) == other.TypeOf(theirs)).Set;
 }

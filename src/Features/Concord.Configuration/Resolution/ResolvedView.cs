@@ -113,6 +113,10 @@ public sealed class ResolvedView
     /// <summary>So many of the first problems do not depend on how references are filled in.</summary>
     private int ProblemsOfMerge { get; init; }
 
+    /// <summary>The type that typed clients get for one of the settings.</summary>
+    public ScalarKind TypeOf(ResolvedSetting setting) =>
+        setting.Raw.TypeIn(Layers.Layers[setting.Raw.Layer].Head.Format);
+
     public static string TextOf(string version) =>
         version.Length > SettingList.TextVersionDigits ? version[..SettingList.TextVersionDigits] : version;
 

@@ -119,14 +119,18 @@ public sealed class SettingList : IReadOnlyList<ResolvedSetting>
     }
 
     /// <summary>What makes this list from another one. Slices that both share are skipped.</summary>
-    internal (List<ResolvedSetting> Set, List<string> Removed) ChangesFrom(SettingList other)
+    /// <param name="isSameType">Compares a setting of this list with one of the other. Null compares only texts.</param>
+    internal (List<ResolvedSetting> Set, List<string> Removed) ChangesFrom(
+        SettingList other,
+        Func<ResolvedSetting, ResolvedSetting, bool>? isSameType = null
+    )
     {
         var (set, removed) = (new List<ResolvedSetting>(), new List<string>());
         var (from, to) = (new Cursor(other._slices), new Cursor(_slices));
         while (!from.IsAtEnd || !to.IsAtEnd)
         {
             var order = Cursor.Compare(from, to);
-            var equal = order == 0 ? from.Rest.CommonPrefixLength(to.Rest) : 0;
+            var equal = order == 0 ? to.Rest.CommonPrefixLength(from.Rest, isSameType) : 0;
             if (order < 0)
             {
                 removed.Add(from.Key);
@@ -183,11 +187,15 @@ public sealed class SettingList : IReadOnlyList<ResolvedSetting>
         }
 
         /// <summary>How many of the first settings are the same for a client.</summary>
-        public int CommonPrefixLength(Slice other)
+        public int CommonPrefixLength(Slice other, Func<ResolvedSetting, ResolvedSetting, bool>? isSameType)
         {
             var length = Math.Min(End - Start, other.End - other.Start);
             var equal = Block == other.Block && Start == other.Start ? length : 0;
-            while (equal < length && AreEqual(Block.Settings[Start + equal], other.Block.Settings[other.Start + equal]))
+            while (
+                equal < length
+                && AreEqual(Block.Settings[Start + equal], other.Block.Settings[other.Start + equal])
+                && isSameType?.Invoke(At(Start + equal), other.At(other.Start + equal)) != false
+            )
             {
                 equal++;
             }

@@ -20,6 +20,21 @@ public enum ScalarKind : byte
     EmptyList,
 }
 
+public static class ScalarKinds
+{
+    /// <summary>The name of the type in JSON Schema.</summary>
+    public static string Word(this ScalarKind kind) =>
+        kind switch
+        {
+            ScalarKind.Number => "number",
+            ScalarKind.Boolean => "boolean",
+            ScalarKind.Null => "null",
+            ScalarKind.EmptyObject => "object",
+            ScalarKind.EmptyList => "array",
+            _ => "string",
+        };
+}
+
 /// <param name="Text">
 /// The value as clients get it: <c>true</c> for a JSON true, numbers as written, empty for null.
 /// </param>
@@ -34,6 +49,19 @@ public readonly record struct ConfigValue(string Text, ScalarKind Kind, int Line
 
     /// <summary>The text has the masks of a value that was decrypted for delivery.</summary>
     public bool IsMasked { get; init; }
+
+    /// <summary>
+    /// The type that a typed client receives. In a format without types, <c>true</c> and <c>false</c> are booleans,
+    /// because the string "false" is true in Python and JavaScript.
+    /// </summary>
+    /// <param name="format">That of the value's document.</param>
+    public ScalarKind TypeIn(ConfigFormat format) =>
+        Kind switch
+        {
+            ScalarKind.Text when !format.HasTypes() && bool.TryParse(Text, out _) => ScalarKind.Boolean,
+            ScalarKind.Number when JsonNumber.From(Text) is null => ScalarKind.Text,
+            _ => Kind,
+        };
 }
 
 /// <summary>

@@ -47,7 +47,7 @@ public sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] d
         return settings;
     }
 
-    /// <summary>True if two values are equal, or if both writers changed the old one to the same text.</summary>
+    /// <summary>True if two values are equal, or if both writers changed the old one to the same value.</summary>
     public static bool Agree(
         string key,
         Dictionary<string, Written> old,
@@ -90,8 +90,11 @@ public sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] d
                 // Numbers such as 0x1F are copied as texts.
                 var kind =
                     value.Kind == ScalarKind.Number && !JsonNumber.IsMatch(value.Text) ? ScalarKind.Text : value.Kind;
-                var shape = _hasKinds || kind == ScalarKind.EmptyList ? groups + kind : groups;
-                settings[key] = Written.Of(value, document.KeepsReferences is true) with { Shape = shape };
+                settings[key] = Written.Of(value, document.KeepsReferences is true) with
+                {
+                    Type = _hasKinds || kind == ScalarKind.EmptyList ? kind : ScalarKind.Text,
+                    Shape = groups,
+                };
             }
 
             foreach (var child in node.Children)

@@ -143,11 +143,22 @@ public static class DocumentMerge
                     Loss = TextLoss.Find(before, host, guest, merged, settled.Mine.Concat(settled.Theirs), checkpoint),
                 };
 
-        KeyCollision Collision(string key) => new(key, Shown(old, key), Shown(their, key), Shown(your, key));
+        KeyCollision Collision(string key) =>
+            CollisionOf(key, old.GetValueOrDefault(key), their.GetValueOrDefault(key), your.GetValueOrDefault(key));
+    }
 
-        // Without the remark, a new override would look like no change.
-        static string? Shown(Dictionary<string, Written> side, string key) =>
-            IsInherited(side, key) ? $"{side[key].Text} (inherited)" : side.GetValueOrDefault(key).Text;
+    /// <summary>Marks the differences that the texts do not show: a type, and a new override in YAML.</summary>
+    public static KeyCollision CollisionOf(string key, Written before, Written theirs, Written yours)
+    {
+        Written[] sides = [before, theirs, yours];
+        return new(key, Shown(before), Shown(theirs), Shown(yours));
+
+        string? Shown(Written side) =>
+            side.IsInherited ? $"{side.Text} (inherited)"
+            : side.Type == ScalarKind.Text
+            && sides.Any(one => one.Text == side.Text && one.Type is ScalarKind.Number or ScalarKind.Boolean)
+                ? $"\"{side.Text}\""
+            : side.Text;
     }
 
     /// <summary>The keys whose values differ, in byte order.</summary>

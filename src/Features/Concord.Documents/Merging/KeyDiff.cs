@@ -23,6 +23,12 @@ public sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind Ki
 
     public bool NewIsNull { get; init; }
 
+    /// <summary>See <see cref="ConfigValue.TypeIn"/>. Null if the key is added.</summary>
+    public ScalarKind? OldType { get; init; }
+
+    /// <summary>Null if the key is removed. The type may be all that changes.</summary>
+    public ScalarKind? NewType { get; init; }
+
     /// <summary>
     /// What people see instead, if the elements of this key's list have moved. The list's first change has all rows.
     /// </summary>
@@ -39,7 +45,10 @@ public sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind Ki
 /// </summary>
 public readonly record struct Written(string? Text, bool IsNull, bool IsKept)
 {
-    /// <summary>The kind of the value and of the groups above it. Null if only the texts are compared.</summary>
+    /// <summary>See <see cref="ConfigValue.TypeIn"/>.</summary>
+    public ScalarKind Type { get; init; }
+
+    /// <summary>The kinds of the groups above the value. Null if they are not compared.</summary>
     public string? Shape { get; init; }
 
     /// <summary>YAML brings the value from another place, by an alias or <c>&lt;&lt;</c>.</summary>
@@ -59,8 +68,8 @@ public static class KeyDiff
     /// <summary>The changed keys, in byte order. There are none if only comments, order or spacing differ.</summary>
     public static IEnumerable<KeyDifference> Of(ConfigPath path, ConfigDocument? before, ConfigDocument? after)
     {
-        var old = Settings(path, before, EmptyObject);
-        var now = Settings(path, after, EmptyObject);
+        var old = Settings(path, before, ScalarKind.EmptyObject);
+        var now = Settings(path, after, ScalarKind.EmptyObject);
         return ListDiff.Annotate(Between(path, old, now), old, now);
     }
 
@@ -97,37 +106,46 @@ public static class KeyDiff
         string key,
         Dictionary<string, Written> old,
         Dictionary<string, Written> now
-    ) =>
-        (old.TryGetValue(key, out var before), now.TryGetValue(key, out var after)) switch
+    )
+    {
+        var (was, has) = (old.TryGetValue(key, out var before), now.TryGetValue(key, out var after));
+        if (before == after)
         {
-            (false, _) => new(path, key, KeyChangeKind.Added, null, after.Text) { NewIsNull = after.IsNull },
-            (_, false) => new(path, key, KeyChangeKind.Removed, before.Text, null) { OldIsNull = before.IsNull },
-            _ when before == after => null,
-            // Null removes the keys of lower layers, and an empty object does not.
-            _ when before.IsNull && after.IsNull => new(
-                path,
-                key,
-                KeyChangeKind.Changed,
-                before.Shape ?? "",
-                after.Shape ?? ""
-            )
-            {
-                OldIsNull = before.Shape is null,
-                NewIsNull = after.Shape is null,
-            },
-            _ => new(path, key, KeyChangeKind.Changed, before.Text, after.Text)
-            {
-                OldIsNull = before.IsNull,
-                NewIsNull = after.IsNull,
-            },
+            return null;
+        }
+
+        var kind =
+            !was ? KeyChangeKind.Added
+            : has ? KeyChangeKind.Changed
+            : KeyChangeKind.Removed;
+        return new(
+            path,
+            key,
+            kind,
+            IsObject(before) ? EmptyObject : before.Text,
+            IsObject(after) ? EmptyObject : after.Text
+        )
+        {
+            OldIsNull = before.IsNull && !IsObject(before),
+            NewIsNull = after.IsNull && !IsObject(after),
+            OldType = was ? before.Type : null,
+            NewType = has ? after.Type : null,
         };
+
+        // Null removes the keys of lower layers, and an empty object does not.
+        bool IsObject(Written side) => before.IsNull && after.IsNull && side.Type == ScalarKind.EmptyObject;
+    }
 
     /// <summary>The settings in a document, as written. There are none without a document.</summary>
     public static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document) =>
-        Settings(path, document, null);
+        Settings(path, document, ScalarKind.Null);
 
-    /// <param name="emptyObject">The shape of an empty object. Without one, it equals null.</param>
-    private static Dictionary<string, Written> Settings(ConfigPath path, ConfigDocument? document, string? emptyObject)
+    /// <param name="emptyObject">The type that an empty object counts as.</param>
+    private static Dictionary<string, Written> Settings(
+        ConfigPath path,
+        ConfigDocument? document,
+        ScalarKind emptyObject
+    )
     {
         if (document is null)
         {
@@ -152,7 +170,10 @@ public static class KeyDiff
                     setting =>
                         Written.Of(setting.Value, document.KeepsReferences is true) with
                         {
-                            Shape = setting.Value.Kind == ScalarKind.EmptyObject ? emptyObject : null,
+                            Type =
+                                setting.Value.Kind == ScalarKind.EmptyObject
+                                    ? emptyObject
+                                    : setting.Value.TypeIn(document.Format),
                         },
                     KeyText.Identity
                 );

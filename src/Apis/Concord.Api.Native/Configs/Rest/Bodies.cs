@@ -111,7 +111,10 @@ internal sealed record ChangeBody(
     string? OldValue,
     string? NewValue,
     [property: Description("True if the document has null here. The value is then empty.")] bool? OldIsNull,
-    bool? NewIsNull
+    bool? NewIsNull,
+    [property: Description("string, number, boolean, null, or an empty object or array. It may be all that changes.")]
+        string? OldType,
+    string? NewType
 )
 {
     public static ChangeBody Of(KeyDifference change) =>
@@ -127,7 +130,9 @@ internal sealed record ChangeBody(
             change.Old,
             change.New,
             change.OldIsNull ? true : null,
-            change.NewIsNull ? true : null
+            change.NewIsNull ? true : null,
+            change.OldType?.Word(),
+            change.NewType?.Word()
         );
 }
 

@@ -135,6 +135,7 @@ public sealed class EnvironmentsService(ConfigAccess access) : ConfigEnvironment
                 IsNull = cell.IsNull,
                 Secret = SecretMask.IsIn(cell.Value),
                 Inherited = cell.IsInherited,
+                Type = Messages.TypeOf(cell.Type),
             };
 
     private static DraftedSettings Drafted(ScopeDrafts drafts) =>
