@@ -8,7 +8,7 @@ internal sealed record InstanceList(IReadOnlyList<InstanceJson> Instances);
 
 internal enum ReleaseStatus
 {
-    /// <summary>It uses what the server sent last.</summary>
+    /// <summary>It uses what the server sent last. A subscriber that does not report is assumed to.</summary>
     Applied,
 
     /// <summary>It rejected what the server sent last, and uses the settings from before.</summary>
@@ -81,7 +81,7 @@ internal sealed record InstanceJson
         instance switch
         {
             { RejectedRelease: not null } => ReleaseStatus.Rejected,
-            { Reported: not null } when instance.AppliedVersion == instance.SentVersion => ReleaseStatus.Applied,
+            { SentVersion.Length: > 0 } when instance.AppliedVersion == instance.SentVersion => ReleaseStatus.Applied,
             _ => ReleaseStatus.Pending,
         };
 

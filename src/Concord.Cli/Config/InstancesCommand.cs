@@ -66,13 +66,13 @@ internal sealed class InstancesCommand : CliCommand
     private static Ink StateOf(ConnectedInstance instance) =>
         InstanceJson.StateOf(instance) switch
         {
+            not ReleaseStatus.Rejected when instance.Reported is null => new($"delivered {instance.SentRelease}"),
             ReleaseStatus.Applied => new($"applied {instance.AppliedRelease}", Palette.Added),
             ReleaseStatus.Rejected => new(
                 $"rejected {instance.RejectedRelease}{(instance.AppliedRelease is { } kept ? $", keeps {kept}" : "")}: "
                     + $"{Visible.Of(instance.Reason)}",
                 Palette.Removed
             ),
-            _ when instance.Reported is null => new($"delivered {instance.SentRelease}"),
             _ => new($"sent {instance.SentRelease}, no report yet", Palette.Changed),
         };
 }

@@ -22,7 +22,10 @@ public sealed record ConnectedInstance
 
     public required long SentRelease { get; init; }
 
-    /// <summary>The release that it applied last; null before the first report.</summary>
+    /// <summary>
+    /// The release that it applied last; null before the first report. For a subscriber that does not report, such as
+    /// a Redis client, it is the release that it has got.
+    /// </summary>
     public required long? AppliedRelease { get; init; }
 
     /// <summary>The release that it rejected, if that is its last report.</summary>

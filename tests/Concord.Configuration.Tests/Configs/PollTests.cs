@@ -110,6 +110,17 @@ public sealed class PollTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_subscriber_without_reports_counts_as_having_applied_what_it_has_got()
+    {
+        var view = await _centre.Reader.PollAsync(Query, First, default);
+        _centre.Reader.NoteRead(Query, view);
+
+        Assert.All(Listed.Append(_centre.Hub.Reads.All()[0].Status), one =>
+            Assert.Equal((view.Version, 1, 0), (one.AppliedVersion, one.AppliedRelease, one.ReportedUnixMs))
+        );
+    }
+
+    [Fact]
     public void A_reader_is_listed_while_one_of_its_connections_is_open()
     {
         var isOpen = true;

@@ -168,7 +168,7 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         }
 
         var now = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var status = new InstanceStatus(instance, query.Key, version, release, "", 0, 0, "", 0)
+        var status = new InstanceStatus(instance, query.Key, version, release, version, release, 0, "", 0)
         {
             User = user,
             PolledUntilUnixMs = now,

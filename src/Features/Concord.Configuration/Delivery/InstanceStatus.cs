@@ -6,7 +6,8 @@ namespace Concord.Configuration.Delivery;
 
 /// <summary>
 /// What was sent to an instance, and what the instance did with it. A release that does not change its settings is not
-/// sent. The instance then counts as being at the newest release too.
+/// sent. The instance then counts as being at the newest release too. One that does not report counts as having
+/// applied what it has got, because deployments wait until all listed instances have applied a release.
 /// </summary>
 public sealed record InstanceStatus(
     InstanceIdentity Instance,
@@ -40,12 +41,13 @@ public sealed record InstanceStatus(
         var version = subscription.Query.VersionOf(current);
         var report = subscription.Report;
         var sent = subscription.SentVersion ?? "";
-        var last = subscription.LastApplied;
+        var sentRelease = sent == version ? current.Release : subscription.SentRelease;
+        var last = subscription.IsSilent ? new(sent, sentRelease, true, "", 0) : subscription.LastApplied;
         var status = new InstanceStatus(
             subscription.Instance,
             subscription.Key,
             sent,
-            sent == version ? current.Release : subscription.SentRelease,
+            sentRelease,
             last?.Version ?? "",
             last is null ? 0
                 : last.Version == version ? current.Release

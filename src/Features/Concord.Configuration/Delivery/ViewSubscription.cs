@@ -90,6 +90,9 @@ public sealed class ViewSubscription(
     /// </summary>
     public bool IsRefused => _isRefused;
 
+    /// <summary>True if it has not reported, and nothing shows that it will.</summary>
+    internal bool IsSilent => _report is null && (query.Instance is null || !connection.CarriesReports);
+
     internal bool HasEnded => _hasEnded;
 
     /// <summary>
