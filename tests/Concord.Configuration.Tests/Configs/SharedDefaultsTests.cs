@@ -45,6 +45,25 @@ public sealed class SharedDefaultsTests
     }
 
     [Fact]
+    public async Task Imports_alone_serve_an_unpublished_environment_only_without_own_settings_elsewhere()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shared/default", "db=localhost\n");
+        await centre.PutAsync("shop/default/imports", ConfigFormat.Text, "shared\n");
+        await centre.PutAsync("shop/staging/imports", ConfigFormat.Text, "shared\n");
+        await centre.PublishAsync("shop/default", "shop/staging");
+        await ReadAsync("prdo");
+
+        await centre.ReleaseAsync("shop/prod", "db=internal\n");
+
+        await ConfigErrors.Of(() => ReadAsync("prdo"), ConfigErrorCode.UnknownConfiguration, "view.names");
+        await ReadAsync("staging");
+
+        Task ReadAsync(string environment) =>
+            centre.Reader.GetAsync(new(ConfigCentre.Key("shop", environment)), default);
+    }
+
+    [Fact]
     public async Task An_importer_is_checked_if_its_defaults_are_in_the_same_release()
     {
         await using var centre = await ImportingAsync("url=${db}\n");

@@ -36,6 +36,9 @@ public sealed class ViewLayers
     /// <summary>Withdrawn ones count: a service must not start with only the shared part of its settings.</summary>
     private bool _hasOwnHeads;
 
+    /// <summary>The application has settings of its own, but nothing for this environment. It may be mistyped.</summary>
+    private bool _isUnknownEnvironment;
+
     private ViewLayers(ViewKey key) => _key = key;
 
     public IReadOnlyList<Layer> Layers => _layers;
@@ -79,8 +82,9 @@ public sealed class ViewLayers
         layers.AddImports(state);
         foreach (var name in key.Names)
         {
-            layers.IsComplete &=
-                layers.Add(state, key.Application, name, LayerKind.Default) || layers.IsServedByImports(name);
+            var isPublished = layers.Add(state, key.Application, name, LayerKind.Default);
+            layers._isUnknownEnvironment |= layers.IsServedByImports(name) && IsUnknownEnvironment(state, key);
+            layers.IsComplete &= isPublished || layers.IsServedByImports(name);
         }
 
         return layers;
@@ -88,7 +92,11 @@ public sealed class ViewLayers
 
     /// <summary>A service that has only shared settings needs no empty document of its own.</summary>
     internal bool IsServedByImports(string name) =>
-        name == ConfigNames.DefaultName && _imports.Count > 0 && !_hasOwnHeads;
+        name == ConfigNames.DefaultName && _imports.Count > 0 && !_hasOwnHeads && !_isUnknownEnvironment;
+
+    private static bool IsUnknownEnvironment(ConfigState state, ViewKey key) =>
+        state.Heads(key.Application, state.Spelled(key.Application, key.Environment)).All(static head => head.Removed)
+        && state.AllHeads(key.Application).Any(static head => head.Path.Name == ConfigNames.DefaultName);
 
     private void AddImports(ConfigState state)
     {
