@@ -128,7 +128,7 @@ public sealed class FlagChangeTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("enabled: maybe")]
+    [InlineData("enabled: maybe, conditions: {requirement_type: All}")]
     [InlineData("enabled: false, conditions: {client_filters: [{name: Targeting}]}")]
     [InlineData(
         "conditions: {client_filters: [{name: Targeting, parameters: {Audience: {DefaultRolloutPercentage: 101}}}]}"
@@ -158,6 +158,16 @@ public sealed class FlagChangeTests : IAsyncDisposable
         Assert.Matches("being rolled out", (await Assert.ThrowsAsync<ConfigException>(OffAsync)).Message);
 
         Task<FlagOutcome> OffAsync() => ChangeAsync(new() { Name = "f" }, "enabled");
+    }
+
+    [Theory]
+    [InlineData("enabled: staff-only")]
+    [InlineData("enabled: staff-only, variants: [red, blue], allocation: 10")]
+    public async Task Flags_in_another_format_are_published_with_a_warning(string fields)
+    {
+        await _centre.PutAsync(Prod, ConfigFormat.Yaml, $"f: {{id: f, {fields}}}");
+
+        Assert.Matches("not a valid feature flag", Assert.Single((await _centre.PublishAsync(Prod)).Warnings));
     }
 
     [Fact]

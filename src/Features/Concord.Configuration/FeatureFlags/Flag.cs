@@ -42,12 +42,25 @@ public sealed class Flag
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
+    /// <summary>Fields that only Microsoft's schema has. Other formats have "id", "enabled" and "variants" too.</summary>
+    private static readonly string[] SchemaFields =
+    [
+        FlagNodes.Filters,
+        "conditions:requirement_type",
+        "allocation:default_when_enabled",
+        "allocation:default_when_disabled",
+        "allocation:percentile",
+        "allocation:user",
+        "allocation:group",
+    ];
+
     private readonly FeatureManager _manager;
     private readonly Dictionary<string, string?> _values = [];
 
     internal Flag(string name, ConfigNode node, ConfigPath source, IMemoryCache parameters)
     {
-        (Name, Node, Source, IsDeclared) = (name, node, source, node.Has("id", name));
+        (Name, Node, Source) = (name, node, source);
+        IsCertain = node.Has("id", name) && Array.Exists(SchemaFields, field => node.At(field) is not null);
         HasSecrets = FlatSettings.Of(node).Exists(static one => SecretMask.IsIn(one.Value.Text));
         Filters = node.At(FlagNodes.Filters).Elements();
         foreach (var variant in node.At("variants").Elements())
@@ -85,8 +98,8 @@ public sealed class Flag
     /// <summary>It has masks instead of some values.</summary>
     public bool HasSecrets { get; }
 
-    /// <summary>It has its id, so it is certainly meant as a flag.</summary>
-    internal bool IsDeclared { get; }
+    /// <summary>It is certainly meant as a flag of Microsoft's schema, and not in a team's own format.</summary>
+    internal bool IsCertain { get; }
 
     internal ConfigNode Node { get; }
 

@@ -9,7 +9,7 @@ namespace Concord.Configuration.Releases;
 
 /// <summary>
 /// A release must not break a flag, because Microsoft's library would throw in every request that asks for it. An entry
-/// without its id may be an ordinary setting that only looks like a flag, so it gets a warning.
+/// that may be in a team's own format gets a warning instead.
 /// </summary>
 public sealed class FlagValidator : IChangeValidator
 {
@@ -53,7 +53,7 @@ public sealed class FlagValidator : IChangeValidator
             var message = context.Visibility.MaySeeAll(view)
                 ? $"'{flag.Name}' in {flag.Source} is not a valid feature flag: {flag.Problem}"
                 : "A feature flag becomes invalid in a view that you may not read.";
-            if (flag.IsDeclared && context.Change.Kind == ChangeKind.Publish)
+            if (flag.IsCertain && context.Change.Kind == ChangeKind.Publish)
             {
                 throw Refusal.Invalid(message, "targets", "Correct it. Flags follow Microsoft's schema 2.0.");
             }
