@@ -104,7 +104,7 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
             if (
                 isProject
                 && !target.IsExported
-                && ToolFile().IsMatch(Path.GetFileName(file))
+                && await IsToolFileAsync(file, stop)
                 && !await ReplacedDocument.ExistsAsync(call, target.Path, stop)
             )
             {
@@ -174,12 +174,21 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
     private static partial Regex ApolloFile();
 
     [GeneratedRegex(
-        @"\A(?:(?:package(?:-lock)?|packages\.lock|(?:bundle|compiler|js|ts)config[\w.]*|libman|bower|global|stylecop"
+        @"\A(?:(?:package(?:-lock)?|packages\.lock|(?:bundle|compiler|js|ts)config[\w.]*|libman|bower|stylecop"
             + @"|launchsettings|xunit\.runner|.*\.deps|.*runtimeconfig.*)\.json|(?:nuget|packages)\.config"
             + @"|(?:docker-compose.*|azure-pipelines|pnpm-lock)\.ya?ml)\z",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
     private static partial Regex ToolFile();
+
+    [GeneratedRegex(@"\A\s*\{\s*""(?:sdk|msbuild-sdks)""\s*:|json\.schemastore\.org/global")]
+    private static partial Regex SdkSettings();
+
+    /// <summary>"global" is also a usual name for settings, so its content decides.</summary>
+    private static async Task<bool> IsToolFileAsync(string file, CancellationToken stop) =>
+        Path.GetFileName(file) is var name && name.Equals("global.json", StringComparison.OrdinalIgnoreCase)
+            ? SdkSettings().IsMatch(await File.ReadAllTextAsync(file, stop))
+            : ToolFile().IsMatch(name);
 
     private static void RefuseTwice(List<ImportFile> found, Scope scope)
     {

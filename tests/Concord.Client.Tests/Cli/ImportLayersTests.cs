@@ -186,6 +186,18 @@ public sealed class ImportLayersTests : CliTests
         Assert.Contains("read as ISO 8859-1", run.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("""{ "sdk": { "version": "10.0.100" } }""", false)]
+    [InlineData("""{ "timeout": 5 }""", true)]
+    public async Task A_global_json_is_imported_unless_it_belongs_to_the_SDK(string content, bool isImported)
+    {
+        using var directory = Folder(("appsettings.json", "{}"), ("global.json", content));
+
+        await RunAsync("config", "import", directory.Path, "orders/default");
+
+        Assert.Equal(isImported, Puts.Any(static put => put.Id.Name == "global"));
+    }
+
     [Fact]
     public async Task Config_maps_beside_other_manifests_give_one_document()
     {
