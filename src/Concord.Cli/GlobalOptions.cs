@@ -183,11 +183,9 @@ internal sealed class GlobalOptions
         {
             var password = host.Variable(ConcordCredentials.PasswordVariable);
             return ConcordCredentials.Parse(Set(parsed.GetValue(User)), password)
-                ?? ConcordCredentials.FromTokenOrFile(
-                    host.Variable(ConcordCredentials.TokenVariable),
-                    host.Variable(ConcordCredentials.TokenFileVariable)
-                )
-                ?? ConcordCredentials.Parse(Set(host.Variable(ConcordCredentials.UserVariable)), password);
+                ?? ConcordCredentials.FromVariables(name =>
+                    name == ConcordCredentials.PasswordVariable ? password : Set(host.Variable(name))
+                );
         }
         catch (FormatException exception)
         {

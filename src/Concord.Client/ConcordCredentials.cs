@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+
 namespace Concord.Client;
 
 /// <summary>A user's name and password, or a token. Its text form contains only the name.</summary>
@@ -91,14 +93,27 @@ public sealed class ConcordCredentials
     /// <exception cref="FormatException">There is a name but no password.</exception>
     public static ConcordCredentials? FromEnvironment() => FromVariables(Environment.GetEnvironmentVariable);
 
-    /// <summary>As <see cref="FromEnvironment"/>. A token takes precedence over a user.</summary>
+    /// <summary>
+    /// As <see cref="FromEnvironment"/>. An access token or the JWT of an issuer takes precedence over a user. Any other
+    /// text in its variable is ignored: scripts keep the token of a sign-in there, for other programs.
+    /// </summary>
     /// <exception cref="FormatException">There is a name but no password.</exception>
     public static ConcordCredentials? FromVariables(Func<string, string?> variable)
     {
         ArgumentNullException.ThrowIfNull(variable);
-        return FromTokenOrFile(variable(TokenVariable), variable(TokenFileVariable))
+        var token = variable(TokenVariable)?.Trim() ?? "";
+        return FromTokenOrFile(CanSignIn(token) ? token : null, variable(TokenFileVariable))
             ?? Parse(variable(UserVariable), variable(PasswordVariable));
     }
 
     public override string ToString() => User;
+
+    /// <summary>The token of a sign-in can be a JWT too, but it names no issuer.</summary>
+    private static bool CanSignIn(string token) =>
+        token.StartsWith("concord_", StringComparison.Ordinal)
+        || (
+            token.Split('.') is [_, var claims, _]
+            && Base64Url.IsValid(claims)
+            && Base64Url.DecodeFromChars(claims).AsSpan().IndexOf("\"iss\""u8) >= 0
+        );
 }

@@ -52,6 +52,17 @@ public sealed class AccessCommandTests
         Assert.Equal(6, (await job.RunAsync("auth", "whoami")).ExitCode);
     }
 
+    [Theory]
+    [InlineData("AQEAAAAAAAAAcm9vdA", false)]
+    [InlineData("e30.eyJ1c2VybmFtZSI6InJvb3QifQ.c2ln", false)]
+    [InlineData("e30.eyJpc3MiOiJjaSJ9.c2ln", true)]
+    public void The_token_of_a_sign_in_does_not_replace_the_user_variable(string token, bool isUsed)
+    {
+        var variables = new Dictionary<string, string> { ["CONCORD_TOKEN"] = token, ["CONCORD_USER"] = "root:root" };
+
+        Assert.Equal(isUsed, Concord.Client.ConcordCredentials.FromVariables(variables.GetValueOrDefault)!.IsToken);
+    }
+
     [Fact]
     public async Task Users_change_only_their_own_password()
     {
