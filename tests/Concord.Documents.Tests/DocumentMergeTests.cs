@@ -173,13 +173,13 @@ public sealed class DocumentMergeTests
     }
 
     [Fact]
-    public void A_list_stays_a_list_and_equal_texts_do_not_collide()
+    public void A_list_stays_a_list_and_equal_values_do_not_collide()
     {
         var merged = DocumentMerge.Merge(
             Orders,
             Of("a: 1\nl: {0: x}\n"),
             Of("a: 1\nl: [x]\nv: 5\n"),
-            Of("a: 2\nl: {0: x}\nv: '5'\n")
+            Of("a: 2\nl: {0: x}\nv: 5\n")
         );
 
         Assert.Equal("a: 2\nl: [x]\nv: 5\n", merged.Document?.Text);

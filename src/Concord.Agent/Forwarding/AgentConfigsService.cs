@@ -153,6 +153,9 @@ internal sealed class AgentConfigsService(
     public override Task<Draft> EditSecretDraft(EditDraftRequest request, ServerCallContext context) =>
         upstream.PassInTurnAsync(options => _servers.EditSecretDraftAsync(request, options), context);
 
+    public override Task<Draft> EditTypedDraft(EditDraftRequest request, ServerCallContext context) =>
+        upstream.PassInTurnAsync(options => _servers.EditTypedDraftAsync(request, options), context);
+
     public override Task<DiscardDraftResponse> DiscardDraft(DiscardDraftRequest request, ServerCallContext context) =>
         upstream.PassInTurnAsync(options => _servers.DiscardDraftAsync(request, options), context);
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
+using TypedText = Concord.Documents.Formats.TypedText;
 
 namespace Concord.Cli.Config;
 
@@ -10,7 +11,7 @@ internal sealed class PutCommand : CliCommand
     private readonly Argument<ConfigurationPath> _path = ConfigArguments.Path();
     private readonly Argument<Dictionary<string, string>> _settings = new("KEY=VALUE")
     {
-        Description = "Keys to set; the others stay. Write ':' or '.' between the parts",
+        Description = "Keys to set; the others stay. Write ':' or '.' between the parts. KEY:=JSON also sets the type",
         Arity = ArgumentArity.ZeroOrMore,
         CustomParser = result => ConfigArguments.ParsePairs(result, "KEY=VALUE"),
     };
@@ -99,6 +100,7 @@ internal sealed class PutCommand : CliCommand
         "concord config put orders/prod pricing:discount=10 features:fast-checkout=true",
         "concord config put orders/prod@zone=eu-1 pricing:currency=EUR",
         "concord config put orders/prod 'Brokers=[a,b]'",
+        "concord config put orders/prod/limits Pool:=50 'Zip:=\"10115\"'",
         "cat password.txt | concord config put orders/prod Db:Password=- --secret",
         "concord config put orders/default --file appsettings.json",
         "concord config put orders/prod/nlog --file nlog.json --references keep",
@@ -118,7 +120,7 @@ internal sealed class PutCommand : CliCommand
         };
         if (call.Get(_file) is not { } file)
         {
-            var (set, isSecret) = (call.Get(_settings), call.Get(_secret));
+            var ((set, types), isSecret) = (SplitTypes(call.Get(_settings)), call.Get(_secret));
             if (isSecret || SecretKeysOption.Of(call).Length > 0)
             {
                 await ReadInputAsync(call, set, stop);
@@ -127,6 +129,7 @@ internal sealed class PutCommand : CliCommand
             var edit = new DraftEdit
             {
                 Set = set,
+                Types = types,
                 Format = call.Get(_format),
                 SecretKeys = [.. set.Keys.Where(_ => isSecret), .. SecretKeysOption.Of(call)],
                 PlainKeys = call.Get(_plain) ? [.. set.Keys] : [],
@@ -160,6 +163,37 @@ internal sealed class PutCommand : CliCommand
             await call.Client.Configs.PutDraftAsync(path, document, condition, stop),
             stop
         );
+    }
+
+    /// <summary>The key of <c>KEY:=JSON</c> comes with its ':'.</summary>
+    private static (Dictionary<string, string>, Dictionary<string, SettingType>) SplitTypes(
+        Dictionary<string, string> pairs
+    )
+    {
+        var (set, types) = (new Dictionary<string, string>(), new Dictionary<string, SettingType>());
+        foreach (var (name, value) in pairs)
+        {
+            var (key, text) = (name, value);
+            if (name is [_, .., ':'])
+            {
+                key = name[..^1];
+                (text, var type) = TypedText.Parse(value)
+                    ?? throw new CommandException(
+                        ExitCode.Usage,
+                        $"The value after '{Visible.Of(name)}=' is not a JSON string, number, boolean or null.",
+                        "Protect the quotes of a string from the shell: 'Zip:=\"10115\"'. "
+                            + "Set a list by its elements: Ports:0:=80"
+                    );
+                types[key] = (SettingType)type;
+            }
+
+            if (!set.TryAdd(key, text))
+            {
+                throw new CommandException(ExitCode.Usage, $"'{Visible.Of(key)}' is given twice.");
+            }
+        }
+
+        return (set, types);
     }
 
     private static async Task ReadInputAsync(Invocation call, Dictionary<string, string> set, CancellationToken stop)

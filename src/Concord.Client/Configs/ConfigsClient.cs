@@ -183,10 +183,13 @@ public sealed class ConfigsClient
             request.Set[key] = value;
         }
 
+        request.ValueTypes.Add(
+            edit.Types.ToDictionary(static one => one.Key, static one => (V1.SettingType)(one.Value + 1))
+        );
         var call =
-            request.Secret.Count > 0
-                ? _configs.EditSecretDraftAsync(request, cancellationToken: cancellationToken)
-                : _configs.EditDraftAsync(request, cancellationToken: cancellationToken);
+            request.ValueTypes.Count > 0 ? _configs.EditTypedDraftAsync(request, cancellationToken: cancellationToken)
+            : request.Secret.Count > 0 ? _configs.EditSecretDraftAsync(request, cancellationToken: cancellationToken)
+            : _configs.EditDraftAsync(request, cancellationToken: cancellationToken);
         return (await call.ResponseAsync.ConfigureAwait(false)).ToRecord();
     }
 

@@ -1,3 +1,5 @@
+using System.Collections.Frozen;
+
 namespace Concord.Client.Configs;
 
 /// <summary>An edit that is not published yet.</summary>
@@ -72,6 +74,12 @@ public sealed record DraftEdit
     /// <summary>Keys with their new text. Write ':' or '.' between the parts of a key.</summary>
     public IReadOnlyDictionary<string, string> Set { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>
+    /// The types of keys in <see cref="Set"/>; null has an empty text there. The other keys get their types from the
+    /// schema, or from the values that they replace or override.
+    /// </summary>
+    public IReadOnlyDictionary<string, SettingType> Types { get; init; } = FrozenDictionary<string, SettingType>.Empty;
+
     public IReadOnlyList<string> Remove { get; init; } = [];
 
     /// <summary>Keys or groups that become secret; '*' stands for any text. Their values in <see cref="Set"/> are
@@ -81,6 +89,7 @@ public sealed record DraftEdit
     /// <summary>Keys in <see cref="Set"/> that are no longer secret.</summary>
     public IReadOnlyList<string> PlainKeys { get; init; } = [];
 
-    /// <summary>The format for a configuration that does not exist yet. Unspecified: properties.</summary>
+    /// <summary>The format for a configuration that does not exist yet. Unspecified: properties, or JSON if a value
+    /// has a type to keep.</summary>
     public DocumentFormat Format { get; init; }
 }

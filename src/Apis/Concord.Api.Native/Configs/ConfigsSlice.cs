@@ -49,7 +49,7 @@ public static class ConfigsSlice
                     "ListReleases" or "GetRelease" or "Diff" => read,
                     "Search" => read with { Work = WorkClass.ConfigSearch },
                     "PutDraft" or "EditDraft" or "DiscardDraft" or "Publish" or "Rollback" => edit,
-                    "PutSecretDraft" or "EditSecretDraft" => edit,
+                    "PutSecretDraft" or "EditSecretDraft" or "EditTypedDraft" => edit,
                     "Watch" => EndpointPolicy.User with { HandlesRevocation = true, IsSubscription = true },
                     _ => null,
                 },

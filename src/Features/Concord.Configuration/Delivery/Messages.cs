@@ -152,12 +152,13 @@ public static class Messages
             Kind = KindWord(layer.Kind),
         };
 
-    public static ExplainResponse.Types.Entry Explained(ExplainedSetting explained) =>
+    public static ExplainResponse.Types.Entry Explained(ResolvedView view, ExplainedSetting explained) =>
         new()
         {
             Key = explained.Setting.Key,
             Value = explained.Setting.Value,
             RawValue = explained.Setting.Raw.Text,
+            Type = TypeOf(view.TypeOf(explained.Setting)),
             Source = Source(explained.Source),
             Hidden = { explained.Hidden.Select(Source) },
         };

@@ -71,7 +71,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     }
 
     /// <summary>Sets and removes keys of the draft, or of what is published when there is no draft.</summary>
-    /// <param name="format">The format if the configuration does not exist yet. Null is .properties.</param>
+    /// <param name="format">The format if the configuration does not exist yet. See <see cref="DraftTypes"/>.</param>
     /// <param name="keepsLists">See <see cref="InheritedLists"/>.</param>
     public Task<StoredDraft> EditAsync(
         ConfigPath path,
@@ -82,9 +82,11 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         CancellationToken cancellation,
         string? match = null,
         bool keepsLists = false,
-        SecretMarks? marks = null
+        SecretMarks? marks = null,
+        GivenTypes? types = null
     )
     {
+        types ??= GivenTypes.None;
         if (set.Count + remove.Count + (marks?.Secret.Count ?? 0) == 0)
         {
             throw new ConfigException(
@@ -121,13 +123,24 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                         start = keepsLists
                             ? InheritedLists.CopyInto(start, format, state, path, set.Select(static pair => pair.Key))
                             : start;
-                        var expanded = BracketList.Expand(start, path.Name, set);
-                        var document = DocumentEditor.Edit(
-                            start ?? new(format ?? ConfigFormat.Properties, ""),
+                        var expanded = BracketList.Expand(
+                            start,
                             path.Name,
-                            secrets.Seal(expanded.Set, start?.KeepsReferences is true),
-                            [.. remove, .. expanded.Remove],
-                            state.Checkpoint
+                            set.Where(one => !types.ByKey.ContainsKey(one.Key))
+                        );
+                        var typed = set.Where(one => types.ByKey.ContainsKey(one.Key))
+                            .ToLookup(one => types.IsNull(one.Key));
+                        List<string> removed = [.. remove, .. expanded.Remove];
+                        var masked = secrets.Seal(
+                            [.. expanded.Set, .. typed[false]],
+                            removed,
+                            start?.KeepsReferences is true
+                        );
+                        var document = new DraftTypes(state, writer, types).Edit(
+                            start,
+                            format,
+                            [.. masked, .. typed[true]],
+                            removed
                         );
                         document = secrets.Seal(document, isEdit: true);
                         Check(state, path, document, secrets, isNew: false);

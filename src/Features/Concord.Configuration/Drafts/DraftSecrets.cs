@@ -36,6 +36,9 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
     private readonly bool _isInUse = marks.Secret.Count > 0 || state.Store.Get(SecretRecords.Keys.Span) is not null;
     private readonly HashSet<string> _notes = [];
 
+    /// <summary>Keys with a new value that may be a secret from another index of their list.</summary>
+    private HashSet<string> _moved = [];
+
     private ConfigDocument? Published => field ??= state.Head(path) is { } head ? state.Document(head) : null;
 
     private ConfigDocument? Drafted => field ??= state.Draft(path)?.Record.Document;
@@ -109,9 +112,12 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
     /// characters.</summary>
     public IReadOnlyCollection<KeyValuePair<string, string>> Seal(
         IReadOnlyCollection<KeyValuePair<string, string>> set,
+        IReadOnlyCollection<string> remove,
         bool keepsReferences
     )
     {
+        var removed = remove.Select(NameOf).ToHashSet(KeyText.Identity);
+        FollowMoves(set.Select(static one => (one.Key, one.Value)), key => KeyText.Upwards(key).Any(removed.Contains));
         ReuseFor(set.Select(static one => (one.Key, one.Value)));
         return _isInUse
             ? [.. set.Select(one => KeyValuePair.Create(one.Key, SealOne(one.Key.Trim(), one.Value)))]
@@ -152,13 +158,28 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
 
         var values = SecretSealer.ValuesOf(path, document).ToList();
         _marked.RequireIn(values.Select(static one => one.Key), path.Text, Field);
+        if (!isEdit)
+        {
+            FollowMoves(values.Select(static one => (one.Key, one.Value.Text)), static _ => true);
+        }
+
         ReuseFor(values.Select(static one => (one.Key, one.Value.Text)));
         return _sealer.Seal(document, isEdit ? _marked.Includes : IsSecret, state.Checkpoint);
     }
 
     /// <summary>A key that <see cref="Seal(ConfigDocument, bool)"/> would mask. It decrypts nothing.</summary>
-    public string? FirstClearSecret(ConfigDocument document) =>
-        SecretBefore.Count == 0 ? null : SecretSealer.PlainKeys(path, document).FirstOrDefault(IsSecret);
+    public string? FirstClearSecret(ConfigDocument document)
+    {
+        if (SecretBefore.Count == 0)
+        {
+            return null;
+        }
+
+        FollowMoves(SecretSealer.ValuesOf(path, document).Select(static one => (one.Key, one.Value.Text)), static _ =>
+            true
+        );
+        return SecretSealer.PlainKeys(path, document).FirstOrDefault(IsSecret);
+    }
 
     /// <summary>What must be committed with the draft. Null if it has no new secret.</summary>
     /// <param name="shared">For the drafts of one transaction, because only one may create the first data key.</param>
@@ -225,7 +246,40 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
 
     private bool WasSecret(string name) =>
         SecretBefore.Contains(name)
+        || _moved.Contains(name)
         || (SecretInAnyElement.Contains(SecretSealer.WithoutIndexes(name)) && !PlainBefore.Contains(name));
+
+    /// <param name="isRemoved">Says whether a key that is not written is gone afterwards.</param>
+    private void FollowMoves(IEnumerable<(string Key, string Text)> written, Func<string, bool> isRemoved)
+    {
+        var before = _isInUse ? Drafted ?? Published : null;
+        if (!SecretMask.IsIn(before?.Content))
+        {
+            return;
+        }
+
+        var moves = new SecretMoves(
+            [.. SecretSealer.ValuesOf(path, before).Select(static one => (NameOf(one.Key), one.Value.Text))],
+            [.. written.Select(static one => (NameOf(one.Key), one.Text))],
+            isRemoved
+        );
+        _moved = moves.InLists();
+        if (_moved.FirstOrDefault(key => !_plain.Includes(key)) is { } moved)
+        {
+            _notes.Add(
+                $"'{ConfigNames.Shorten(moved)}' is now secret, because a secret of its list may have moved there. "
+                    + "If it has not, set it with --plain."
+            );
+        }
+
+        if (moves.Renamed(key => !IsSecret(key)) is var (from, to))
+        {
+            _notes.Add(
+                $"The secret '{ConfigNames.Shorten(from)}' is gone, and new keys such as '{ConfigNames.Shorten(to)}' "
+                    + "are in clear text. If one has its value, mark that key as secret before you publish."
+            );
+        }
+    }
 
     /// <summary>Decrypts only the secrets that get a value. So other edits need no master key.</summary>
     private void ReuseFor(IEnumerable<(string Key, string Text)> written)
@@ -244,7 +298,7 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
     private HashSet<string> FindSecretKeys()
     {
         var keys = LowerLayers
-            .Of(state, path)
+            .ForAnyService(state, path)
             .Distinct()
             .Where(lower => !lower.Equals(path) && state.Rights.MayRead(lower))
             .SelectMany(lower =>

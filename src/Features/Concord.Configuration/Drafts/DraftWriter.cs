@@ -51,6 +51,15 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
 
     private ConfigDocument? Present => _draft is null ? Published : _draft.Record.Document;
 
+    /// <summary>An edit may run twice, and its note is given once.</summary>
+    public void Note(string text)
+    {
+        if (!_notes.Contains(text))
+        {
+            _notes.Add(text);
+        }
+    }
+
     /// <summary>Replaces the whole document.</summary>
     /// <param name="document">Null withdraws the configuration.</param>
     /// <param name="match">What the writer had read (<see cref="ConfigETag"/>), <see cref="Anything"/>, or null if it

@@ -35,4 +35,42 @@ internal static class LowerLayers
                     .Prepend(plain)
             );
     }
+
+    /// <summary>
+    /// Adds the configurations that lie below an overlay only for some services. An overlay of the defaults lies above
+    /// each environment, and an instance can match overlays that have no label in common.
+    /// </summary>
+    public static IEnumerable<ConfigPath> ForAnyService(ConfigState state, ConfigPath path)
+    {
+        if (!path.IsOverlay)
+        {
+            return Of(state, path);
+        }
+
+        var environments =
+            path.Environment == ConfigNames.DefaultEnvironment ? state.Environments(path.Application) : [];
+        return environments
+            .Append(path.Environment)
+            .SelectMany(environment => Of(state, path with { Environment = environment, Selector = Labels.Empty }))
+            .Distinct()
+            .SelectMany(plain =>
+                state
+                    .Heads(plain.Application, plain.Environment)
+                    .Select(static head => head.Path)
+                    .Where(one => one.Name == plain.Name && one.IsOverlay && IsBelow(one) && !Excludes(one.Selector))
+                    .Prepend(plain)
+            );
+
+        // The order of ViewLayers: imports, then the overlays of the defaults, then those of the environment.
+        bool IsBelow(ConfigPath overlay) =>
+            (overlay.Application, overlay.Name) != (path.Application, path.Name)
+            || (
+                overlay.Environment != path.Environment ? overlay.Environment == ConfigNames.DefaultEnvironment
+                : overlay.Selector.Count != path.Selector.Count ? overlay.Selector.Count < path.Selector.Count
+                : string.CompareOrdinal(overlay.Selector.Text, path.Selector.Text) < 0
+            );
+
+        bool Excludes(Labels labels) =>
+            labels.Items.Any(one => path.Selector.Items.Any(own => own.Key == one.Key && own.Value != one.Value));
+    }
 }

@@ -152,6 +152,11 @@ internal static class WaysInData
             Id = Shop,
             Secret = { "a" },
         }),
+        ["concord.v1.Configs/EditTypedDraft"] = ("e", static _ => new EditDraftRequest
+        {
+            Id = Shop,
+            Set = { ["a"] = "1" },
+        }),
         ["concord.v1.SecretKeys/ProtectHistory"] = ("p", static _ => new ProtectHistoryRequest { Id = Shop }),
         ["concord.v1.Configs/DiscardDraft"] = ("e", static _ => new DiscardDraftRequest { Id = Shop }),
         ["concord.v1.Configs/Diff"] = ("ep", static _ => new DiffRequest { Targets = { ShopTarget } }),

@@ -105,9 +105,9 @@ public sealed class RestTests(RestServer server) : IClassFixture<RestServer>
         );
 
     [Theory]
-    [InlineData("""{"set": {"a": null}}""", "set.a", "Give 'set.a' a value that is not null.")]
+    [InlineData("""{"strings": [null]}""", "strings[0]", null)]
     [InlineData("""{"remove": [null]}""", "remove[0]", "Give 'remove[0]' a value that is not null.")]
-    [InlineData("""{"set": {"a": 1}}""", "set.a", null)]
+    [InlineData("""{"set": {"a": [1]}}""", "set.a", null)]
     [InlineData("""{"sett": {"a": "1"}}""", "sett", null)]
     [InlineData("{", "body", null)]
     [InlineData("", "body", null)]

@@ -1,7 +1,9 @@
 using System.ComponentModel;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Concord.Api.Native.Rest;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
@@ -92,15 +94,49 @@ internal sealed record DraftBody(
 internal sealed record ConfigurationBody(ConfigurationName Id, long Release, DocumentBody? Document, DraftBody? Draft);
 
 internal sealed record DraftEdit(
-    IReadOnlyDictionary<string, string>? Set = null,
+    [property: Description(
+        "A number, a boolean and null keep their type. A string gets the type of the schema or of the present value, "
+            + "if its text allows that."
+    )]
+        IReadOnlyDictionary<string, JsonElement>? Set = null,
     IReadOnlyList<string>? Remove = null,
     string? Format = null,
     string? Author = null,
     [property: Description("Setting an element of an inherited list copies the others.")] bool KeepLists = false,
     [property: Description("Keys or groups that become secret; * stands for any text.")]
         IReadOnlyList<string>? Secret = null,
-    [property: Description("Keys in 'set' that are no longer secret.")] IReadOnlyList<string>? Plain = null
-);
+    [property: Description("Keys in 'set' that are no longer secret.")] IReadOnlyList<string>? Plain = null,
+    [property: Description("Keys in 'set' that are strings, whatever the schema and the present value say.")]
+        IReadOnlyList<string>? Strings = null
+)
+{
+    public (Dictionary<string, string> Texts, GivenTypes Types) Values()
+    {
+        var texts = new Dictionary<string, string>();
+        var types = JsonBody
+            .NotNull(Strings, "strings")
+            .Distinct()
+            .ToDictionary(static key => key, static _ => ScalarKind.Text);
+        foreach (var (key, json) in Set ?? new Dictionary<string, JsonElement>())
+        {
+            (texts[key], var type) = TypedText.Parse(json.GetRawText())
+                ?? throw new ConfigException(
+                    new(
+                        ConfigErrorCode.InvalidRequest,
+                        $"'set.{ConfigNames.Shorten(key)}' must be a string, a number, a boolean or null.",
+                        $"set.{ConfigNames.Shorten(key)}",
+                        "Set each value of a list or group by its own key, such as Hosts:0."
+                    )
+                );
+            if (type != ScalarKind.Text)
+            {
+                types.TryAdd(key, type);
+            }
+        }
+
+        return (texts, new(types, AreQuoted: true));
+    }
+}
 
 internal sealed record DiscardBody(bool Discarded);
 

@@ -188,20 +188,22 @@ internal static class ConfigurationEndpoints
         var path = ConfigRequests.Path(app, env, name, selector);
         var edit = await RestRequests.JsonAsync(request, RestJson.Default.DraftEdit, cancellation);
         ConfigFormat? format = edit.Format is { Length: > 0 } word ? ConfigFormats.Parse(word, "format") : null;
+        var (texts, types) = edit.Values();
         return Answer(
             request,
             await access
                 .Drafts(request.HttpContext)
                 .EditAsync(
                     path,
-                    [.. JsonBody.NotNull(edit.Set, "set")],
+                    texts,
                     JsonBody.NotNull(edit.Remove, "remove"),
                     format,
                     RestRequests.Author(request, edit.Author),
                     cancellation,
                     ConfigRequests.Match(request),
                     edit.KeepLists,
-                    new(JsonBody.NotNull(edit.Secret, "secret"), JsonBody.NotNull(edit.Plain, "plain"))
+                    new(JsonBody.NotNull(edit.Secret, "secret"), JsonBody.NotNull(edit.Plain, "plain")),
+                    types
                 )
         );
     }

@@ -175,7 +175,13 @@ public sealed class ConfigsService(
                         context.CancellationToken,
                         Requests.Match(request.IfMatch),
                         request.KeepLists,
-                        new(request.Secret, request.Plain)
+                        new(request.Secret, request.Plain),
+                        new(
+                            request.ValueTypes.ToDictionary(
+                                static one => one.Key,
+                                static one => Requests.Type(one.Value)
+                            )
+                        )
                     )
             );
 
@@ -199,6 +205,9 @@ public sealed class ConfigsService(
         PutDraft(request, context);
 
     public override Task<Draft> EditSecretDraft(EditDraftRequest request, ServerCallContext context) =>
+        EditDraft(request, context);
+
+    public override Task<Draft> EditTypedDraft(EditDraftRequest request, ServerCallContext context) =>
         EditDraft(request, context);
 
     public override async Task<DiscardDraftResponse> DiscardDraft(
@@ -306,7 +315,7 @@ public sealed class ConfigsService(
         );
         return new()
         {
-            Entries = { explained.Select(Messages.Explained) },
+            Entries = { explained.Select(one => Messages.Explained(view, one)) },
             Layers = { view.Layers.Layers.Select(Messages.Layer) },
             Found = found,
             Total = view.Settings.Count,
@@ -450,6 +459,18 @@ public static class Requests
 
     public static ConfigFormat? OptionalFormat(Format format, string field) =>
         format == Format.Unspecified ? null : ConfigFormats.From((int)format, field);
+
+    public static ScalarKind Type(SettingType type) =>
+        type is >= SettingType.String and <= SettingType.Null
+            ? (ScalarKind)(type - 1)
+            : throw new ConfigException(
+                new(
+                    ConfigErrorCode.InvalidRequest,
+                    $"A value cannot be set with the type {type}.",
+                    "value_types",
+                    "Use string, number, boolean or null."
+                )
+            );
 
     public static IReadOnlyList<ReleaseTarget> Targets(IEnumerable<Target> targets) =>
         targets

@@ -20,6 +20,9 @@ public sealed record KeyModel(
 {
     public PageProblem? Problem { get; init; }
 
+    /// <summary>What the writer has chosen. Unspecified leaves it to the server.</summary>
+    public SettingType Type { get; init; }
+
     /// <summary>What the schema says about the key. Without a key, it has all keys that the schema declares.</summary>
     public IReadOnlyList<DescribeKeysResponse.Types.Field> Fields { get; init; } = [];
 
@@ -113,7 +116,12 @@ internal static class KeyPage
         }
         else
         {
-            request.Set.Add(key, value);
+            var type = Enum.TryParse<SettingType>(visit.Form("type"), out var chosen) ? chosen : default;
+            request.Set.Add(key, type == SettingType.Null ? "" : value);
+            if (type != SettingType.Unspecified)
+            {
+                request.ValueTypes.Add(key, type);
+            }
         }
 
         PageProblem? problem = null;
@@ -140,6 +148,7 @@ internal static class KeyPage
                     ? model.Seen
                     : (visit.Form(PresentKey.ShownField), visit.Form("etag")),
                 Value = value,
+                Type = request.ValueTypes.GetValueOrDefault(key),
                 Problem = problem,
                 IsTaken = problem is null,
             },
