@@ -68,7 +68,7 @@ public sealed partial class LayerTests
     [InlineData(
         "Concord.Configuration",
         "Concord.Configuration",
-        "Model Encryption Storage Resolution FeatureFlags Drafts Webhooks Approvals Releases Reviews "
+        "Model Encryption Storage Resolution FeatureFlags Drafts Webhooks Approvals Releases Reviews Undo "
             + "Environments Bulk Delivery Secrets Retention Rollouts"
     )]
     [InlineData(

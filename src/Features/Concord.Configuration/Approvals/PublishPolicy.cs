@@ -21,6 +21,9 @@ public sealed record PublishPolicy(
     private const int ApprovalsMax = 10;
     private const int ListCharacters = 4_000;
 
+    /// <summary>Turning a flag off needs no approval and no rollout, and ignores freezes.</summary>
+    public bool AllowsFlagOff { get; init; }
+
     /// <summary>The freeze window that contains a time, with its zone. Null if there is none.</summary>
     internal string? FreezeAt(DateTimeOffset time) =>
         Freezes.FirstOrDefault(one => FreezeWindow.Parse(one).Contains(TimeZoneInfo.ConvertTime(time, Zone()).DateTime))
@@ -38,14 +41,18 @@ public sealed record PublishPolicy(
             edit.Strategy ?? Strategy,
             edit.Freezes ?? Freezes,
             edit.TimeZone ?? TimeZone
-        );
+        )
+        {
+            AllowsFlagOff = edit.AllowsFlagOff ?? AllowsFlagOff,
+        };
         next.Check();
         return next;
     }
 
     public override string ToString() =>
         $"approvals {Approvals}; approvers [{string.Join(", ", Approvers)}]; strategy [{Strategy}]; "
-        + $"freezes [{string.Join(", ", Freezes)}] {TimeZone}";
+        + $"freezes [{string.Join(", ", Freezes)}] {TimeZone}"
+        + (AllowsFlagOff ? "; allows flag off" : "");
 
     private void Check()
     {
@@ -108,5 +115,6 @@ public sealed record PolicyEdit(
     IReadOnlyList<string>? Approvers = null,
     string? Strategy = null,
     IReadOnlyList<string>? Freezes = null,
-    string? TimeZone = null
+    string? TimeZone = null,
+    bool? AllowsFlagOff = null
 );

@@ -108,7 +108,7 @@ internal sealed class ApplyPlan
 
         RolloutPolicy.RequireNoRollout(
             _state,
-            Change.Paths.Concat(_contradicted.Keys).Select(static one => new Scope(one.Application, one.Environment))
+            _contradicted.Keys.Select(static one => new Scope(one.Application, one.Environment))
         );
         foreach (var change in Change.Documents)
         {
@@ -226,7 +226,7 @@ internal sealed class ApplyPlan
     private void CompareStaged(ConfigPath path, ConfigDocument? desired)
     {
         var release = _state.StagedIn(new(path.Application, path.Environment))!.Release;
-        var staged = _state.Document(path, release);
+        var staged = _state.StagedDocument(path, release);
         _warnings.Add($"Release {release} of {path} is still being rolled out.");
         if (staged != desired)
         {

@@ -66,6 +66,10 @@ public sealed record Rollout(
     /// <summary>The release that an abort has made.</summary>
     public long RevertedBy { get; init; }
 
+    /// <summary>The release that its completion has made, because other releases had passed it. Otherwise 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long CompletedBy { get; init; }
+
     [JsonIgnore]
     public bool IsActive => State is RolloutState.Running or RolloutState.Paused;
 

@@ -12,6 +12,9 @@ namespace Concord.Configuration.Releases;
 /// </summary>
 public sealed class ApprovalPolicy : IChangePolicy
 {
+    private const string DraftFirst =
+        "These settings have not run together before. Save the change with --draft and request a review of it, or use --emergency REASON.";
+
     public void Apply(ChangeContext context)
     {
         if (context.Request.DryRun)
@@ -107,8 +110,8 @@ public sealed class ApprovalPolicy : IChangePolicy
                     ConfigErrorCode.ReviewRequired,
                     $"A change of {protection.NameFor(context.Before.Rights)} needs {required} "
                         + $"{(required == 1 ? "approval" : "approvals")}, and this one has {given}.",
-                    check.Review is { } review
-                        ? $"See what is missing: 'concord review show {review.Number}'."
+                    check.Review is { } review ? $"See what is missing: 'concord review show {review.Number}'."
+                        : context.Change.IsPartialUndo ? DraftFirst
                         : $"Request review: 'concord review request {Arguments(context.Change)} -m TEXT'."
                 );
             }
@@ -130,6 +133,7 @@ public sealed class ApprovalPolicy : IChangePolicy
                 ConfigErrorCode.RolloutRequired,
                 $"A policy requires a rollout with the strategy {strategy}.",
                 check.Review is { } review ? $"Start it with 'concord review publish {review.Number}'."
+                    : context.Change.IsPartialUndo ? DraftFirst
                     : context.Change.Kind == ChangeKind.Rollback
                         ? $"Use 'concord review request {Arguments(context.Change)} -m TEXT', and publish that."
                     : $"Use 'concord rollout start {Arguments(context.Change)} --strategy {strategy} -m TEXT'."

@@ -12,10 +12,16 @@ namespace Concord.Configuration.Releases;
 /// <summary>One attempt to make a change, as validators and policies see it.</summary>
 public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseRequest request, DateTimeOffset time)
 {
+    /// <summary>The memory of an effect without changes: the layers of its two sides.</summary>
+    private const int EffectBytes = 4096;
+
     private readonly List<Comparison> _comparisons = [];
     private readonly List<Operation> _writes = [];
     private readonly Dictionary<ViewKey, ResolvedView> _views = [];
     private long _viewBytesLeft = Math.Min(8 << 20, ProcessLimits.MemoryBytes / 128);
+    private readonly Dictionary<ViewKey, ViewEffect> _effects = [];
+    private long _effectBytesLeft = Math.Min(8 << 20, ProcessLimits.MemoryBytes / 128);
+    private readonly Dictionary<Scope, bool> _goesBack = [];
     private readonly List<string> _warnings = [];
 
     public ChangeSet Change => change;
@@ -79,6 +85,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// </summary>
     public bool RequiresRollout { get; set; }
 
+    /// <summary>False while a member would not give the release to the canaries of a rollout.</summary>
+    public bool MayPassRollouts { get; init; }
+
     /// <summary>Null unless the release was reviewed or is an emergency.</summary>
     public Clearance? Clearance { get; set; }
 
@@ -88,11 +97,55 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     public IReadOnlyList<string> Warnings => _warnings;
 
+    /// <summary>Set if this is the change as the canaries of a rollout get it: the same change for all others.</summary>
+    internal ChangeContext? Stable { get; init; }
+
+    /// <summary>What a rollback brings back that people often do not mean to.</summary>
+    internal Restored Restores { get; set; }
+
     /// <summary>An affected view has secrets.</summary>
     internal bool ReachesSecrets { get; set; }
 
     /// <summary>The effective settings after the change, for each of its <see cref="ReachedViews"/>.</summary>
     public IEnumerable<ResolvedView> AffectedViews() => ReachedViews.Of(this).Select(ViewAfter);
+
+    /// <summary>The views that change, in a stable order. Each is compared when it is first needed.</summary>
+    public IEnumerable<ViewEffect> Effects() =>
+        ReachedViews.Of(this).Select(EffectOn).Where(static one => one.Changes.Count > 0);
+
+    /// <summary>All stages share the result. Only a change of many megabytes is compared more than once.</summary>
+    public ViewEffect EffectOn(ViewKey key)
+    {
+        if (!_effects.TryGetValue(key, out var effect))
+        {
+            effect = EffectiveDiff.Of(ResolvedView.Of(Baseline, key), ViewAfter(key));
+            var bytes = EffectBytes + (sizeof(char) * effect.Changes.Sum(static one => one.Characters));
+            if (_effectBytesLeft > 0 && (_effectBytesLeft -= bytes) > 0)
+            {
+                _effects.Add(key, effect);
+            }
+        }
+
+        return effect;
+    }
+
+    /// <summary>Null for a view that is too large to merge. That must not fail the release that shrinks it.</summary>
+    internal ViewEffect? TryEffectOn(ViewKey key)
+    {
+        try
+        {
+            return EffectOn(key);
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.TooLarge)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc cref="GoingBack.Holds"/>
+    internal bool GoesBackIn(Scope scope) =>
+        Stable?.GoesBackIn(scope)
+        ?? (_goesBack.TryGetValue(scope, out var known) ? known : _goesBack[scope] = GoingBack.Holds(this, scope));
 
     /// <summary>
     /// Several stages need the same views, so the first few megabytes of them are resolved only once.

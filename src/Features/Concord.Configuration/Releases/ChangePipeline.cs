@@ -42,6 +42,7 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
                 new SecretsPolicy(),
                 new ApprovalPolicy(),
                 new RolloutPolicy(),
+                new RestorePolicy(),
                 new NotificationPolicy(),
             ]
         );

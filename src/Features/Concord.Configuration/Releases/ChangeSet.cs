@@ -47,6 +47,22 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     /// <summary>The release that a rollback returns to; otherwise 0.</summary>
     public long RollbackTo { get; init; }
 
+    /// <summary>The release whose keys a rollback takes back, while later changes stay; otherwise 0.</summary>
+    public long Reverts { get; init; }
+
+    /// <summary>The rollout that it aborts; otherwise 0.</summary>
+    public long Aborts { get; init; }
+
+    /// <summary>A rollback that does not simply return to <see cref="RollbackTo"/>, so no review describes it.</summary>
+    public bool IsPartialUndo { get; init; }
+
+    /// <summary>It does nothing but turn an existing flag off.</summary>
+    public bool TurnsFlagOff { get; init; }
+
+    /// <summary>True if it must work in a full store: it stores no text, or it may end an incident.</summary>
+    public bool MayExceedQuota =>
+        Kind == ChangeKind.Rollback || TurnsFlagOff || !Documents.Any(static one => one.StoresText);
+
     /// <summary>Drafts that equal what is published. They are removed with the release.</summary>
     public IReadOnlyList<StoredDraft> UnchangedDrafts { get; init; } = [];
 

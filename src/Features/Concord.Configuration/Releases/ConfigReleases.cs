@@ -2,6 +2,7 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Store;
 
 namespace Concord.Configuration.Releases;
 
@@ -10,6 +11,8 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 {
     /// <param name="targets">They have the names of environments that this cluster uses.</param>
     internal delegate ChangeSet Planner(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor);
+
+    internal ConfigStore Store => store;
 
     public ChangePipeline Pipeline { get; init; } = ChangePipeline.Default;
 
@@ -107,7 +110,10 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 store.RequireNewFeatures("Rollouts");
             }
 
-            var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow());
+            var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow())
+            {
+                MayPassRollouts = store.HasNewFeatures(FeatureLevel.Fourth),
+            };
             var transaction = Pipeline.Run(context, spelled);
             (warnings, withSecrets) = (context.Warnings, context.ReachesSecrets ? context.Change : null);
             if (!request.DryRun && store.HasNewFeatures())
@@ -123,9 +129,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             return new(planned, transaction, ConfigRights.ToPublish(context.Change.Paths))
             {
                 Audit = context.Audit,
-                Quota = context.Change.Documents.Any(static one => one.StoresText)
-                    ? QuotaRule.Enforced
-                    : QuotaRule.Overdraft,
+                Quota = context.Change.MayExceedQuota ? QuotaRule.Overdraft : QuotaRule.Enforced,
             };
         }
     }

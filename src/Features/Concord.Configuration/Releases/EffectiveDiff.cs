@@ -1,33 +1,59 @@
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
+using Concord.Protocol.V1;
+using Concord.Routing;
 
 namespace Concord.Configuration.Releases;
 
-/// <summary>What a release changes for the instances of one view.</summary>
+/// <summary>What a change means for the instances of one view.</summary>
 /// <param name="Changes">
 /// In byte order of the keys. The path is the layer of the new value, or of the removed one.
 /// </param>
-public sealed record ViewChange(ResolvedView Before, ResolvedView After, IReadOnlyList<KeyDifference> Changes)
+public sealed record ViewEffect(ViewKey Key, ViewLayers Before, ViewLayers After, IReadOnlyList<KeyDifference> Changes)
 {
-    public ViewKey Key => After.Key;
+    /// <summary>Null if instances get the same values from both effects, whatever layers they come from.</summary>
+    public string? FirstKeyUnlike(ViewEffect other)
+    {
+        var unlike = Changes.Select(Values).ToHashSet();
+        unlike.SymmetricExceptWith(other.Changes.Select(Values));
+        return unlike.Select(static one => one.Key).Min(KeyText.ByteOrder);
+    }
+
+    public bool IsVisibleTo(PublisherVisibility visibility) =>
+        visibility.Rights.MayReadSome(Key.Application, Key.Environment)
+        && Before.Access.IsGrantedTo(visibility.Rights)
+        && After.Layers.All(layer => visibility.MaySee(layer.Head.Path));
+
+    private static (string Key, string?, string?, ScalarKind?, ScalarKind?) Values(KeyDifference one) =>
+        (one.Key, one.Old, one.New, one.OldType, one.NewType);
 }
 
 /// <summary>
-/// Compares effective settings before and after a release: layers merged and references filled in. It ignores the
-/// actor's rights, and its values are the stored ones.
+/// The one comparison of what services receive: layers merged, references filled in, with types. It is pure and ignores
+/// the actor's rights. Secrets appear as their masks.
 /// </summary>
 public static class EffectiveDiff
 {
-    /// <summary>The views that change, in a stable order. Each is resolved when it is needed.</summary>
-    public static IEnumerable<ViewChange> Of(ChangeContext context) =>
-        ReachedViews.Of(context).Select(key => Of(context, key)).Where(static view => view.Changes.Count > 0);
-
-    public static ViewChange Of(ChangeContext context, ViewKey key)
+    extension(KeyDifference change)
     {
-        var (before, after) = (ResolvedView.Of(context.Baseline, key), context.ViewAfter(key));
+        public bool IsSecret => SecretMask.IsIn(change.Old) || SecretMask.IsIn(change.New);
+
+        public bool IsFlag => change.Path.Name == FlagDocuments.Name;
+    }
+
+    /// <summary>True if some view of an environment differs between two states.</summary>
+    public static bool Differs(Scope scope, ConfigState before, ConfigState after) =>
+        ReachedViews
+            .In(scope, before, after)
+            .Any(key => Of(ResolvedView.Of(before, key), ResolvedView.Of(after, key)).Changes.Count > 0);
+
+    public static ViewEffect Of(ResolvedView before, ResolvedView after)
+    {
         var changes = Compare(before, after).OrderBy(static one => one.Key, KeyText.ByteOrder).ToList();
-        return new(before, after, ListDiff.Annotate(changes, Values(before), Values(after)));
+        return new(after.Key, before.Layers, after.Layers, ListDiff.Annotate(changes, Values(before), Values(after)));
 
         static IEnumerable<KeyValuePair<string, Written>> Values(ResolvedView view) =>
             view.Settings.Select(one =>

@@ -11,7 +11,11 @@ namespace Concord.Configuration.Releases;
 
 /// <summary>The result of a change. It has neither a release nor a draft if nothing had to change.</summary>
 /// <param name="Flag">Null if the flag no longer exists.</param>
-public sealed record FlagOutcome(Flag? Flag, bool IsCreated, ReleaseOutcome? Release = null, StoredDraft? Draft = null);
+public sealed record FlagOutcome(Flag? Flag, bool IsCreated, ReleaseOutcome? Release = null, StoredDraft? Draft = null)
+{
+    /// <summary>The rollouts that had to end, so that the flag is off for their canaries too.</summary>
+    public IReadOnlyList<long> AbortedRollouts { get; init; } = [];
+}
 
 /// <summary>
 /// Changes one flag. Its release starts from the published document, so switching a flag off neither publishes the
@@ -21,15 +25,66 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
 {
     private const int NameCharacters = 128;
 
-    public Task<FlagOutcome> ApplyAsync(ConfigPath path, ChangeFlagRequest request, CancellationToken cancellation) =>
-        request.Flag is not { Name.Length: > 0 and <= NameCharacters }
-            ? throw Refusal.Invalid(
+    /// <summary>Aborts a rollout for a reason. Without it, a rollout that changes a flag blocks turning it off.</summary>
+    public Func<long, string, Task>? AbortRollout { get; init; }
+
+    public async Task<FlagOutcome> ApplyAsync(
+        ConfigPath path,
+        ChangeFlagRequest request,
+        CancellationToken cancellation
+    )
+    {
+        if (request.Flag is not { Name.Length: > 0 and <= NameCharacters })
+        {
+            throw Refusal.Invalid(
                 "The flag has no usable name.",
                 "flag.name",
                 $"Use 1 to {NameCharacters} characters."
-            )
-        : request.Draft ? DraftAsync(path, request, cancellation)
-        : PublishAsync(path, request, cancellation);
+            );
+        }
+
+        if (request.Fields.Contains("enabled"))
+        {
+            await FlagEnvironment.RequireAsync(releases, path, cancellation);
+        }
+
+        return await (
+            request.Draft ? DraftAsync(path, request, cancellation) : PublishOrAbortAsync(path, request, cancellation)
+        );
+    }
+
+    private static bool TurnsOff(ChangeFlagRequest request) =>
+        request is { Fields: ["enabled"], Flag.Enabled: false, Remove: false };
+
+    /// <summary>A kill switch waits for nothing. A rollout that holds the flag is what it has to stop.</summary>
+    private async Task<FlagOutcome> PublishOrAbortAsync(
+        ConfigPath path,
+        ChangeFlagRequest request,
+        CancellationToken cancellation
+    )
+    {
+        List<long> aborted = [];
+        while (true)
+        {
+            try
+            {
+                return await PublishAsync(path, request, cancellation) with { AbortedRollouts = aborted };
+            }
+            catch (ConfigException e) when (e.InnerException is HeldByRolloutException held && MayAbort(held.Release))
+            {
+                await AbortRollout!(held.Release, $"The flag {request.Flag.Name} is turned off.");
+                aborted.Add(held.Release);
+            }
+            catch (ConfigException e) when (aborted.Count > 0 && e.Error.Code == ConfigErrorCode.UnknownKey)
+            {
+                // Only the canaries had the flag.
+                return new(null, IsCreated: false) { AbortedRollouts = aborted };
+            }
+        }
+
+        bool MayAbort(long rollout) =>
+            TurnsOff(request) && !request.DryRun && AbortRollout is not null && !aborted.Contains(rollout);
+    }
 
     private async Task<FlagOutcome> PublishAsync(
         ConfigPath path,
@@ -75,16 +130,40 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
             ConfigDrafts.CheckEnvironmentLimit(state, spelled, drafts.EnvironmentsMax);
             var head = state.Head(spelled);
             var before = head is null ? null : state.Document(head);
+            RequireSameForCanaries(state, spelled, request);
             (var after, outcome) = Edit(state, spelled, before, request);
-
-            // Canaries may have another flag than the published one, even if that needs no change.
-            RolloutPolicy.RequireNoRollout(state, ViewLayers.Of(state, FlagSet.KeyOf(spelled)).Scopes);
             var turnsOff = request.Fields.Contains("enabled") && !request.Flag.Enabled && !spelled.IsOverlay;
             warnings = turnsOff ? [.. Overrides(state.With([new(spelled, after)]), spelled, request.Flag.Name)] : [];
             return after == before
                 ? throw NothingToPublish.Error(string.Join(' ', warnings), "Turn it off there too.")
-                : new(actor, ChangeKind.Publish, [new(spelled, head?.Release ?? 0, before, after)]);
+                : new(actor, ChangeKind.Publish, [new(spelled, head?.Release ?? 0, before, after)])
+                {
+                    TurnsFlagOff = TurnsOff(request) && !outcome.IsCreated,
+                };
         }
+    }
+
+    /// <summary>Canaries may have the flag on or off although the published one needs no change.</summary>
+    private static void RequireSameForCanaries(ConfigState state, ConfigPath path, ChangeFlagRequest request)
+    {
+        var layers = ViewLayers.Of(state, FlagSet.KeyOf(path));
+        layers.Access.Require(state.Rights);
+        if (
+            layers.Scopes.Select(state.StagedIn).FirstOrDefault(static one => one is not null) is { } staged
+            && FlagIn(state.ForCanaries(staged.Release)) is var canaries
+            && FlagIn(state) is var stable
+            && (
+                TurnsOff(request)
+                    ? canaries is { IsEnabled: true } && stable is not { IsEnabled: true }
+                    : $"{canaries?.Node.ToJson()}" != $"{stable?.Node.ToJson()}"
+            )
+        )
+        {
+            throw RolloutPolicy.Busy(staged.Release, ", and it changes this flag too");
+        }
+
+        Flag? FlagIn(ConfigState side) =>
+            FlagSet.Of(ResolvedView.Of(side, FlagSet.KeyOf(path))).Find(request.Flag.Name);
     }
 
     /// <summary>Names the overlays and environments that keep a flag on although this document turns it off.</summary>

@@ -15,6 +15,8 @@ public sealed class NotificationPolicy : IChangePolicy
 
         var (type, what) =
             context.Request.Rollout is not null ? (EventTypes.RolloutStarted, "started as a rollout")
+            : context.Change.Reverts > 0
+                ? (EventTypes.ReleaseRolledBack, $"published as a revert of release {context.Change.Reverts}")
             : context.Change.Kind == ChangeKind.Rollback
                 ? (EventTypes.ReleaseRolledBack, $"published as a rollback to release {context.Change.RollbackTo}")
             : (EventTypes.ReleasePublished, "published");

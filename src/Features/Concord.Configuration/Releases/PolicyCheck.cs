@@ -14,10 +14,10 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
 
     public IReadOnlyList<Protection> Protections =>
         field ??=
-            Protection.Of(context.Before, context.Change.Paths) is { Count: > 0 } found
-            && !PreviousRelease.IsRestoredBy(context)
-                ? found
-                : [];
+            Protection.Of(context.Before, context.Change.Paths) is var found
+            && found.TrueForAll(one => context.GoesBackIn(one.Scope))
+                ? []
+                : found.FindAll(one => !(context.Change.TurnsFlagOff && one.Policy.AllowsFlagOff));
 
     /// <summary>Empty without a review.</summary>
     public string Fingerprint => field ??= review is null ? "" : ReviewFingerprint.Of(context, review.Salt);
@@ -47,7 +47,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             .Select(static one => one.Path)
             .Concat(change.UnchangedDrafts.Select(static draft => draft.Path))
             .ToHashSet();
-        return change.Kind == ChangeKind.Adoption
+        return change.Kind == ChangeKind.Adoption || change.IsPartialUndo
             ? []
             :
             [

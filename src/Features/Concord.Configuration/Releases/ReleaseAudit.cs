@@ -19,7 +19,13 @@ internal static class ReleaseAudit
         var paths = change.Documents.Select(static one => one.After is null ? $"{one.Path} (deleted)" : one.Path.Text);
         return new(action, string.Join(", ", paths))
         {
-            Detail = $"release {context.Number}{(change.RollbackTo > 0 ? $", back to {change.RollbackTo}" : "")}",
+            Detail =
+                $"release {context.Number}"
+                + (
+                    change.Reverts > 0 ? $", reverts {change.Reverts}"
+                    : change.RollbackTo > 0 ? $", back to {change.RollbackTo}"
+                    : ""
+                ),
             Reason = context.Request.Message,
             Author = context.Request.Author,
         };

@@ -98,6 +98,8 @@ public static class ReleaseEncoder
         )
         {
             LimitsViews = true,
+            Reverts = change.Reverts,
+            Aborts = change.Aborts,
             Clearance = context.Clearance,
             Commit = change
                 .Documents.Select(static one => one.Draft?.Record)

@@ -12,13 +12,15 @@ namespace Concord.Configuration.Releases;
 public sealed class ReleaseHistory(ConfigStore store)
 {
     /// <summary>One page of releases below <paramref name="before"/> (0: from the newest), newest first.</summary>
+    /// <param name="withInherited">For one environment: lists its <see cref="EffectiveHistory"/>.</param>
     public Task<(IReadOnlyList<(ReleaseRecord Record, long Revision)> Releases, bool More)> ListAsync(
         string application,
         string environment,
         int limit,
         long before,
-        CancellationToken cancellation
-    ) => store.ReadAsync(state => List(state, application, environment, limit, before), cancellation);
+        CancellationToken cancellation,
+        bool withInherited = false
+    ) => store.ReadAsync(state => List(state, application, environment, limit, before, withInherited), cancellation);
 
     public Task<(
         ReleaseRecord Record,
@@ -43,7 +45,8 @@ public sealed class ReleaseHistory(ConfigStore store)
         string application,
         string environment,
         int limit,
-        long before
+        long before,
+        bool withInherited
     )
     {
         if (limit is < 0 or > ConfigLimits.ReleasesPerPage)
@@ -71,7 +74,11 @@ public sealed class ReleaseHistory(ConfigStore store)
         }
 
         var most = limit == 0 ? 50 : limit;
-        var numbers = Numbers(state, application, environment, before == 0 ? long.MaxValue : before, most + 1);
+        var scope = withInherited && environment.Length > 0 ? Served(state, application, environment) : (Scope?)null;
+        before = before == 0 ? long.MaxValue : before;
+        var numbers = scope is null
+            ? Numbers(state, application, environment, before, most + 1)
+            : [.. EffectiveHistory.Of(state, scope.Value, before).Take(most + 1).Select(static one => one.Number)];
         var (count, bytes) = (0, 0);
         while (count < Math.Min(most, numbers.Count) && bytes < ConfigLimits.HistoryPageBytes)
         {
@@ -82,7 +89,15 @@ public sealed class ReleaseHistory(ConfigStore store)
             .Take(count)
             .Select(state.Release)
             .OfType<(ReleaseRecord Record, long Revision)>()
-            .Select(release => (Record: Visible(state, release.Record), release.Revision))
+            .Select(release =>
+                (
+                    Record: Visible(state, release.Record) with
+                    {
+                        Source = scope is null ? null : SourceOf(state, release.Record, scope.Value),
+                    },
+                    release.Revision
+                )
+            )
             .ToList();
         return (page, numbers.Count > count);
     }
@@ -203,6 +218,22 @@ public sealed class ReleaseHistory(ConfigStore store)
                 Commit = null,
             };
     }
+
+    private static Scope Served(ConfigState state, string application, string environment)
+    {
+        application = ConfigNames.Application(application, "application");
+        environment = state.Spelled(application, ConfigNames.Environment(environment, "environment"));
+        state.Rights.RequireSome(application, environment);
+        Known.RequireEnvironment(state, application, environment, "");
+        return new(application, environment);
+    }
+
+    /// <summary>APP/ENV of the layer through which a release has reached an environment. Null for its own.</summary>
+    internal static string? SourceOf(ConfigState state, ReleaseRecord record, Scope scope) =>
+        record.ItemsIn(scope).Any() ? null
+        : EffectiveHistory.PathsOf(state, scope, record).FirstOrDefault(state.Rights.MayRead) is { } path
+            ? $"{path.Application}/{path.Environment}"
+        : "hidden settings";
 
     private static List<long> Numbers(ConfigState state, string application, string environment, long before, int most)
     {

@@ -37,11 +37,11 @@ public sealed record ReleasePreview(
         var (views, characters, isTruncated, isRestricted) = (0, 0L, false, false);
         foreach (var (key, instances) in Reached(context, census))
         {
-            if (TryCompare(context, key) is not { } change)
+            if (context.TryEffectOn(key) is not { } change)
             {
                 isTruncated = true;
             }
-            else if (!MaySee(context.Visibility, change))
+            else if (!change.IsVisibleTo(context.Visibility))
             {
                 isRestricted = true;
             }
@@ -77,19 +77,6 @@ public sealed record ReleasePreview(
 
             groups.Add(([view], [.. changes.TakeWhile(one => (characters += one.Characters) <= CharactersMax)]));
             return characters <= CharactersMax;
-        }
-    }
-
-    /// <summary>A view that is too large to merge must not fail the preview of the release that shrinks it.</summary>
-    private static ViewChange? TryCompare(ChangeContext context, ViewKey key)
-    {
-        try
-        {
-            return EffectiveDiff.Of(context, key);
-        }
-        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.TooLarge)
-        {
-            return null;
         }
     }
 
@@ -140,9 +127,4 @@ public sealed record ReleasePreview(
             )
         );
     }
-
-    private static bool MaySee(PublisherVisibility visibility, ViewChange change) =>
-        visibility.Rights.MayReadSome(change.Key.Application, change.Key.Environment)
-        && change.Before.Layers.Access.IsGrantedTo(visibility.Rights)
-        && visibility.MaySeeAll(change.After);
 }

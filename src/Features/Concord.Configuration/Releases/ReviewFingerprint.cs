@@ -21,7 +21,7 @@ internal static class ReviewFingerprint
             Add("document", document.Path.Text, Text(document.Before), Text(document.After));
         }
 
-        foreach (var view in EffectiveDiff.Of(context))
+        foreach (var view in context.Effects())
         {
             Add("view", view.Key.Text);
             foreach (var change in view.Changes)

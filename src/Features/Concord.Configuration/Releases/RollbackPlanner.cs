@@ -41,11 +41,6 @@ internal static class RollbackPlanner
 
         TargetCheck.Require(targets, state);
 
-        // The heads do not show a staged release, so there would seem to be nothing to roll back.
-        RolloutPolicy.RequireNoRollout(
-            state,
-            targets.Select(static one => new Scope(one.Application, one.Environment))
-        );
         var changes = targets
             .SelectMany(target =>
                 state
@@ -60,6 +55,11 @@ internal static class RollbackPlanner
             .ToList();
         if (changes.Count == 0)
         {
+            // The heads do not show a staged release, so there only seems to be nothing to roll back.
+            RolloutPolicy.RequireNoRollout(
+                state,
+                targets.Select(static one => new Scope(one.Application, one.Environment))
+            );
             throw NothingToPublish.Error(
                 $"{Refusal.Some(targets)} did not change after release {toRelease}.",
                 "Choose an earlier release, or other targets (see the history)."

@@ -6,18 +6,13 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Releases;
 
 /// <summary>
-/// Starts the rollout that a request asks for, and refuses a change that shares a view with an active one. So both the
-/// stable and the staged settings stay as they were validated, and an abort needs no validation.
+/// Starts the rollout that a request asks for, and lets other releases pass the active ones (<see cref="RolloutPass"/>).
+/// A view has one rollout at a time.
 /// </summary>
 public sealed class RolloutPolicy : IChangePolicy
 {
     public void Apply(ChangeContext context)
     {
-        foreach (var warning in Warnings(context))
-        {
-            context.Warn(warning);
-        }
-
         var state = context.Before;
         var active = state.ActiveRollouts();
         if (active.Count == 0 && context.Request.Rollout is null)
@@ -29,10 +24,19 @@ public sealed class RolloutPolicy : IChangePolicy
             .Change.Paths.Select(static one => new Scope(one.Application, one.Environment))
             .ToHashSet();
         Scope[] sources = [.. changed.Union(context.Affected.SelectMany(scope => SourcesOf(context, scope)))];
-        RequireNoRollout(state, sources);
-        if (active.FirstOrDefault(release => changed.Overlaps(state.SourcesOf(release))) is > 0 and var reader)
+        var shared = sources
+            .Select(scope => state.StagedIn(scope)?.Release)
+            .OfType<long>()
+            .Union(active.Where(release => changed.Overlaps(state.SourcesOf(release))))
+            .ToList();
+        if (shared is [var first, ..] && (context.Request.Rollout is not null || !context.MayPassRollouts))
         {
-            throw Busy(reader);
+            throw Busy(first);
+        }
+
+        foreach (var rollout in shared)
+        {
+            RolloutPass.Apply(context, rollout);
         }
 
         if (context.Request.Rollout is { } plan)
@@ -48,13 +52,6 @@ public sealed class RolloutPolicy : IChangePolicy
             throw Busy(staged.Release);
         }
     }
-
-    /// <summary>Warns if a rollback brings back what has failed before.</summary>
-    private static IEnumerable<string> Warnings(ChangeContext context) =>
-        from release in context.Change.Documents.Select(static one => one.RestoredFrom).OfType<long>().Distinct()
-        let failure = context.Before.FailureOf(release)
-        where failure is not null
-        select $"This restores settings of release {release}, which was {failure}.";
 
     private static void Start(ChangeContext context, RolloutPlan plan, Scope[] sources)
     {
@@ -76,20 +73,29 @@ public sealed class RolloutPolicy : IChangePolicy
         context.Audit = context.Audit with { Action = "rollout.start", Detail = $"{context.Audit.Detail}; {plan}" };
     }
 
-    private static IEnumerable<Scope> SourcesOf(ChangeContext context, Scope scope)
+    /// <summary>The scopes that the views of an environment are made from, before or after a change.</summary>
+    internal static IEnumerable<Scope> SourcesOf(ChangeContext context, Scope scope)
     {
         var key = new ViewKey(scope.Application, scope.Environment, [ConfigNames.DefaultName], Labels.Empty);
         return ViewLayers.Of(context.Before, key).Scopes.Concat(ViewLayers.Of(context.After, key).Scopes);
     }
 
-    private static ConfigException Busy(long release) =>
+    /// <param name="problem">Completes "Release 7 is being rolled out".</param>
+    internal static ConfigException Busy(long release, string problem = " to instances that this change reaches") =>
         new(
             new ConfigError(
                 ConfigErrorCode.Conflict,
-                $"Release {release} is being rolled out to instances that this change reaches.",
+                $"Release {release} is being rolled out{problem}.",
                 "targets",
                 $"Wait for it ('concord rollout status {release} --wait'), "
                     + $"or take it back ('concord rollout abort {release}'). Drafts are kept."
-            )
+            ),
+            new HeldByRolloutException(release)
         );
+}
+
+/// <summary>The cause of a refusal that an abort of the rollout would remove.</summary>
+internal sealed class HeldByRolloutException(long release) : Exception($"Rollout {release} is active.")
+{
+    public long Release => release;
 }

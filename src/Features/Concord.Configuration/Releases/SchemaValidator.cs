@@ -33,8 +33,7 @@ public sealed class SchemaValidator : IChangeValidator
                     var view = context.ViewAfter(key);
                     if (NewViolations(context, check, view) is [_, ..] violations)
                     {
-                        RefuseOrWarn(context, Refusal(context.Visibility, view, violations));
-                        return;
+                        RefuseOrWarn(context, view.Key, Refusal(context.Visibility, view, violations));
                     }
                 }
             }
@@ -42,14 +41,17 @@ public sealed class SchemaValidator : IChangeValidator
     }
 
     /// <summary>A schema often comes with the release that fits it, and must not prevent undoing that.</summary>
-    private static void RefuseOrWarn(ChangeContext context, ConfigException refusal)
+    private static void RefuseOrWarn(ChangeContext context, ViewKey view, ConfigException refusal)
     {
-        if (!PreviousRelease.IsRestoredBy(context))
+        if (!context.GoesBackIn(new(view.Application, view.Environment)))
         {
             throw refusal;
         }
 
-        context.Warn(refusal.Error.Message);
+        if (context.Warnings.Count == 0)
+        {
+            context.Warn(refusal.Error.Message);
+        }
     }
 
     private static List<ViewViolation> NewViolations(ChangeContext context, SchemaCheck check, ResolvedView view)
@@ -61,7 +63,7 @@ public sealed class SchemaValidator : IChangeValidator
         }
 
         // A schema may be newer than the settings. An old violation may stay as long as its value is not changed.
-        var (before, _, changes) = EffectiveDiff.Of(context, view.Key);
+        var (before, changes) = (ResolvedView.Of(context.Baseline, view.Key), context.EffectOn(view.Key).Changes);
         var changed = changes.SelectMany(static one => KeyText.Upwards(one.Key)).ToHashSet(KeyText.Identity);
         var old = check
             .Of(context.Baseline, before)

@@ -87,8 +87,8 @@ public sealed class ResolvedView
 
     public long Revision => Layers.Revision;
 
-    /// <summary>Its release is being rolled out, and may be taken back.</summary>
-    public bool IsStaged => Key.Staged != 0 && Key.Staged == Release;
+    /// <summary>It has a change that is being rolled out, and may be taken back.</summary>
+    public bool IsStaged => Layers.IsStaged;
 
     /// <summary>
     /// Equal versions have equal settings, and null is not equal to an empty text. It is the <see cref="TextVersion"/>
@@ -133,19 +133,12 @@ public sealed class ResolvedView
         bool withoutHidden = false
     )
     {
-        state = state.After(key.ShownRelease);
+        state = key.StateIn(state);
         return Merge(state, key, ViewLayers.Of(state, key), maySee, isForeign, withoutHidden);
     }
 
     internal static ResolvedView Of(ConfigState state, ViewSelection selection) =>
-        Merge(
-            state.After(selection.Key.ShownRelease),
-            selection.Key,
-            selection.Layers,
-            null,
-            null,
-            withoutHidden: false
-        );
+        Merge(selection.Key.StateIn(state), selection.Key, selection.Layers, null, null, withoutHidden: false);
 
     /// <summary>The view with the values of its secrets; this object if it has none. It keeps the version of the masks,
     /// because people could test guesses against a hash of the values.</summary>

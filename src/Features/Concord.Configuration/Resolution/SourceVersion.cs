@@ -60,7 +60,7 @@ public sealed class SourceVersion
         // A view warns if the application has another environment with a similar name.
         yield return new(ConfigKeys.Heads(key.Application)) { CountOnly = true };
 
-        if (key.ShownRelease != 0)
+        if (key.Release != 0 || key.Staged != 0)
         {
             yield return new(KeyRange.Single(ConfigKeys.HistoryEdited));
         }

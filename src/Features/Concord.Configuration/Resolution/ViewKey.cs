@@ -50,9 +50,6 @@ public sealed class ViewKey : IEquatable<ViewKey>
     /// </summary>
     public long Staged { get; }
 
-    /// <summary>The release after which the state is read; 0 for what is published.</summary>
-    public long ShownRelease => Math.Max(Release, Staged);
-
     public string Text { get; }
 
     /// <summary>
@@ -142,6 +139,12 @@ public sealed class ViewKey : IEquatable<ViewKey>
                 .ToList(),
             Labels.Empty
         );
+
+    /// <summary>The state that the view is read from.</summary>
+    internal ConfigState StateIn(ConfigState state) =>
+        Staged != 0 ? state.ForCanaries(Staged)
+        : Release != 0 ? state.After(Release)
+        : state;
 
     public ViewKey With(Labels labels) =>
         labels.Equals(Labels) ? this : new(Application, Environment, Names, labels, Release, Staged);

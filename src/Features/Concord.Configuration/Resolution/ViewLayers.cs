@@ -73,12 +73,15 @@ public sealed class ViewLayers
 
     public long Revision { get; private set; }
 
+    /// <summary>A rollout has given the view one of its configurations, or taken one away.</summary>
+    public bool IsStaged { get; private set; }
+
     /// <param name="now">The state is not kept: it holds all keys and values of the store, and layers live as long as
     /// somebody follows the view.</param>
     internal static ViewLayers Of(ConfigState now, ViewKey key)
     {
         var layers = new ViewLayers(key);
-        var state = now.After(key.ShownRelease);
+        var state = key.StateIn(now);
         layers.AddImports(state);
         foreach (var name in key.Names)
         {
@@ -251,5 +254,6 @@ public sealed class ViewLayers
 
         Release = Math.Max(Release, head?.Release ?? 0);
         Revision = Math.Max(Revision, head?.Revision ?? 0);
+        IsStaged |= head?.Rollout > 0;
     }
 }

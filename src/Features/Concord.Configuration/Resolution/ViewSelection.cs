@@ -54,7 +54,12 @@ public sealed class ViewSelection
     /// </summary>
     public string Fingerprint =>
         $"{Key.Application}/{string.Join('+', Key.Names)}|"
-        + string.Join('|', Layers.Layers.Select(static layer => $"{layer.Head.Path.Text}#{layer.Head.Revision}"));
+        + string.Join(
+            '|',
+            Layers.Layers.Select(static layer =>
+                $"{layer.Head.Path.Text}#{layer.Head.Revision}{(layer.Head.Rollout == 0 ? "" : "~")}"
+            )
+        );
 
     /// <summary>The name that the application uses for the environment of the key.</summary>
     internal string Environment { get; }

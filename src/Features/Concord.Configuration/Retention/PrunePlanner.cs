@@ -49,6 +49,7 @@ internal static class PrunePlanner
             .All(state)
             .Select(static pin => pin.Release)
             .Concat(followed)
+            .Concat(state.ActiveRollouts())
             .Append(state.Draft(path)?.Record.BaseRelease ?? 0)
             .SelectMany(NeededFor)
             .Concat(Enumerable.Range(recent, items.Count - recent))
@@ -141,6 +142,7 @@ internal static class PrunePlanner
                 deletes.Add(new DeleteOperation(KeyRange.Single(ConfigKeys.Release(release))));
                 deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Record(release))));
                 deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Outcome(release))));
+                deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Passed(release))));
             }
         }
 

@@ -209,7 +209,7 @@ public sealed class ConfigRollouts(
             (_, RolloutState.Completed) => throw Ended(
                 rollout,
                 "completed",
-                "To go back, use 'concord config rollback'."
+                $"To take it back, use 'concord config revert {rollout.Release}'."
             ),
             (_, RolloutState.Aborted) => throw Ended(rollout, "aborted", "Edit the settings, and start a new rollout."),
             (RolloutCommand.Pause, _) => rollout with { State = RolloutState.Paused, Reason = $"Paused {by}" },

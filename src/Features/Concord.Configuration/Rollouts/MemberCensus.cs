@@ -47,6 +47,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             .Items.Select(static item => item.ConfigPath)
             .ToList();
         var scopes = paths.Select(static path => new Scope(path.Application, path.Environment)).ToHashSet();
+        var (isActive, revision) = (state.Rollout(release) is { IsActive: true }, state.RevisionOf(release) ?? 0);
         var changes = new Dictionary<ConfigQuery, bool>();
         var found = new List<Subscriber>();
         foreach (var group in hub.Find(null, null).GroupBy(static one => one.Group))
@@ -65,7 +66,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
                 var query = new ConfigQuery(after.With(part.Key.Labels)) { IsTyped = part.Key.IsTyped };
                 if (changes[query] = _changes.TryGetValue(query, out var known) ? known : Changes(state, query))
                 {
-                    found.AddRange(part.Select(Describe));
+                    found.AddRange(part.Select(one => Describe(one, isActive, revision)));
                 }
             }
         }
@@ -93,14 +94,22 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         string VersionOf(ViewKey key) => query.VersionOf(hub.Resolver.Resolve(state, new(state, new(key))).Delivered);
     }
 
-    private Subscriber Describe(ViewSubscription one)
+    /// <param name="isActive">The release is being rolled out. Its canaries may have later releases too.</param>
+    /// <param name="revision">The revision of the release.</param>
+    private Subscriber Describe(ViewSubscription one, bool isActive, long revision)
     {
         var (view, report, instance) = (one.Group.Published.View, one.Report, one.Instance);
-        var (hasRelease, version) = (view.Release == release, one.Query.VersionOf(view));
+        var hasRelease = isActive ? view.Key.Staged == release : view.Release == release;
+        var version = one.Query.VersionOf(view);
         var (uptake, reason) = report switch
         {
-            { Applied: false } when report.Release == release => (Uptake.Rejected, report.Reason),
-            _ when view.Release > release => (Uptake.Superseded, null),
+            // The instance has become a canary since, so its answer is about that rollout.
+            _ when !isActive && view.IsStaged && view.Revision > revision => (Uptake.Superseded, null),
+            { Applied: false } when report.Release == release || (hasRelease && report.Version == version) => (
+                Uptake.Rejected,
+                report.Reason
+            ),
+            _ when !isActive && view.Release > release => (Uptake.Superseded, null),
             _ when one.IsRefused && hasRelease => (Uptake.Rejected, "Its user may not read the settings."),
             null when one.Query.Instance is null || one.Connection.CarriesReports => (Uptake.Unreported, null),
             null when hasRelease && one.SentVersion == version => (Uptake.Delivered, null),

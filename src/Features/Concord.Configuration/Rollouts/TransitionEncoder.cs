@@ -24,17 +24,19 @@ internal static class TransitionEncoder
             writes.AddRange(RolloutRecords.PutMarkers(next));
         }
 
-        if (next.State == RolloutState.Completed)
+        if (next.State == RolloutState.Completed && !state.IsPassed(next.Release))
         {
+            comparisons.Add(Unchanged.In(state.Store, RolloutKeys.Passed(next.Release)));
             writes.AddRange(MoveHeads(state, next.Release));
         }
-        else if (next.State == RolloutState.Aborted)
+        else if (!next.IsActive)
         {
-            var revert = Revert(state, next, actor, time);
-            var release = ReleaseEncoder.Encode(revert);
+            var isAborted = next.State == RolloutState.Aborted;
+            var end = isAborted ? Revert(state, next, actor, time) : Complete(state, next, time);
+            var release = ReleaseEncoder.Encode(end);
             comparisons.AddRange(release.Comparisons);
             writes.AddRange(release.Success);
-            next = next with { RevertedBy = revert.Number };
+            next = isAborted ? next with { RevertedBy = end.Number } : next with { CompletedBy = end.Number };
         }
 
         if (!next.IsActive)
@@ -68,6 +70,28 @@ internal static class TransitionEncoder
             ));
 
     /// <summary>
+    /// Heads cannot move back behind the releases that have passed a rollout. So what its canaries have becomes a
+    /// release of its own.
+    /// </summary>
+    private static ChangeContext Complete(ConfigState state, Rollout rollout, DateTimeOffset time)
+    {
+        var documents =
+            from path in rollout.ConfigPaths()
+            let previous = state.Head(path)?.Release ?? 0
+            let staged = state.StagedDocument(path, rollout.Release)
+            select new DocumentChange(path, previous, state.PublishedDocument(path), staged)
+            {
+                RestoredFrom =
+                    staged is null || previous > rollout.Release ? null : state.Origin(path, rollout.Release),
+            };
+        var change = new ChangeSet(new("", rollout.Author), ChangeKind.Publish, [.. documents]);
+        return new(state, change, new(rollout.Author, $"Complete rollout {rollout.Release}: {rollout.Message}"), time)
+        {
+            Clearance = state.Release(rollout.Release)?.Record.Clearance,
+        };
+    }
+
+    /// <summary>
     /// An abort is a release of the stable documents. Clients and agents never go back to an older revision, and the
     /// history reads like a publish and its rollback.
     /// </summary>
@@ -77,11 +101,16 @@ internal static class TransitionEncoder
             from path in rollout.ConfigPaths()
             let head = state.Head(path)
             let stable = head is null ? null : state.Document(head)
-            select new DocumentChange(path, rollout.Release, state.Document(path, rollout.Release), stable)
+            let previous = Math.Max(rollout.Release, head?.Release ?? 0)
+            select new DocumentChange(path, previous, state.Document(path, previous), stable)
             {
                 RestoredFrom = stable is null ? null : state.Origin(path, head!.Release),
             };
-        var change = new ChangeSet(actor, ChangeKind.Rollback, [.. documents]) { RollbackTo = rollout.StableRelease };
+        var change = new ChangeSet(actor, ChangeKind.Rollback, [.. documents])
+        {
+            RollbackTo = rollout.ConfigPaths().Max(path => state.Head(path)?.Release ?? 0),
+            Aborts = rollout.Release,
+        };
         return new(state, change, new(actor.Author, $"Abort rollout {rollout.Release}"), time);
     }
 
@@ -90,5 +119,7 @@ internal static class TransitionEncoder
             .Scopes()
             .Select(RolloutKeys.Marker)
             .Concat([RolloutKeys.Active(rollout.Release), RolloutKeys.Canaries(rollout.Release)])
-            .Select(static key => new DeleteOperation(KeyRange.Single(key)));
+            .Select(static key => KeyRange.Single(key))
+            .Append(RolloutKeys.AllRebased(rollout.Release))
+            .Select(static keys => new DeleteOperation(keys));
 }

@@ -25,7 +25,7 @@ internal static class HistoryProtection
     {
         var path = SecretRecords.PathOfUnprotected(request);
         var (head, versions) = (state.Head(path), state.Versions(path).ToList());
-        if (versions.LastOrDefault() > head?.Release)
+        if (state.StagedPaths().Contains(path))
         {
             // The release is being rolled out. Instances that lack the right must keep the one before.
             return;

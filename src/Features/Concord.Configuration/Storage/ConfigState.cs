@@ -19,6 +19,9 @@ public sealed record PublishedHead(ConfigPath Path, long Release, ConfigFormat F
     /// </summary>
     public bool IsUnreadable => Removed && Release == 0 && Revision > 0;
 
+    /// <summary>The rollout whose canaries have this version of the configuration; otherwise 0.</summary>
+    public long Rollout { get; init; }
+
     public long HeldBytes => Path.HeldBytes;
 }
 
@@ -81,6 +84,15 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>The release after which the state is shown; 0 for the newest.</summary>
     private long _release;
 
+    /// <summary>The state is the one just before <see cref="_release"/>.</summary>
+    private bool _isBefore;
+
+    /// <summary>The rollout whose canaries have this state; otherwise 0.</summary>
+    private long _rollout;
+
+    /// <summary>Shared by the states of <see cref="Around"/>.</summary>
+    private EarlierTrees? _earlier;
+
     public KeySpaceView Store => store;
 
     /// <summary>The revision in which stored versions were last pruned or rewritten; 0 if none ever was.</summary>
@@ -111,7 +123,12 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>This state with planned changes.</summary>
     public ConfigState With(IEnumerable<PlannedChange> changes)
     {
-        var after = new ConfigState(store, caches, rights) { _published = _published ?? this, Checkpoint = Checkpoint };
+        var after = new ConfigState(store, caches, rights)
+        {
+            _published = _published ?? this,
+            _rollout = _rollout,
+            Checkpoint = Checkpoint,
+        };
         foreach (var change in changes)
         {
             after._planned[change.Path] = change;
@@ -128,7 +145,29 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// are always the present ones.
     /// </summary>
     public ConfigState After(long release) =>
-        release == _release ? this : new(store, caches, rights) { _release = release, Checkpoint = Checkpoint };
+        release == _release && !_isBefore && _rollout == 0
+            ? this
+            : new(store, caches, rights) { _release = release, Checkpoint = Checkpoint };
+
+    /// <summary>The states on both sides of a release. All that this state makes share their parsed documents.</summary>
+    internal (ConfigState Before, ConfigState After) Around(long release)
+    {
+        _earlier ??= new();
+        return (Side(isBefore: true), Side(isBefore: false));
+
+        ConfigState Side(bool isBefore) =>
+            new(store, caches, rights)
+            {
+                _release = release,
+                _isBefore = isBefore,
+                _earlier = _earlier,
+                Checkpoint = Checkpoint,
+            };
+    }
+
+    /// <summary>What the canaries of an active rollout have: all that is published, and its change on top.</summary>
+    internal ConfigState ForCanaries(long rollout) =>
+        rollout == _rollout ? this : new(store, caches, rights) { _rollout = rollout, Checkpoint = Checkpoint };
 
     public PublishedHead? Head(ConfigPath path) =>
         Heads(path.Application, path.Environment).FirstOrDefault(head => head.Path.Equals(path));
@@ -231,7 +270,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             .Select(AsItWas)
             .OfType<PublishedHead>()
             .ToList();
-        if (_release != 0 && this.StagedHeads(new(application, environment), _release) is [_, ..] staged)
+        if (Staged(new(application, environment)) is [_, ..] staged)
         {
             heads =
             [
@@ -276,6 +315,11 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         return heads;
     }
 
+    private List<PublishedHead> Staged(Scope scope) =>
+        _rollout != 0 ? this.CanaryHeads(scope, _rollout)
+        : _release != 0 && !_isBefore ? this.StagedHeads(scope, _release)
+        : [];
+
     private static ConfigException TooManyHeads() =>
         new(
             new ConfigError(
@@ -289,12 +333,13 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// <summary>A head after the earlier release of this state. Null if there was none yet.</summary>
     private PublishedHead? AsItWas(PublishedHead head)
     {
-        if (_release == 0 || head.Release <= _release)
+        var last = _isBefore ? _release - 1 : _release;
+        if (_release == 0 || head.Release <= last)
         {
             return head;
         }
 
-        var (release, document) = At(head.Path, _release);
+        var (release, document) = At(head.Path, last, _release);
         return release == 0
             ? null
             : new(head.Path, release, document?.Format ?? head.Format, document is null, RevisionOf(release) ?? 0);
@@ -366,12 +411,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         Checkpoint();
         if (!_planned.TryGetValue(head.Path, out var change))
         {
-            return caches.Documents.Get(
-                head.Path,
-                head.Revision,
-                () => Document(head.Path, head.Release)!,
-                HistoryRevision
-            );
+            return _earlier is null ? Cached() : _earlier.Get(head, Cached);
         }
 
         if (!_plannedTrees.TryGetValue(head.Path, out var tree))
@@ -388,6 +428,15 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         }
 
         return tree;
+
+        ConfigNode Cached() =>
+            caches.Documents.Get(
+                head.Path,
+                head.Revision,
+                () => Document(head)!,
+                HistoryRevision,
+                isStaged: head.Rollout != 0
+            );
     }
 
     /// <summary>Null if the configuration is not published.</summary>
@@ -401,6 +450,7 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     public ConfigDocument? Document(PublishedHead head) =>
         _planned.TryGetValue(head.Path, out var change) ? change.Document
         : head.Removed ? null
+        : head.Rollout != 0 ? this.StagedDocument(head.Path, head.Rollout)
         : Document(head.Path, head.Release);
 
     /// <summary>
@@ -435,15 +485,18 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     /// The configuration after a release: the last release up to that one that changed it, and its document.
     /// An earlier rollout counts only if it is completed.
     /// </summary>
-    public (long Release, ConfigDocument? Document) At(ConfigPath path, long release)
+    public (long Release, ConfigDocument? Document) At(ConfigPath path, long release) => At(path, release, release);
+
+    /// <param name="moment">The release at whose time the question is asked.</param>
+    private (long Release, ConfigDocument? Document) At(ConfigPath path, long last, long moment)
     {
-        if (Newest(ConfigKeys.ContentsUpTo(path, release), 1) is not [var newest])
+        if (Newest(ConfigKeys.ContentsUpTo(path, last), 1) is not [var newest])
         {
             return (0, null);
         }
 
         var touched = ConfigKeys.NumberOf(newest);
-        return this.IsWithheld(touched, release) ? At(path, touched - 1) : (touched, Document(path, touched));
+        return this.IsWithheld(touched, moment) ? At(path, touched - 1, moment) : (touched, Document(path, touched));
     }
 
     public StoredDraft? Draft(ConfigPath path)

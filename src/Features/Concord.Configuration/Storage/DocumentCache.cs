@@ -6,7 +6,8 @@ namespace Concord.Configuration.Storage;
 
 /// <summary>
 /// The trees of published documents. There is one for each configuration, because views are made of the newest
-/// releases. All views share the trees and must not change them.
+/// releases, and one more for the canaries of a rollout.
+/// All views share the trees and must not change them.
 /// </summary>
 /// <remarks>
 /// The revision that wrote a release identifies it. When somebody deletes everything that the configuration centre
@@ -31,7 +32,7 @@ public sealed class DocumentCache
     /// </summary>
     private const int NodeCharacters = 32;
 
-    private readonly ConcurrentDictionary<ConfigPath, Entry> _trees = new();
+    private readonly ConcurrentDictionary<(ConfigPath Path, bool IsStaged), Entry> _trees = new();
     private long _characters;
 
     /// <summary>Characters of the documents that are kept.</summary>
@@ -41,9 +42,15 @@ public sealed class DocumentCache
 
     /// <param name="revision">The revision of the document's release.</param>
     /// <param name="history">See <see cref="ConfigState.HistoryRevision"/>.</param>
-    public ConfigNode Get(ConfigPath path, long revision, Func<ConfigDocument> read, long history = 0)
+    public ConfigNode Get(
+        ConfigPath path,
+        long revision,
+        Func<ConfigDocument> read,
+        long history = 0,
+        bool isStaged = false
+    )
     {
-        var known = _trees.GetValueOrDefault(path);
+        var known = _trees.GetValueOrDefault((path, isStaged));
         if (known?.Revision == revision && known.History == history)
         {
             return known.Tree;
@@ -55,15 +62,15 @@ public sealed class DocumentCache
         {
             // The path is kept too, and its names and labels may take more memory than a small tree.
             var characters = Math.Max(document.Content.Length, NodeCharacters * tree.Nodes);
-            Keep(path, known, new(revision, history, tree, characters + (path.HeldBytes / 9)));
+            Keep((path, isStaged), known, new(revision, history, tree, characters + (path.HeldBytes / 9)));
         }
 
         return tree;
     }
 
-    private void Keep(ConfigPath path, Entry? known, Entry entry)
+    private void Keep((ConfigPath, bool) slot, Entry? known, Entry entry)
     {
-        if (known is null ? !_trees.TryAdd(path, entry) : !_trees.TryUpdate(path, entry, known))
+        if (known is null ? !_trees.TryAdd(slot, entry) : !_trees.TryUpdate(slot, entry, known))
         {
             return;
         }

@@ -78,7 +78,12 @@ public sealed class KeyHistory
                     return null;
                 }
 
-                replay.Add(item);
+                // Its successor does not build on a release that others have passed during its rollout.
+                var isAside = ConfigKeys.NumberOf(item) is var number && number != release && state.IsPassed(number);
+                if (!isAside || (replay.Last is { } gap && ReleaseContent.IsPruned(gap.ValueSpan)))
+                {
+                    replay.Add(item);
+                }
             }
 
             return replay.Changes;

@@ -23,6 +23,12 @@ public sealed record ReleaseRecord(
 
     public Clearance? Clearance { get; init; }
 
+    /// <summary>The release whose keys it has taken back; otherwise 0.</summary>
+    public long Reverts { get; init; }
+
+    /// <summary>The rollout that it has aborted; otherwise 0. Older servers have not stored it.</summary>
+    public long Aborts { get; init; }
+
     /// <summary>The version of the files that it was applied from.</summary>
     public string? Commit { get; init; }
 
@@ -34,6 +40,13 @@ public sealed record ReleaseRecord(
 
     [JsonIgnore]
     public bool HasRollout { get; init; }
+
+    /// <summary>In the history of an environment: where the release comes from, if it is not one of its own.</summary>
+    [JsonIgnore]
+    public string? Source { get; init; }
+
+    [JsonIgnore]
+    public bool IsUndo => RollbackTo > 0 || Reverts > 0 || Aborts > 0;
 
     public IEnumerable<ReleaseItem> ItemsIn(Scope scope)
     {

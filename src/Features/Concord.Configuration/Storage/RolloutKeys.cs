@@ -1,17 +1,20 @@
 using System.Globalization;
 using System.Text;
 using Concord.Configuration.Model;
+using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Storage;
 
 /// <summary>
-/// Where rollouts are stored. The first three exist only while one is active.
+/// Where rollouts are stored. The first four exist only while one is active.
 /// <code>
 /// /concord/config/heads/APP/ENV/~rollout       the marker: the number of the staged release
 /// /concord/config/rollouts/active/RELEASE      the scopes that its views are made from
 /// /concord/config/rollouts/canaries/RELEASE    who gets it (CanarySet)
+/// /concord/config/rollouts/rebased/RELEASE/…   a document that a later release has changed, for canaries (ReleaseContent)
+/// /concord/config/rollouts/passed/RELEASE      empty: written by each release for the same instances
 /// /concord/config/rollouts/records/RELEASE     plan and progress (Rollout)
 /// /concord/config/rollouts/outcomes/RELEASE    what instances did with any release (DeliveryOutcome)
 /// </code>
@@ -29,6 +32,13 @@ internal static class RolloutKeys
     public static ReadOnlyMemory<byte> Active(long release) => Key("active", release);
 
     public static ReadOnlyMemory<byte> Canaries(long release) => Key("canaries", release);
+
+    public static ReadOnlyMemory<byte> Passed(long release) => Key("passed", release);
+
+    public static ReadOnlyMemory<byte> Rebased(long release, ConfigPath path) =>
+        (byte[])[.. Key("rebased", release), .. Encoding.UTF8.GetBytes($"/{path.Text}")];
+
+    public static KeyRange AllRebased(long release) => KeyRange.Prefix(Key("rebased", release));
 
     public static ReadOnlyMemory<byte> Record(long release) => Key("records", release);
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Concord.Configuration.Model;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 
@@ -51,12 +52,46 @@ internal static class RolloutRecords
             ]
             : [];
 
+    /// <summary>As <see cref="StagedHeads"/>, with the changes of the releases that have passed the rollout.</summary>
+    public static List<PublishedHead> CanaryHeads(this ConfigState state, Scope scope, long release) =>
+        state
+            .StagedHeads(scope, release)
+            .ConvertAll(head =>
+                state.Store.Get(RolloutKeys.Rebased(release, head.Path).Span) is { } rebased
+                    ? new PublishedHead(
+                        head.Path,
+                        state.After(0).Head(head.Path)!.Release,
+                        Read(rebased)?.Format ?? default,
+                        !ReleaseContent.HoldsText(rebased.ValueSpan),
+                        Math.Max(head.Revision, rebased.ModRevision)
+                    )
+                    {
+                        Rollout = release,
+                    }
+                    : head with
+                    {
+                        Rollout = release,
+                    }
+            );
+
+    /// <summary>What the canaries have of a configuration that an active rollout changes.</summary>
+    public static ConfigDocument? StagedDocument(this ConfigState state, ConfigPath path, long release) =>
+        state.Store.Get(RolloutKeys.Rebased(release, path).Span) is { } rebased
+            ? Read(rebased)
+            : state.Document(path, release);
+
+    /// <summary>True if other releases have reached the instances of this one during its rollout.</summary>
+    public static bool IsPassed(this ConfigState state, long release) =>
+        state.Store.Get(RolloutKeys.Passed(release).Span) is not null;
+
     /// <summary>
-    /// True if a later release was made during the rollout of this one, and the rollout has not succeeded. All
+    /// True if a later release was made during the rollout of this one, and its state lacks the rollout. All
     /// applications share the numbers, so whoever names the later release has not asked for the canaries' settings.
     /// </summary>
     public static bool IsWithheld(this ConfigState state, long release, long later) =>
-        release < later && state.Rollout(release) is { } rollout && (rollout.IsActive || later < rollout.RevertedBy);
+        release < later
+        && state.Rollout(release) is { } rollout
+        && (rollout.IsActive || later < rollout.RevertedBy || later <= rollout.CompletedBy);
 
     public static IEnumerable<ConfigPath> StagedPaths(this ConfigState state) =>
         state.ActiveRollouts().SelectMany(release => state.Rollout(release)?.ConfigPaths() ?? []);
@@ -81,6 +116,12 @@ internal static class RolloutRecords
     public static PutOperation PutActive(long release, Scope[] sources) =>
         new(RolloutKeys.Active(release), Encode(sources, RolloutJson.Default.VersionedScopeArray));
 
+    public static PutOperation PutRebased(long release, ConfigPath path, ConfigDocument? document) =>
+        new(
+            RolloutKeys.Rebased(release, path),
+            document is null ? new ReleaseContent.Removed().Encode() : new ReleaseContent.Written(document).Encode()
+        );
+
     public static IEnumerable<Operation> PutMarkers(Rollout rollout) =>
         rollout
             .Scopes()
@@ -88,6 +129,9 @@ internal static class RolloutRecords
                 RolloutKeys.Marker(scope),
                 Encoding.UTF8.GetBytes(rollout.Release.ToString(CultureInfo.InvariantCulture))
             ));
+
+    private static ConfigDocument? Read(KeyVersion rebased) =>
+        ReleaseContent.HoldsText(rebased.ValueSpan) ? ReleaseContent.Written.Read(rebased.ValueSpan) : null;
 
     private static byte[] Encode<T>(T value, JsonTypeInfo<Versioned<T>> type) =>
         JsonSerializer.SerializeToUtf8Bytes(new(Format, value), type);

@@ -240,7 +240,7 @@ public static class DocumentMerge
     }
 
     /// <summary>The keys of the second list that equal a key of the first, or lie above or below one.</summary>
-    private static List<string> Colliding(IEnumerable<string> theirs, List<string> yours)
+    public static List<string> Colliding(IEnumerable<string> theirs, List<string> yours)
     {
         var units = theirs.Select(UnitOf).ToHashSet(KeyText.Identity);
         // The first keys may be a writer's choices, with any number of parts. A set of their groups would grow with the

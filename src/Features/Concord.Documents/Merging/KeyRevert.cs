@@ -15,13 +15,24 @@ public static partial class KeyRevert
         ConfigDocument draft,
         string key,
         Action? checkpoint = null
+    ) => Of(path, published, draft, [key], checkpoint);
+
+    /// <summary>Takes several changes out at once.</summary>
+    /// <inheritdoc cref="Of(ConfigPath, ConfigDocument?, ConfigDocument, string, Action?)" path="/exception"/>
+    public static ConfigDocument Of(
+        ConfigPath path,
+        ConfigDocument? published,
+        ConfigDocument draft,
+        IReadOnlyList<string> units,
+        Action? checkpoint = null
     )
     {
+        var named = units.ToHashSet(KeyText.Identity);
         var original = published ?? draft with { Content = "" };
         var settings = new ComparedSettings(path, original, draft);
         var old = settings.Of(published, ConfigLimits.MergedKeyCharacters);
         var expected = settings.Of(draft, ConfigLimits.MergedKeyCharacters);
-        var keys = DocumentMerge.Changes(old, expected).FindAll(one => KeyText.IsAtOrBelow(one, key));
+        var keys = DocumentMerge.Changes(old, expected).FindAll(IsNamed);
         if (keys.Count == 0)
         {
             throw Refusal(ConfigErrorCode.UnknownKey, "is not changed by the draft", "Name a key of the draft's diff.");
@@ -56,12 +67,14 @@ public static partial class KeyRevert
         {
             var all = FlatSettings.Of(document.Parse(path.Name));
             var starts = all.Select(static one => one.Value.Line - 1).Append(-1).Order().ToList();
-            var own = all.Where(one => KeyText.IsAtOrBelow(one.Key, key)).Select(one => one.Value.Line - 1).ToHashSet();
+            var own = all.Where(one => IsNamed(one.Key)).Select(one => one.Value.Line - 1).ToHashSet();
             return line => own.Contains(isWide && starts.BinarySearch(line) is < 0 and var at ? starts[~at - 1] : line);
         }
 
+        bool IsNamed(string key) => KeyText.Upwards(key).Any(named.Contains);
+
         ConfigException Refusal(ConfigErrorCode code, string reason, string remedy) =>
-            new(new(code, $"'{ConfigNames.Shorten(key)}' {reason}.", "revert", remedy));
+            new(new(code, $"'{ConfigNames.Shorten(string.Join("', '", units))}' {reason}.", "revert", remedy));
     }
 
     /// <summary>The new text without the hunks that touch a selected line of either text.</summary>

@@ -1,0 +1,264 @@
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Reviews;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+using Concord.Routing;
+using PolicyRequirements = Concord.Configuration.Reviews.PolicyRequirements;
+
+namespace Concord.Configuration.Undo;
+
+/// <summary>What to take back. With neither of the two numbers, it is the newest change of the targets.</summary>
+/// <param name="Targets">With a number, empty means all that the releases have changed.</param>
+public sealed record UndoOrder(IReadOnlyList<ReleaseTarget> Targets)
+{
+    /// <summary>The targets return to their state after this release.</summary>
+    public long ToRelease { get; init; }
+
+    /// <summary>Only the changes of this release are taken back.</summary>
+    public long Revert { get; init; }
+
+    /// <summary>For <see cref="Revert"/>. Empty means all.</summary>
+    public IReadOnlyList<string> Keys { get; init; } = [];
+
+    /// <summary>What keeps its present values.</summary>
+    public Restored Keeps { get; init; }
+
+    /// <summary>Saves drafts instead of publishing, for a review or a rollout.</summary>
+    public bool AsDrafts { get; init; }
+
+    public static Restored Keeping(bool secrets, bool flags) =>
+        (secrets ? Restored.Secrets : Restored.None) | (flags ? Restored.Flags : Restored.None);
+}
+
+/// <param name="Release">For drafts: what publishing only this change would do.</param>
+/// <param name="RollbackTo">0 for a revert.</param>
+/// <param name="Requirements">Only for a dry run.</param>
+public sealed record UndoOutcome(
+    ReleaseOutcome Release,
+    long RollbackTo,
+    Restored Restores,
+    PolicyRequirements? Requirements
+);
+
+/// <summary>Rolls back and reverts. Every API and the console use it, so undo has one meaning.</summary>
+public sealed class ConfigUndo(ConfigReleases releases)
+{
+    public async Task<UndoOutcome> ApplyAsync(UndoOrder order, ReleaseRequest request, CancellationToken cancellation)
+    {
+        Check(order);
+        if (order.AsDrafts && !request.DryRun)
+        {
+            return await DraftAsync(order, request, cancellation);
+        }
+
+        var summary = new Summary();
+        var outcome = await releases
+            .With(summary)
+            .ReleaseAsync(
+                (state, targets, actor) => Plan(state, order with { Targets = targets }, actor, summary),
+                order.Targets,
+                request,
+                cancellation
+            );
+        return summary.Of(outcome);
+    }
+
+    private static void Check(UndoOrder order)
+    {
+        if (order is { ToRelease: not 0, Revert: not 0 } or { Revert: 0, Keys.Count: > 0 })
+        {
+            throw Refusal.Invalid(
+                "Keys and a release to revert do not go with a rollback.",
+                "revert",
+                "Either roll back, or name the release to revert."
+            );
+        }
+
+        if (
+            order.Keys.Count > ConfigLimits.KeysPerEdit
+            || order.Keys.Any(static key => key.Length is 0 or > ConfigLimits.KeyCharacters)
+        )
+        {
+            throw Refusal.Invalid(
+                "A key is empty or too long, or there are too many.",
+                "keys",
+                $"Name at most {ConfigLimits.KeysPerEdit} keys or groups."
+            );
+        }
+    }
+
+    private static ChangeSet Plan(ConfigState state, UndoOrder order, Actor actor, Summary summary)
+    {
+        var revert = new RevertPlanner(state, order.Keys);
+        var change =
+            order.Revert != 0
+                ? revert.Plan(order.Revert, order.Targets, actor)
+                : RollbackPlanner.Plan(
+                    state,
+                    order.ToRelease != 0 ? order.ToRelease : UndoTarget.Of(state, order.Targets),
+                    order.Targets,
+                    actor
+                );
+        summary.Warning = revert.Warning;
+
+        // The errors below name keys.
+        state.Rights.RequirePublish(change.Paths, order.Targets);
+        var documents = change.Documents.Select(one => Keep(state, one, order.Keeps)).OfType<DocumentChange>().ToList();
+        return documents.SequenceEqual(change.Documents) ? change
+            : documents.Count > 0 ? change with { Documents = documents, IsPartialUndo = true }
+            : throw NothingToPublish.Error(
+                "Only secrets or flags would change, and they are to be kept.",
+                "To take them back, leave out --keep-secrets or --keep-flags."
+            );
+    }
+
+    /// <summary>Null if nothing of the change is left.</summary>
+    private static DocumentChange? Keep(ConfigState state, DocumentChange change, Restored keeps)
+    {
+        var path = change.Path;
+        if (keeps.HasFlag(Restored.Flags) && path.Name == FlagDocuments.Name)
+        {
+            return null;
+        }
+
+        if (
+            !keeps.HasFlag(Restored.Secrets)
+            || !SecretMask.IsIn(change.Before?.Content) && !SecretMask.IsIn(change.After?.Content)
+        )
+        {
+            return change;
+        }
+
+        var settings = new ComparedSettings(path, change.Before, change.After);
+        var (present, old) = (settings.Of(change.Before), settings.Of(change.After));
+        var secrets = DocumentMerge
+            .Changes(present, old)
+            .Where(key =>
+                SecretMask.IsIn(present.GetValueOrDefault(key).Text) || SecretMask.IsIn(old.GetValueOrDefault(key).Text)
+            )
+            .Select(DocumentMerge.UnitOf);
+        var all = RevertPlanner.Units(present, old);
+        var others = all.Except(DocumentMerge.Colliding(secrets, all), KeyText.Identity).ToList();
+        return others.Count == all.Count ? change
+            : others.Count == 0 ? null
+            : change with
+            {
+                After = RevertPlanner.CopyKeys(state, path, from: change.After, into: change.Before, others),
+                RestoredFrom = null,
+            };
+    }
+
+    /// <summary>Like any edit, it needs no right to publish, and keeps the other changes of a draft.</summary>
+    private async Task<UndoOutcome> DraftAsync(UndoOrder order, ReleaseRequest request, CancellationToken cancellation)
+    {
+        var store = releases.Store;
+        return (await store.UpdateAsync(DraftBatch.Options(isDryRun: false), Attempt, cancellation)).Result;
+
+        Update<UndoOutcome> Attempt(ConfigState state)
+        {
+            using var batch = new DraftBatch(store, state, request.Author);
+            var targets = state.Spelled(order.Targets);
+            var named =
+                order.Revert != 0 && targets.Count == 0
+                    ? Known.RequireRecord(state, order.Revert, "release").Items.Select(static one => one.ConfigPath)
+                    : targets.SelectMany(one =>
+                        state
+                            .Heads(one.Application, one.Environment)
+                            .Select(static head => head.Path)
+                            .Where(one.Includes)
+                    );
+            if (named.ToList() is not [_, ..] paths || !paths.TrueForAll(state.Rights.MayRead))
+            {
+                throw Refusal.Of(
+                    ConfigErrorCode.PermissionDenied,
+                    "A draft needs targets that are published, and that the user may read.",
+                    "Name the environments or configurations.",
+                    "targets"
+                );
+            }
+
+            var summary = new Summary();
+            var change = Plan(
+                state.WithRights(ConfigRights.Everything),
+                order with
+                {
+                    Targets = targets,
+                },
+                store.ActorOf(request.Author),
+                summary
+            );
+            foreach (var document in change.Documents)
+            {
+                batch.RequireEdit(document.Path);
+                batch.Put(document.Path, OnDraft(state, document));
+            }
+
+            var context = new ChangeContext(state, change, request, store.Time.GetUtcNow());
+            new RestorePolicy().Apply(context);
+
+            summary.Apply(context);
+            var outcome = summary.Of(new(ReleasePlan.Of(context), 0) { Warnings = context.Warnings });
+            return batch.ToUpdate(
+                outcome,
+                "draft.edit",
+                order.Revert != 0 ? $"reverts {order.Revert}" : $"back to {change.RollbackTo}"
+            );
+        }
+    }
+
+    private static ConfigDocument? OnDraft(ConfigState state, DocumentChange change)
+    {
+        if (state.Draft(change.Path) is not { } draft)
+        {
+            return change.After;
+        }
+
+        return
+            DraftRebase.Of(state, draft) is { Collisions.Count: 0 } present
+            && DocumentMerge.Merge(
+                change.Path,
+                change.Before,
+                present.Document,
+                change.After,
+                checkpoint: state.Checkpoint
+            )
+                is { Collisions.Count: 0 } merged
+            ? merged.Document
+            : throw Refusal.Of(
+                ConfigErrorCode.Conflict,
+                $"The draft of {change.Path} changes the same keys.",
+                $"Look at it with 'concord config diff {change.Path}', and publish or discard it first.",
+                "targets"
+            );
+    }
+
+    /// <summary>Takes from the last attempt what the caller is told besides the release.</summary>
+    private sealed class Summary : IChangePolicy
+    {
+        private (long RollbackTo, Restored Restores, PolicyRequirements? Requirements) _last;
+
+        public string? Warning { get; set; }
+
+        public void Apply(ChangeContext context)
+        {
+            if (Warning is not null)
+            {
+                context.Warn(Warning);
+            }
+
+            var requirements = context.Request.DryRun
+                ? PolicyRequirements.Of(new(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null))
+                : null;
+            _last = (context.Change.RollbackTo, context.Restores, requirements);
+        }
+
+        public UndoOutcome Of(ReleaseOutcome release) =>
+            new(release, _last.RollbackTo, _last.Restores, _last.Requirements);
+    }
+}
