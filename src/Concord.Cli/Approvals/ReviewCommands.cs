@@ -144,7 +144,7 @@ internal static class ReviewCommands
                     Ink.Strong($"{review.Number}"),
                     ReviewPrinter.State(review),
                     string.Join(' ', review.Targets.Take(10)) + (review.Targets.Count > 10 ? " …" : ""),
-                    Visible.Of(review.Author),
+                    Visible.Author(review.Author),
                     ReviewPrinter.Subject(review),
                     review.PublishAt is { } at ? Moment.Local(at, call.Host.Time) : "-"
                 );

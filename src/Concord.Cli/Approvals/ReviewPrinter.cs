@@ -50,7 +50,7 @@ internal static class ReviewPrinter
             {
                 screen.Line(
                     Ink.Dim(Moment.Local(entry.Time, call.Host.Time)),
-                    $"  {Visible.Of(entry.Author)} {entry.Step}",
+                    $"  {Visible.Author(entry.Author)} {entry.Step}",
                     new Ink(entry.IsVoid ? " an earlier version" : "", Palette.Warning),
                     entry.Comment.Length > 0 ? $": {Visible.Of(entry.Comment)}" : ""
                 );

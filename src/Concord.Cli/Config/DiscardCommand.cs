@@ -103,15 +103,12 @@ internal sealed class DiscardCommand : CliCommand
             .Concat(draft?.Others ?? [])
             .Where(author => !string.IsNullOrEmpty(author) && !IsCaller(call, caller, author))
             .Distinct();
-        return Visible.Of(string.Join(", ", others));
+        return Visible.Author(others.OfType<string>());
     }
 
-    /// <summary>
-    /// The server writes <c>AUTHOR (as USER)</c> for a user. Two users can give the same author, such as
-    /// <c>root@bastion</c>.
-    /// </summary>
+    /// <summary>The user decides, because two users can give the same author, such as <c>root@bastion</c>.</summary>
     private static bool IsCaller(Invocation call, string? caller, string author) =>
-        author.Split(" (as ", 2) is [var given, var user]
-            ? given == call.Author && (caller is null || user == $"{caller})")
-            : author == call.Author;
+        Protocol.V1.AuthorName.Split(author) is var (given, user)
+            ? (caller is null ? given == call.Author : user == caller)
+            : author == call.Author || author == caller;
 }

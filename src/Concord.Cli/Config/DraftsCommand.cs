@@ -49,7 +49,7 @@ internal sealed class DraftsCommand : CliCommand
                 Ink.Strong(draft.Path.ToString()),
                 draft.BaseRelease == 0 ? Ink.Dim("new") : $"{draft.BaseRelease}",
                 Moment.Local(draft.Time, call.Host.Time),
-                Visible.Of(draft.Author),
+                Visible.Author(draft.Author),
                 draft.Removes
                     ? new Ink("withdraws it", Palette.Removed)
                     : DocumentFormats.NameOf(draft.Document!.Format)

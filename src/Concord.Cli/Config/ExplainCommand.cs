@@ -100,5 +100,5 @@ internal sealed class ExplainCommand : CliCommand
     }
 
     private static string ReleaseOf(ValueSource source) =>
-        source.Author is null ? $"{source.Release}" : $"{source.Release} by {Visible.Of(source.Author)}";
+        source.Author is null ? $"{source.Release}" : $"{source.Release} by {Visible.Author(source.Author)}";
 }

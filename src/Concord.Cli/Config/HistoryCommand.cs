@@ -77,7 +77,7 @@ internal sealed class HistoryCommand : CliCommand
             table.Row(
                 Ink.Strong($"{release.Number}"),
                 Moment.Local(release.Time, call.Host.Time),
-                Visible.Of(release.Author),
+                Visible.Author(release.Author),
                 Visible.Of(release.RollbackTo is { } to ? $"{release.Message} (back to {to})" : release.Message)
                     + Clearance(release)
                     + (release.Status is { } status ? $" ({Visible.Of(status)})" : ""),

@@ -60,7 +60,7 @@ internal sealed class ShowCommand : CliCommand
             return;
         }
 
-        screen.Line(Ink.Dim("by    "), Visible.Of(release.Author));
+        screen.Line(Ink.Dim("by    "), Visible.Author(release.Author));
         screen.Line(
             Ink.Dim("at    "),
             Moment.Local(release.Time, call.Host.Time),

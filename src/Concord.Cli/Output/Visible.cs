@@ -25,6 +25,9 @@ internal static class Visible
         return visible.ToString();
     }
 
+    /// <summary>The signed-in user comes first.</summary>
+    public static string Author(params IEnumerable<string> authors) => Of(Protocol.V1.AuthorName.Shown(authors));
+
     /// <summary>
     /// Makes a text of several lines safe for a terminal. Line breaks and tabs stay; other characters that could move
     /// the cursor or change colours become escapes.

@@ -33,7 +33,11 @@ internal static class RolloutReport
     public static void Tables(Invocation call, RolloutProgress rollout)
     {
         call.Screen.Line(
-            Ink.Dim(Visible.Of($"{string.Join(' ', rollout.Configurations)}, by {rollout.Author}: {rollout.Message}"))
+            Ink.Dim(
+                Visible.Of(
+                    $"{string.Join(' ', rollout.Configurations)}, by {Visible.Author(rollout.Author)}: {rollout.Message}"
+                )
+            )
         );
         var steps = new TableView(new("STEP"), new("INSTANCES"), new("STARTED", KeepWidth: true), new("STATE"));
         foreach (var (index, step) in rollout.Steps.Index())

@@ -288,14 +288,14 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     /// <summary>
     /// Single keys are set without a check, and so is a document that replaces the draft. If somebody else
     /// had just drafted the keys, the writer gets a note. That includes the same name on another host, because
-    /// <c>root@one</c> and <c>root@two</c> may be two people.
+    /// <c>root@one</c> and <c>root@two</c> may be two people unless they sign in.
     /// </summary>
     /// <returns>True if there is such a note.</returns>
     private bool NoteReplaced(ConfigDocument written)
     {
         if (
             _draft?.Record.Document is not { } drafted
-            || (IsOwnDraft && _draft.Record.Author == author)
+            || (IsOwnDraft && (state.Rights.IsSignedIn || _draft.Record.Author == author))
             || !state.Rights.MayRead(path)
             || !state.Rights.MayReadDraft(path)
         )
