@@ -40,7 +40,8 @@ internal static class ChangeList
                 change.Key,
                 Typed(change.OldIsNull ? "null" : change.OldValue, change.OldType, [change.NewType]),
                 Typed(change.NewIsNull ? "null" : change.NewValue, change.NewType, [change.OldType]),
-                width
+                width,
+                Origin(change)
             );
         }
     }
@@ -51,14 +52,15 @@ internal static class ChangeList
         string key,
         string? oldValue,
         string? newValue,
-        int keyWidth
+        int keyWidth,
+        string origin = ""
     )
     {
         var (sign, style) = SignOf(kind);
         Ink name = new($"  {sign} {Visible.Of(key).PadRight(keyWidth)}  ", style);
         if (IsBlock(oldValue) || IsBlock(newValue))
         {
-            screen.Line(new Ink(name.Text.TrimEnd(), style));
+            screen.Line(new Ink(name.Text.TrimEnd(), style), Ink.Dim(origin));
             LineDiff.Write(screen, oldValue ?? "", newValue ?? "");
             return;
         }
@@ -66,17 +68,18 @@ internal static class ChangeList
         switch (kind)
         {
             case ChangeKind.Added:
-                screen.Line(name, new Ink(Shown(newValue), style));
+                screen.Line(name, new Ink(Shown(newValue), style), Ink.Dim(origin));
                 break;
             case ChangeKind.Removed:
-                screen.Line(name, new Ink(Shown(oldValue), style));
+                screen.Line(name, new Ink(Shown(oldValue), style), Ink.Dim(origin));
                 break;
             default:
                 screen.Line(
                     name,
                     new Ink(Shown(oldValue), Palette.Removed),
                     Ink.Dim(" → "),
-                    new Ink(Shown(newValue), Palette.Added)
+                    new Ink(Shown(newValue), Palette.Added),
+                    Ink.Dim(origin)
                 );
                 break;
         }
@@ -120,7 +123,14 @@ internal static class ChangeList
     }
 
     private static IEnumerable<KeyChange> ByElement(IEnumerable<KeyChange> changes) =>
-        changes.SelectMany(change => change.ByElement ?? [change]);
+        changes.SelectMany(
+            change => change.ByElement ?? [change],
+            (list, row) => row with { Authors = list.Authors, Review = list.Review, ReviewState = list.ReviewState }
+        );
+
+    private static string Origin(KeyChange change) =>
+        (change.Authors is { } authors ? $"  by {Visible.Author(authors)}" : "")
+        + (change.Review is { } review ? $", review {review} is {change.ReviewState}" : "");
 
     private static (char Sign, Style Style) SignOf(ChangeKind kind) =>
         kind switch

@@ -55,8 +55,8 @@ internal static class DraftReport
         {
             call.ErrorScreen.Line(
                 new Ink("note: ", Palette.Warning),
-                $"The draft was also edited by {Visible.Of(string.Join(", ", others))}; "
-                    + "publishing it releases their changes too."
+                $"The draft was also edited by {Visible.Author(others)}. "
+                    + "To publish only your own keys, name them with --key."
             );
         }
     }

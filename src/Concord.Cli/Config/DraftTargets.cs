@@ -13,10 +13,13 @@ internal sealed class DraftTargets
         Description = "Instead of targets: every draft that only you have edited, in all applications",
     };
 
+    private readonly DraftedKeysOption _keys = new();
+
     public void AddTo(Command command)
     {
         command.Add(_named);
         command.Add(_all);
+        command.Add(_keys);
         command.Validators.Add(result =>
         {
             if (result.GetResult(_named) is { Tokens.Count: > 0 } == result.GetValue(_all))
@@ -29,6 +32,9 @@ internal sealed class DraftTargets
     public ConcordClient Client(Invocation call) => call.Get(_all) ? call.PatientClient : call.Client;
 
     public async Task<ReleaseTarget[]> FindAsync(Invocation call, CancellationToken stop) =>
+        _keys.Narrow(call, await WholeAsync(call, stop));
+
+    private async Task<ReleaseTarget[]> WholeAsync(Invocation call, CancellationToken stop) =>
         !call.Get(_all) ? call.Get(_named)
         : await call.Client.Bulk.ListOwnDraftsAsync(call.Author, stop) is { Count: > 0 } own
             ? [.. own.Select(static path => ReleaseTarget.Of(path))]

@@ -50,6 +50,7 @@ internal sealed class PublishCommand : CliCommand
     [
         "concord config publish orders/prod --dry-run",
         "concord config publish orders/prod -m 'Ten percent off'",
+        "concord config publish orders/prod --key Db:Password -m 'New password'",
         "concord config publish orders/prod billing/prod -m 'New currency' --expect 12",
     ];
 
@@ -165,7 +166,7 @@ internal sealed class PublishCommand : CliCommand
                 throw new CommandException(
                     ExitCode.Conflict,
                     "Nothing is published.",
-                    "Name only your own configurations, or publish when the others are ready."
+                    "Name only your own keys with --key, or publish when the others are ready."
                 );
             }
         }
@@ -183,7 +184,7 @@ internal sealed class PublishCommand : CliCommand
             call.ErrorScreen.Line(
                 new Ink("note: ", Palette.Warning),
                 $"{drafted.Path} {(result.DryRun ? "holds" : "held")} changes "
-                    + $"that {Visible.Of(string.Join(", ", drafted.Authors))} drafted."
+                    + $"that {Visible.Author(drafted.Authors)} drafted."
             );
         }
     }

@@ -8,6 +8,7 @@ namespace Concord.Cli.Rollouts;
 internal sealed class RolloutStartCommand : CliCommand
 {
     private readonly Argument<ReleaseTarget[]> _targets = ConfigArguments.Targets(required: true);
+    private readonly DraftedKeysOption _keys = new();
     private readonly PublishArguments _publish = new();
     private readonly RolloutArguments _rollout = new();
     private readonly Option<bool> _wait = RolloutWait.Option();
@@ -16,6 +17,7 @@ internal sealed class RolloutStartCommand : CliCommand
         : base("start", "Publish drafts to a few instances first, and to more while the gates pass.")
     {
         Add(_targets);
+        Add(_keys);
         _publish.AddTo(this);
         _rollout.AddTo(this);
         Add(_wait);
@@ -32,7 +34,7 @@ internal sealed class RolloutStartCommand : CliCommand
     {
         var rollouts = call.Client.Rollouts;
         var result = await rollouts.StartAsync(
-            call.Get(_targets),
+            _keys.Narrow(call, call.Get(_targets)),
             _publish.Options(call),
             _rollout.Options(call),
             stop

@@ -41,6 +41,18 @@ public sealed record KeyChange(ConfigurationPath Path, string Key, ChangeKind Ki
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SettingType? NewType { get; init; }
 
+    /// <summary>In the diff of drafts: who has changed the key.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Authors { get; init; }
+
+    /// <summary>In the diff of drafts: the review that keeps the change out of other releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Review { get; init; }
+
+    /// <summary><c>open</c>, <c>scheduled</c> or <c>rejected</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ReviewState { get; init; }
+
     /// <summary>
     /// What to show people instead, if the elements of this key's list have moved: only those that were added, removed
     /// or edited. The first change of the list has them all, and its other changes have none.

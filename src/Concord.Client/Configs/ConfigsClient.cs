@@ -262,7 +262,7 @@ public sealed class ConfigsClient
             OwnOnly = options.OwnOnly,
             IfPlan = options.IfPlan,
         };
-        request.Targets.Add(targets.Select(ConfigsMapping.ToMessage));
+        targets.AddTo(request.Targets, request.Selections);
         return request;
     }
 

@@ -18,8 +18,37 @@ internal static class ConfigsMapping
         return id;
     }
 
+    /// <summary>With keys, all targets become selections. An older server then finds no target.</summary>
+    public static void AddTo(
+        this IEnumerable<ReleaseTarget> targets,
+        RepeatedField<V1.Target> whole,
+        RepeatedField<V1.Selection> selections
+    )
+    {
+        var all = targets.ToList();
+        if (all.Exists(static one => one.Keys.Count > 0))
+        {
+            selections.Add(
+                all.Select(static one => new V1.Selection
+                {
+                    Target = (one with { Keys = [] }).ToMessage(),
+                    Keys = { one.Keys },
+                })
+            );
+        }
+        else
+        {
+            whole.Add(all.Select(ToMessage));
+        }
+    }
+
     public static V1.Target ToMessage(this ReleaseTarget target)
     {
+        if (target.Keys.Count > 0)
+        {
+            throw new ArgumentException("Only a publish, a rollout and a review of drafts take keys.", nameof(target));
+        }
+
         var message = new V1.Target
         {
             Application = target.Application,
@@ -132,6 +161,9 @@ internal static class ConfigsMapping
             NewIsNull = change.NewIsNull,
             OldType = change.OldType.ToRecord(),
             NewType = change.NewType.ToRecord(),
+            Authors = change.Authors.Count > 0 ? change.Authors : null,
+            Review = change.Review > 0 ? change.Review : null,
+            ReviewState = change.Review > 0 ? change.ReviewState : null,
             ByElement = change.ByElement?.Changes.Select(static one => one.ToRecord()).ToList(),
         };
     }

@@ -20,6 +20,12 @@ public sealed record ReleaseTarget(string Application, string Environment)
     /// </summary>
     public long? ExpectedRelease { get; init; }
 
+    /// <summary>
+    /// Only these drafted keys or groups, for a publish, a rollout or a review; '*' stands for any text. The others
+    /// stay drafted. Empty means all. An older server refuses the request.
+    /// </summary>
+    public IReadOnlyList<string> Keys { get; init; } = [];
+
     public static ReleaseTarget Of(ConfigurationPath path)
     {
         ArgumentNullException.ThrowIfNull(path);

@@ -185,6 +185,47 @@ public sealed class ReviewTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_emergency_leaves_an_approved_change_approved()
+    {
+        await _team.ApproveAsync();
+        await _team.OkAsync("sam", "config put orders/prod pw=rotated --secret", $"{Publish} --emergency Leaked");
+        Assert.Equal("3", await _team.LimitAsync());
+
+        await _team.OkAsync("pat", Publish);
+        await _team.ShowsAsync("amy", "review show 1", "published as release 5");
+    }
+
+    [Fact]
+    public async Task Keys_can_be_reviewed_and_rolled_out_alone()
+    {
+        await _team.OkAsync("eve", "config put orders/prod other=1");
+        await _team.ApproveAsync("orders/prod --key limit");
+        await _team.OkAsync("pat", "rollout start orders/prod --key limit -m m", "rollout promote 4 --full");
+        Assert.Equal("4", await _team.LimitAsync());
+        Assert.DoesNotContain("limit", await _team.OkAsync("eve", "config diff"), StringComparison.Ordinal);
+
+        const string Rest =
+            """{"targets":[{"application":"orders","environment":"prod","keys":["other"]}],"dryRun":true}""";
+        Assert.Equal(HttpStatusCode.OK, (await _team.RestAsync("pat", "POST", "/v1/releases", Rest)).Status);
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await _team.RestAsync("pat", "POST", "/v1/releases/1/rollback", Rest)).Status
+        );
+    }
+
+    [Fact]
+    public async Task A_user_is_one_person_whatever_name_the_client_gives()
+    {
+        await _team.OkAsync(
+            "pat",
+            "config put orders/dev a=1 --author pat",
+            "config put orders/dev b=1 --author me@host"
+        );
+        await _team.ShowsAsync("pat", "config diff orders/dev", "by pat (me@host)");
+        await _team.OkAsync("pat", "config publish --all --own -m m --author other@laptop");
+    }
+
+    [Fact]
     public async Task An_older_release_comes_back_through_a_review()
     {
         await _team.ApproveAsync("orders/prod --rollback-to 1");

@@ -11,7 +11,10 @@ public sealed class RolloutsService(RolloutAccess access) : Protocol.V1.Rollouts
     public override async Task<PublishResponse> StartRollout(StartRolloutRequest request, ServerCallContext context)
     {
         var publish = request.Publish ?? new();
-        var (targets, plan) = (Requests.Targets(publish.Targets), RolloutMessages.Plan(request.Plan ?? new()));
+        var (targets, plan) = (
+            Requests.Targets(publish.Targets, publish.Selections),
+            RolloutMessages.Plan(request.Plan ?? new())
+        );
         return Messages.Outcome(
             await For(context).StartAsync(targets, Requests.Release(publish), plan, context.CancellationToken)
         );

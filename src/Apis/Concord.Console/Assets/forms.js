@@ -8,7 +8,7 @@
   // The storage key contains the user. The next user who signs in in this tab must not be offered the text of somebody
   // else.
   const keptAs = form => `concord form ${document.documentElement.dataset.user ?? ""} ${form.dataset.keep}`;
-  const typedFields = form => [...form.elements].filter(one => one.name && one.name !== "author" && one.matches("textarea, select, input:not([type=hidden], [type=radio], [name=secret])"));
+  const typedFields = form => [...form.elements].filter(one => one.name && one.name !== "author" && one.matches("textarea, select, input:not([type=hidden], [type=radio], [name=secret], [data-pick])"));
   // These fields say which version the writer had read. They are kept with the text, because the server needs both to
   // see what others have changed.
   const baseFields = form => [...form.querySelectorAll("[data-base]")];

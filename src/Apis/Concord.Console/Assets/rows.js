@@ -87,6 +87,14 @@
     save(row, event.target, event.submitter);
   });
 
+  // A list is published as a whole, so its rows are ticked together.
+  document.addEventListener("change", ({ target }) => {
+    if (!target.matches("[data-pick]")) return;
+    target.closest("tbody").querySelectorAll("[data-pick]").forEach(box => {
+      if (box.dataset.pick === target.dataset.pick) box.checked = target.checked;
+    });
+  });
+
   document.addEventListener("change", ({ target }) => {
     if (!target.matches("[data-select-all]")) return;
     target.closest("table").querySelectorAll("tbody [type=checkbox]").forEach(box => box.checked = target.checked);

@@ -11,13 +11,18 @@ internal static class PublishForm
     public static async Task<PolicyRequirements?> RequirementsAsync(
         Visit visit,
         IEnumerable<Target> targets,
-        long rollbackTo = 0
+        long rollbackTo = 0,
+        IEnumerable<Selection>? selections = null
     )
     {
         try
         {
             return await visit.Approvals.GetRequirementsAsync(
-                new() { Targets = { targets }, RollbackTo = rollbackTo },
+                new()
+                {
+                    Targets = { targets },
+                    RollbackTo = rollbackTo,
+                },
                 cancellationToken: visit.Aborted
             );
         }
@@ -35,7 +40,12 @@ internal static class PublishForm
         visit.Form("way") == "emergency" ? visit.Form("reason").PadRight(1) : "";
 
     /// <summary>Returns the address of the review.</summary>
-    public static async Task<string> RequestReviewAsync(Visit visit, IEnumerable<Target> targets, long rollbackTo = 0)
+    public static async Task<string> RequestReviewAsync(
+        Visit visit,
+        IEnumerable<Target> targets,
+        long rollbackTo = 0,
+        IEnumerable<Selection>? selections = null
+    )
     {
         var request = new RequestReviewRequest
         {

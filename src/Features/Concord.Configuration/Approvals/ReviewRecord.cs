@@ -24,6 +24,12 @@ internal sealed record ReviewRecord(
 
     public long? Release { get; init; }
 
+    /// <summary>
+    /// The review has the keys that its number marks in the drafts (<see cref="DraftPart"/>). Otherwise it has the whole
+    /// drafts of its targets, as members before <see cref="Store.FeatureLevel.Fourth"/> expect.
+    /// </summary>
+    public bool HasKeys { get; init; }
+
     [JsonIgnore]
     public bool IsOpen => !ReviewStep.All.Any(step => step.Closes && step.Done == Timeline[^1].Step);
 

@@ -114,7 +114,7 @@ internal sealed class ApplyPlan
         {
             _batch.RequireEdit(change.Path);
             ConfigDrafts.CheckEnvironmentLimit(_state, change.Path, ConfigLimits.EnvironmentsPerApplication);
-            if (asDrafts && change.Draft!.Record != _state.Draft(change.Path)?.Record)
+            if (asDrafts && Content(change.Draft!.Record) != Content(_state.Draft(change.Path)?.Record))
             {
                 _batch.Write(change.Path, change.Draft.Record);
             }
@@ -127,6 +127,9 @@ internal sealed class ApplyPlan
 
         _outdatedDrafts.ForEach(path => _batch.Write(path, null));
         _matched.ForEach(one => _batch.Add(new([], [one.Write], []), one.Rights));
+
+        static (ConfigDocument?, long?, string?) Content(DraftRecord? draft) =>
+            (draft?.Document, draft?.BaseRelease, draft?.Commit);
 
         static string NameOf(Drift drift) => $"{drift.Path} by {ConfigNames.Shorten(drift.Author)}";
     }

@@ -65,6 +65,9 @@ public static class Messages
             NewIsNull = change.NewIsNull,
             OldType = TypeOf(change.OldType),
             NewType = TypeOf(change.NewType),
+            Authors = { change.Drafted?.Authors ?? [] },
+            Review = change.Drafted?.Review ?? 0,
+            ReviewState = change.Drafted?.ReviewState ?? "",
             ByElement = change.ByElement is { } list ? new() { Changes = { list.Changes.Select(Change) } } : null,
         };
 

@@ -9,7 +9,7 @@ internal static class DraftAuthors
 {
     /// <summary>Each author of the draft once, except <paramref name="self"/>.</summary>
     public static IReadOnlyList<string> Others(ConfigState state, StoredDraft draft, string self) =>
-        People.Others(state.Rights, [draft.Record.Author, .. draft.Record.Others ?? []], self);
+        People.Others(state.Rights, draft.Record.Authors, self);
 
     /// <summary>
     /// The earlier authors that the next version of the draft names. They stay unless it is certain that nothing of

@@ -135,7 +135,7 @@ internal sealed class DraftBatch(ConfigStore store, ConfigState state, string au
                 [
                     record is null
                         ? new DeleteOperation(KeyRange.Single(key))
-                        : new PutOperation(key, Records.Encode(record)),
+                        : new PutOperation(key, Records.Encode(DraftParts.AfterEdit(state, path, record))),
                 ],
                 []
             ),

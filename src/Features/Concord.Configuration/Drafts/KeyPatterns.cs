@@ -34,6 +34,9 @@ internal sealed class KeyPatterns(IReadOnlyCollection<string> patterns)
 
     public bool Includes(string key) => Matching(key).Any();
 
+    /// <summary>True if a pattern is this key itself, not a group above it or a wildcard.</summary>
+    public bool Names(string key) => _names.Contains(key);
+
     /// <summary>A misspelt key must not leave a password in clear text.</summary>
     /// <exception cref="ConfigException">A pattern matches none of the keys.</exception>
     public void RequireIn(IEnumerable<string> keys, string where, string field)
@@ -55,7 +58,8 @@ internal sealed class KeyPatterns(IReadOnlyCollection<string> patterns)
 
     private static string[] Spellings(string pattern) => [pattern, KeyText.Normalise(pattern.Trim())];
 
-    private IEnumerable<string> Matching(string key) =>
+    /// <summary>The patterns that include the key.</summary>
+    public IEnumerable<string> Matching(string key) =>
         KeyText
             .Upwards(key)
             .SelectMany(group => _names[group])

@@ -20,6 +20,9 @@ public sealed record ReleaseTarget(
     long? ExpectedRelease
 )
 {
+    /// <summary>The drafted keys to publish, with groups and wildcards. Empty means all.</summary>
+    public IReadOnlyList<string> Keys { get; init; } = [];
+
     /// <summary>
     /// Makes a target from the parts in a request, and checks them. Labels without a name mean the overlay of the
     /// default configuration.

@@ -47,16 +47,32 @@ public sealed class ApprovalPolicy : IChangePolicy
 
         foreach (var review in reviews)
         {
-            var closed = review.With(
-                ReviewStep.Publish,
-                context.Change.Actor,
-                context.Time,
-                emergency.Length == 0 ? "" : $"Emergency: {emergency}"
-            );
-            var save = ApprovalRecords.Save(context.Before, closed with { Release = context.Number });
+            var save = ApprovalRecords.Save(context.Before, Closed(context, review, emergency));
             context.Require(save.Comparisons);
             context.Write(save.Success);
         }
+    }
+
+    /// <summary>The drafts of a review without keys may have been replaced by a change that it never had.</summary>
+    private static ReviewRecord Closed(ChangeContext context, ReviewRecord review, string emergency)
+    {
+        var isOwnChange =
+            review.HasKeys
+            || review.RollbackTo > 0
+            || context.Change.Selected?.Rule.Review is not null
+            || review.Timeline.Select(static one => one.Plan).Contains(ReviewFingerprint.Of(context, review));
+        var (actor, time) = (context.Change.Actor, context.Time);
+        return isOwnChange
+            ? review.With(ReviewStep.Publish, actor, time, emergency.Length == 0 ? "" : $"Emergency: {emergency}") with
+            {
+                Release = context.Number,
+            }
+            : review.With(
+                ReviewStep.Withdraw,
+                actor,
+                time,
+                $"Release {context.Number} has another version of its drafts."
+            );
     }
 
     internal static void RequireNoFreeze(PolicyCheck check, DateTimeOffset time)

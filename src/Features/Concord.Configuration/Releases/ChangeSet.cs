@@ -33,6 +33,12 @@ public sealed record DocumentChange(
     /// <summary>The draft that is published. Null for other kinds of change.</summary>
     public StoredDraft? Draft { get; init; }
 
+    /// <summary>The units of the draft that are published. Null for all.</summary>
+    public IReadOnlyList<string>? Units { get; init; }
+
+    /// <summary>What stays drafted if only some <see cref="Units"/> are published.</summary>
+    public DraftRecord? Rest { get; init; }
+
     /// <summary>The earlier release that stores <see cref="After"/> already. Only a rollback has one.</summary>
     public long? RestoredFrom { get; init; }
 
@@ -69,6 +75,9 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     /// <summary>The schemas that are stored with the release, by application. Null deletes one.</summary>
     public IReadOnlyDictionary<string, StoredSchema?> Schemas { get; init; } = new Dictionary<string, StoredSchema?>();
 
+    /// <summary>How the drafted changes were chosen. Null unless drafts are published.</summary>
+    internal SelectedDrafts? Selected { get; init; }
+
     public IEnumerable<ConfigPath> Paths => Documents.Select(static document => document.Path);
 
     /// <summary>
@@ -78,8 +87,12 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     public string Fingerprint()
     {
         var lines = Documents.Select(static one =>
-            string.Create(CultureInfo.InvariantCulture, $"{one.Path.Text} {one.PreviousRelease} {one.Draft?.Revision}")
+            string.Create(CultureInfo.InvariantCulture, $"{one.Path.Text} {one.PreviousRelease} {Edited(one.Draft)}")
+            + string.Concat(one.Units?.Select(static unit => $" {unit.Length}:{unit}") ?? [])
         );
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
+
+        static long? Edited(StoredDraft? draft) =>
+            draft?.Record.EditRevision is > 0 and var edit ? edit : draft?.Revision;
     }
 }

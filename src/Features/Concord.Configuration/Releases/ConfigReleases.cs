@@ -114,6 +114,11 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             {
                 MayPassRollouts = store.HasNewFeatures(FeatureLevel.Fourth),
             };
+            if (context.Change.Selected is null && spelled.Any(static one => one.Keys.Count > 0))
+            {
+                throw Refusal.Invalid("Only drafts can be published by keys.", "keys", "Leave the keys out.");
+            }
+
             var transaction = Pipeline.Run(context, spelled);
             (warnings, withSecrets) = (context.Warnings, context.ReachesSecrets ? context.Change : null);
             if (!request.DryRun && store.HasNewFeatures())

@@ -20,7 +20,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
                 : found.FindAll(one => !(context.Change.TurnsFlagOff && one.Policy.AllowsFlagOff));
 
     /// <summary>Empty without a review.</summary>
-    public string Fingerprint => field ??= review is null ? "" : ReviewFingerprint.Of(context, review.Salt);
+    public string Fingerprint => field ??= review is null ? "" : ReviewFingerprint.Of(context, review);
 
     /// <summary>Those who have approved exactly this change, each once.</summary>
     public IReadOnlyList<Actor> Approvers =>
@@ -43,7 +43,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
 
         // The release of a single flag leaves the draft of its document, and so the review of that draft.
         var published = change
-            .Documents.Where(one => one.Draft is not null || change.Kind != ChangeKind.Publish)
+            .Documents.Where(one => one is { Draft: not null, Rest: null } || change.Kind != ChangeKind.Publish)
             .Select(static one => one.Path)
             .Concat(change.UnchangedDrafts.Select(static draft => draft.Path))
             .ToHashSet();
@@ -53,8 +53,30 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             [
                 .. ApprovalRecords
                     .Open(state)
-                    .Where(one => one.RollbackTo == change.RollbackTo && IsDone(one.ReleaseTargets())),
+                    .Where(one =>
+                        one.RollbackTo == change.RollbackTo
+                        && (one.HasKeys ? HasAllKeys(one) : IsDone(one.ReleaseTargets()))
+                    ),
             ];
+
+        // Applied files replace a draft by one that has no marks, unless they have the same text.
+        bool HasAllKeys(ReviewRecord review)
+        {
+            var taken = change
+                .Documents.Where(one =>
+                    one.Draft?.Record.HasKeysOf(review.Number) is true && one.Rest?.HasKeysOf(review.Number) is not true
+                )
+                .Select(static one => one.Path)
+                .ToHashSet();
+            return taken.Count > 0
+                && review
+                    .ReleaseTargets()
+                    .SelectMany(target =>
+                        state.DraftPaths(target.Application, target.Environment).Where(target.Includes)
+                    )
+                    .Except(taken.Concat(change.UnchangedDrafts.Select(static draft => draft.Path)))
+                    .All(path => !state.Draft(path)!.Record.HasKeysOf(review.Number));
+        }
 
         bool IsDone(List<ReleaseTarget> targets) =>
             targets.Any(target => change.Paths.Any(target.Includes))
@@ -83,7 +105,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
         context
             .Change.Documents.Select(static one => one.Draft?.Record)
             .OfType<DraftRecord>()
-            .SelectMany(static draft => (draft.Others ?? []).Append(draft.Author))
+            .SelectMany(static draft => draft.Authors)
             .Concat(review?.Timeline.Take(1).Select(static request => request.Actor.Author) ?? [])
             .Any(author =>
                 actor.User.Length > 0

@@ -2,7 +2,7 @@ using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
-using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
@@ -12,10 +12,25 @@ internal static class PublishPlanner
 {
     /// <exception cref="ConfigException">The drafts cannot become a release; the error says why and what to
     /// do.</exception>
-    public static ChangeSet Plan(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor)
+    public static ChangeSet Plan(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor) =>
+        Plan(state, targets, actor, DraftSelection.Unheld);
+
+    public static ChangeSet Plan(
+        ConfigState state,
+        IReadOnlyList<ReleaseTarget> targets,
+        Actor actor,
+        DraftSelection rule
+    )
     {
         TargetCheck.Require(targets, state);
+
+        // A review may have no key in one of its targets, and others may have published the draft there.
         var drafts = targets
+            .Where(target =>
+                rule.Review is not { HasKeys: true }
+                || state.DraftPaths(target.Application, target.Environment).Any(target.Includes)
+            )
+            .DefaultIfEmpty(targets[0])
             .SelectMany(target => DraftsOf(state, target))
             .DistinctBy(static draft => draft.Path)
             .ToBoundedList(static draft => draft.Characters)
@@ -30,6 +45,7 @@ internal static class PublishPlanner
         CheckCount(drafts.Count);
         var changes = new List<DocumentChange>();
         var unchanged = new List<StoredDraft>();
+        var collisions = new Dictionary<ConfigPath, ConfigException>();
 
         // A short draft, or one that removes, may replace a long document.
         var replaced = drafts
@@ -38,7 +54,14 @@ internal static class PublishPlanner
             .ToBoundedList(static one => one.Before?.Content.Length);
         foreach (var (draft, head, before) in replaced)
         {
-            var after = Rebase(state, draft, head);
+            // A collision matters only if the release takes something of that draft.
+            var rebased = DraftRebase.Of(state, draft);
+            var after = rebased.Collisions.Count == 0 ? rebased.Document : draft.Record.Document;
+            if (rebased.Collisions.Count > 0)
+            {
+                collisions[draft.Path] = Collision(state, draft, head, rebased);
+            }
+
             if (before == after)
             {
                 unchanged.Add(draft);
@@ -56,7 +79,34 @@ internal static class PublishPlanner
             );
         }
 
-        return new(actor, ChangeKind.Publish, changes) { UnchangedDrafts = unchanged };
+        var divider = new DraftDivider(state, targets, rule);
+        var units = changes.SelectMany(divider.UnitsOf).ToList();
+        divider.RequireKeysFound();
+        var taken = rule.Take(state, units, actor);
+        var left = units.Except(taken).ToList();
+        if (taken.Count == 0)
+        {
+            throw Refusal.Of(
+                ConfigErrorCode.NothingToPublish,
+                "The selected changes are no longer drafted.",
+                "See what is drafted: 'concord config diff'.",
+                "plan"
+            );
+        }
+
+        var (takenOf, leftOf) = (taken.ToLookup(static one => one.Path), left.ToLookup(static one => one.Path));
+        var documents = changes
+            .Where(one => takenOf.Contains(one.Path))
+            .Select(one =>
+                collisions.TryGetValue(one.Path, out var collision) ? throw collision
+                : leftOf.Contains(one.Path) ? divider.Divide(one, [.. takenOf[one.Path]], [.. leftOf[one.Path]])
+                : one
+            );
+        return new(actor, ChangeKind.Publish, [.. documents])
+        {
+            UnchangedDrafts = unchanged,
+            Selected = new(rule, taken, left.FindAll(static one => one is { IsAsked: true, Holder: not null })),
+        };
     }
 
     private static bool IsUnchanged(ConfigState state, StoredDraft draft) =>
@@ -84,19 +134,18 @@ internal static class PublishPlanner
             );
     }
 
-    private static ConfigDocument? Rebase(ConfigState state, StoredDraft draft, PublishedHead? head)
+    private static ConfigException Collision(
+        ConfigState state,
+        StoredDraft draft,
+        PublishedHead? head,
+        DocumentMerge.Result rebased
+    )
     {
-        var rebased = DraftRebase.Of(state, draft);
-        if (rebased.Collisions.Count == 0)
-        {
-            return rebased.Document;
-        }
-
         var actual = head?.Release ?? 0;
         var mayRead = state.Rights.MayReadDraft(draft.Path) && state.Rights.MayRead(draft.Path);
         var by = state.Rights.MayReadDraft(draft.Path) ? $" by {draft.Record.Author}" : "";
         var sides = mayRead ? $" They collide: {string.Join("; ", rebased.Collisions.Take(5))}." : "";
-        throw new ConfigException(
+        return new(
             new ConfigError(
                 ConfigErrorCode.Conflict,
                 $"The draft of {draft.Path}{by} is based on release {draft.Record.BaseRelease}, "

@@ -52,7 +52,9 @@ public static class ReleaseEncoder
 
             if (document.Draft is { } draft)
             {
-                yield return Delete(draft);
+                yield return document.Rest is { } rest
+                    ? new PutOperation(ConfigKeys.Draft(draft.Path), Records.Encode(rest with { BaseRelease = number }))
+                    : Delete(draft);
             }
 
             if (document.Draft?.Record is { Commit: not null } applied && applied.Document == document.After)

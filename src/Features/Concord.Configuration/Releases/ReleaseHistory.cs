@@ -1,3 +1,4 @@
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
@@ -164,6 +165,7 @@ public sealed class ReleaseHistory(ConfigStore store)
 
         var changes = new List<KeyDifference>();
         var textOnly = new List<ConfigPath>();
+        var holds = new ReviewHolds(state);
         var characters = 0L;
         foreach (var target in targets)
         {
@@ -178,7 +180,8 @@ public sealed class ReleaseHistory(ConfigStore store)
                 }
 
                 var count = changes.Count;
-                changes.AddRange(KeyDiff.Of(path, before, after).Select(SecretDiffs.Masked));
+                var keys = KeyDiff.Of(path, before, after).Select(SecretDiffs.Masked);
+                changes.AddRange(from == 0 && to == 0 ? holds.Describe(path, keys) : keys);
                 characters += changes.Skip(count).Sum(static change => change.Characters);
 
                 if (changes.Count == count)

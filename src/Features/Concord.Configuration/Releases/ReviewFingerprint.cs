@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using Concord.Configuration.Approvals;
 using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 
 namespace Concord.Configuration.Releases;
 
@@ -13,12 +15,26 @@ internal static class ReviewFingerprint
     /// <summary>Short enough for a command line. Nobody can search for a collision without the salt.</summary>
     private const int Bytes = 10;
 
-    public static string Of(ChangeContext context, byte[] salt)
+    public static string Of(ChangeContext context, ReviewRecord review)
     {
-        using var hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, salt);
+        using var hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, review.Salt);
         foreach (var document in context.Change.Documents)
         {
-            Add("document", document.Path.Text, Text(document.Before), Text(document.After));
+            if (!review.HasKeys)
+            {
+                Add("document", document.Path.Text, Text(document.Before), Text(document.After));
+                continue;
+            }
+
+            // The texts change when somebody else publishes other keys.
+            foreach (
+                var (key, old, now) in ChangeUnits
+                    .Of(document.Path, document.Before, document.After)
+                    .SelectMany(static unit => unit)
+            )
+            {
+                Add("value", document.Path.Text, key, old.Text, Form(old), now.Text, Form(now));
+            }
         }
 
         foreach (var view in context.Effects())
@@ -40,6 +56,9 @@ internal static class ReviewFingerprint
             }
         }
     }
+
+    private static string Form(Written value) =>
+        $"{value.Type.Word()} {value.Shape} {value.IsKept} {value.IsInherited}";
 
     private static string? Text(ConfigDocument? document) =>
         document is null ? null : $"{document.Format} {document.KeepsReferences is true} {document.Content}";

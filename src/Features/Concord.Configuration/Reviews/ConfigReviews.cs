@@ -6,6 +6,7 @@ using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
+using Concord.Store;
 
 namespace Concord.Configuration.Reviews;
 
@@ -42,8 +43,11 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         IsDryRun: false
     );
 
+    /// <summary>An older member would drop the marks in a draft, and publish all of it with a review.</summary>
+    private bool HasKeys => store.HasNewFeatures(FeatureLevel.Fourth);
+
     /// <summary>
-    /// Opens one review for all targets. It replaces earlier reviews of the same drafts, unless nothing has changed.
+    /// Opens one review for all targets. It replaces earlier reviews of the same keys, unless nothing has changed.
     /// </summary>
     /// <param name="rollbackTo">0 for the drafts.</param>
     /// <param name="request">Its comment is the message of the release. With a time, it is also scheduled.</param>
@@ -64,7 +68,19 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         Update<long> Plan(ConfigState state)
         {
             store.RequireNewFeatures("Reviews");
-            var view = Propose(state, targets, rollbackTo, request.Comment, actor);
+
+            // A caller who has seen the plan of a publish means exactly its keys.
+            var selection = new DraftSelection
+            {
+                JoinsOwnReviews = request.Plan.Length == 0,
+                IgnoresReviews = request.IsFromFiles || !HasKeys,
+            };
+            if (targets.Any(static one => one.Keys.Count > 0))
+            {
+                store.RequireNewFeatures("Reviews of single keys", FeatureLevel.Fourth);
+            }
+
+            var view = Propose(state, targets, rollbackTo, request.Comment, actor, selection);
             var context = new ChangeContext(
                 state,
                 view.Check.Context.Change,
@@ -83,7 +99,11 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             }
 
             var earlier = Replaced(view, request.IsFromFiles);
-            if (earlier is [var same] && same.Timeline[0].Plan == ReviewFingerprint.Of(context, same.Salt))
+            if (
+                earlier is [var same]
+                && same.Timeline[0].Plan == ReviewFingerprint.Of(context, same)
+                && context.Change.Selected?.Taken.All(one => one.Holder?.Number == same.Number) != false
+            )
             {
                 return new(same.Number, null, []);
             }
@@ -176,7 +196,14 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         store.ReadAsync(
             state =>
             {
-                var context = Propose(state, targets, rollbackTo, "", store.ActorOf("")).Check.Context;
+                var context = Propose(
+                    state,
+                    targets,
+                    rollbackTo,
+                    "",
+                    store.ActorOf(""),
+                    DraftSelection.Unheld
+                ).Check.Context;
                 return PolicyRequirements.Of(new(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null));
             },
             cancellation
@@ -210,7 +237,12 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         return await (
             review.RollbackTo > 0
                 ? guarded.RollbackAsync(review.RollbackTo, review.ReleaseTargets(), request, cancellation)
-                : guarded.PublishAsync(review.ReleaseTargets(), request, cancellation)
+                : guarded.ReleaseAsync(
+                    (state, spelled, actor) => PublishPlanner.Plan(state, spelled, actor, new() { Review = review }),
+                    review.ReleaseTargets(),
+                    request,
+                    cancellation
+                )
         );
     }
 
@@ -239,9 +271,15 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         IReadOnlyList<ReleaseTarget> targets,
         long rollbackTo,
         string message,
-        Actor actor
+        Actor actor,
+        DraftSelection selection
     )
     {
+        if (rollbackTo > 0 && targets.Any(static one => one.Keys.Count > 0))
+        {
+            throw Refusal.Invalid("A rollback has no drafted keys.", "keys", "Leave the keys out.");
+        }
+
         if (rollbackTo < 0 || targets.Count > ConfigLimits.TargetsPerRelease)
         {
             throw rollbackTo < 0
@@ -271,28 +309,44 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             message,
             RandomNumberGenerator.GetBytes(16),
             []
-        );
-        var view = new ReviewView(state, record, actor, time.GetUtcNow()).RequireMayRequest();
+        )
+        {
+            HasKeys = rollbackTo == 0 && HasKeys,
+        };
+        var view = new ReviewView(state, record, actor, time.GetUtcNow())
+        {
+            Targets = [.. spelled.Select(static one => one with { ExpectedRelease = null })],
+            Selection = selection,
+        }.RequireMayRequest();
         TargetCheck.Require(spelled, state);
         return view;
     }
 
-    /// <summary>A draft has one open review at most, so a release finds it without being told.</summary>
+    /// <summary>A drafted key has one open review at most, so a release finds it without being told.</summary>
     private static List<ReviewRecord> Replaced(ReviewView view, bool isFromFiles)
     {
         var open = ApprovalRecords.Open(view.State).ToList();
         var targets = view.Record.Targets.ToHashSet();
         var environments = targets.Select(Whole).ToHashSet();
+        var change = view.Check.Context.Change;
+        var documents = change.Documents.ToDictionary(static one => one.Path);
+        var taken = change.Selected?.Taken.Select(static one => one.Holder?.Number).ToHashSet() ?? [];
         var overlapping = open.FindAll(one =>
             one.RollbackTo == view.Record.RollbackTo
             && one.Targets.Any(old => IsCovered(old) || environments.Contains(old))
+            && (taken.Contains(one.Number) || !KeepsChanges(one))
         );
-        if (overlapping.Find(one => !one.Targets.All(old => IsCovered(old) || IsSuperseded(old))) is { } wider)
+        if (
+            overlapping.Find(one =>
+                KeepsChanges(one) || !(one.HasKeys || one.Targets.All(old => IsCovered(old) || IsSuperseded(old)))
+            ) is
+            { } wider
+        )
         {
             throw Refusal.Of(
                 ConfigErrorCode.Conflict,
-                $"Review {wider.Number} has a part of this change, and other targets too.",
-                "Publish or withdraw it first, or name all of its targets.",
+                $"Review {wider.Number} has a part of this change, and other changes too.",
+                "Publish or withdraw it first, or name all of its targets and keys.",
                 "targets"
             );
         }
@@ -305,12 +359,29 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
 
         bool IsCovered(ReviewTarget old) => targets.Contains(old) || targets.Contains(Whole(old));
 
+        // Something of the older review is drafted, and is no part of the new one.
+        bool KeepsChanges(ReviewRecord old) =>
+            old.RollbackTo == 0
+            && old.ReleaseTargets()
+                .SelectMany(target =>
+                    view.State.Drafts(target.Application, target.Environment).Where(one => target.Includes(one.Path))
+                )
+                .Select(one =>
+                    documents.TryGetValue(one.Path, out var document) ? document.Rest
+                    : IsOutdated(one) || change.UnchangedDrafts.Any(same => same.Path == one.Path) ? null
+                    : one.Record
+                )
+                .Any(rest => rest is not null && (!old.HasKeys || rest.HasKeysOf(old.Number)));
+
+        bool IsOutdated(StoredDraft draft) =>
+            isFromFiles && draft.Record.Commit is not null && view.State.Rights.MayEdit(draft.Path);
+
         // Newer files may have taken a part of the change back. Its draft is then gone, or left from older files.
         bool IsSuperseded(ReviewTarget old) =>
             view.Record.RollbackTo == 0
             && view.State.Drafts(old.Application, old.Environment)
                 .Where(one => old.Name is null || (one.Path.Name, one.Path.Selector.Text) == (old.Name, old.Selector))
-                .All(one => one.Record.Commit is not null && isFromFiles && view.State.Rights.MayEdit(one.Path));
+                .All(IsOutdated);
     }
 
     private Update<long> Act(ReviewView view, ReviewStep step, ReviewAction action)
@@ -397,9 +468,14 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         return at;
     }
 
-    private static Update<long> Save(ReviewView view, ReviewStep step, ReviewAction action, List<ReviewRecord> reviews)
+    private Update<long> Save(ReviewView view, ReviewStep step, ReviewAction action, List<ReviewRecord> reviews)
     {
         var (number, saves) = (view.Record.Number, reviews.ConvertAll(one => ApprovalRecords.Save(view.State, one)));
+        if (step == ReviewStep.Request ? view.Record.HasKeys : step == ReviewStep.Reject && HasKeys)
+        {
+            saves.AddRange(ReviewMarks.Of(view, isRejected: step == ReviewStep.Reject));
+        }
+
         return new(
             number,
             new(
@@ -428,7 +504,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
                 context.Clearance?.Review != number
                 || ApprovalRecords.Review(context.Before, number) is not { } review
                 || (schedule is not null && review.Schedule != schedule)
-                || ReviewFingerprint.Of(context, review.Salt) != plan
+                || ReviewFingerprint.Of(context, review) != plan
             )
             {
                 throw Refusal.Of(

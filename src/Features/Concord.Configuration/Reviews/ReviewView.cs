@@ -15,7 +15,10 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
 
     public ReviewRecord Record => record;
 
-    public IReadOnlyList<ReleaseTarget> Targets { get; } = record.ReleaseTargets();
+    public IReadOnlyList<ReleaseTarget> Targets { get; init; } = record.ReleaseTargets();
+
+    /// <summary>A review that is not stored yet has its own rule.</summary>
+    public DraftSelection Selection { get; init; } = new() { Review = record };
 
     /// <summary>The change as it would be published now.</summary>
     /// <exception cref="ConfigException">It cannot be planned.</exception>
@@ -190,7 +193,7 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
             var change =
                 record.RollbackTo > 0
                     ? RollbackPlanner.Plan(unrestricted, record.RollbackTo, Targets, actor)
-                    : PublishPlanner.Plan(unrestricted, Targets, actor);
+                    : PublishPlanner.Plan(unrestricted, Targets, actor, Selection);
             return new(state, change, new(actor.Author, record.Message, DryRun: true), now);
         }
         catch (ConfigException blocked)

@@ -28,9 +28,33 @@ public sealed record DraftRecord(
     /// <summary>The version of the files that it was applied from, or empty. Null after any other edit.</summary>
     public string? Commit { get; init; }
 
+    /// <summary>Who has changed which keys. Null if all belong to all authors, and no review has any.</summary>
+    public IReadOnlyList<DraftPart>? Parts { get; init; }
+
+    /// <summary>The revision of the last edit, if only a review has written the record since. Otherwise 0.</summary>
+    public long EditRevision { get; init; }
+
+    [JsonIgnore]
+    public IReadOnlyList<string> Authors => [Author, .. Others ?? []];
+
     [JsonIgnore]
     public ConfigDocument? Document =>
         Removes ? null : new(Format, Content ?? "") { KeepsReferences = KeepsReferences };
+
+    public bool HasKeysOf(long review) => Parts?.Any(part => part.Review == review) is true;
+}
+
+/// <summary>The changes of a draft that have the same authors and the same review.</summary>
+/// <param name="Authors">The most recent one first. There are several if they have edited the same list.</param>
+public sealed record DraftPart(IReadOnlyList<string> Authors)
+{
+    /// <summary>See <see cref="Documents.Merging.ChangeUnits"/>. Null means all that no other part lists.</summary>
+    public IReadOnlyList<string>? Units { get; init; }
+
+    /// <summary>The review that was requested for them, or 0. It may have been withdrawn since.</summary>
+    public long Review { get; init; }
+
+    public bool IsRejected { get; init; }
 }
 
 [JsonSourceGenerationOptions(
@@ -76,15 +100,22 @@ public static class Records
         Read(value, Json.DraftRecord) is { Author: not null } draft
         && (draft.Removes || Enum.IsDefined(draft.Format))
         && draft.Others?.Contains(null!) != true
+        && draft.Parts?.All(IsWellFormed) != false
             ? draft with
             {
                 Author = Cut(draft.Author),
                 Others = draft.Others?.Select(Cut).ToList(),
+                Parts = draft
+                    .Parts?.Select(static part => part with { Authors = [.. part.Authors.Select(Cut)] })
+                    .ToList(),
             }
             : new(ConfigFormat.Text, "", false, "", 0, 0);
 
     public static ReleaseRecord DecodeRelease(ReadOnlySpan<byte> value) =>
         JsonSerializer.Deserialize(value, Json.ReleaseRecord)!;
+
+    private static bool IsWellFormed(DraftPart? part) =>
+        part is { Authors.Count: > 0 } && !part.Authors.Contains(null!) && part.Units?.Contains(null!) != true;
 
     private static string Cut(string author) =>
         author.Length <= AuthorMax

@@ -15,6 +15,9 @@ public sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] d
     private readonly bool _hasKinds = documents.OfType<ConfigDocument>().All(CopiedValues.HasKinds);
     private readonly bool _isYaml = documents.All(static one => one is null or { Format: ConfigFormat.Yaml });
 
+    /// <summary>Compares the types that clients get, also if a format has no kinds.</summary>
+    public bool ComparesAllTypes { get; init; }
+
     /// <summary>Marks those settings of a YAML document that have no value of their own in its text.</summary>
     public static Dictionary<string, Written> MarkInherited(
         Dictionary<string, Written> settings,
@@ -92,7 +95,10 @@ public sealed class ComparedSettings(ConfigPath path, params ConfigDocument?[] d
                     value.Kind == ScalarKind.Number && !JsonNumber.IsMatch(value.Text) ? ScalarKind.Text : value.Kind;
                 settings[key] = Written.Of(value, document.KeepsReferences is true) with
                 {
-                    Type = _hasKinds || kind == ScalarKind.EmptyList ? kind : ScalarKind.Text,
+                    Type =
+                        _hasKinds || ComparesAllTypes || kind == ScalarKind.EmptyList
+                            ? (value with { Kind = kind }).TypeIn(document.Format)
+                            : ScalarKind.Text,
                     Shape = groups,
                 };
             }

@@ -34,10 +34,22 @@ public sealed record KeyDifference(ConfigPath Path, string Key, KeyChangeKind Ki
     /// </summary>
     public ElementChanges? ByElement { get; init; }
 
+    /// <summary>Only in the diff of a draft.</summary>
+    public DraftedBy? Drafted { get; init; }
+
     /// <summary>The characters that it adds to an answer, including the field names and the path.</summary>
     public long Characters =>
-        100L + (Path.AnswerBytes / sizeof(char)) + Key.Length + (Old?.Length ?? 0) + (New?.Length ?? 0);
+        100L
+        + (Path.AnswerBytes / sizeof(char))
+        + Key.Length
+        + (Old?.Length ?? 0)
+        + (New?.Length ?? 0)
+        + (Drafted?.Authors.Sum(static one => one.Length) ?? 0);
 }
+
+/// <param name="Review">The review that keeps the change out of other releases, or 0.</param>
+/// <param name="ReviewState">open, scheduled or rejected. Empty without a review.</param>
+public sealed record DraftedBy(IReadOnlyList<string> Authors, long Review, string ReviewState);
 
 /// <summary>
 /// A value in a document. Null is not equal to an empty text, and a reference is not equal to a text that looks the

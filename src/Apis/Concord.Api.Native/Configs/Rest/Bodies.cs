@@ -153,6 +153,18 @@ internal sealed record ChangeBody(
     string? NewType
 )
 {
+    [Description("In the diff of drafts: who has changed the key.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Authors { get; init; }
+
+    [Description("In the diff of drafts: the review that keeps the change out of other releases.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Review { get; init; }
+
+    [Description("open, scheduled or rejected.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ReviewState { get; init; }
+
     public static ChangeBody Of(KeyDifference change) =>
         new(
             ConfigurationName.Of(change.Path),
@@ -169,7 +181,12 @@ internal sealed record ChangeBody(
             change.NewIsNull ? true : null,
             change.OldType?.Word(),
             change.NewType?.Word()
-        );
+        )
+        {
+            Authors = change.Drafted?.Authors,
+            Review = change.Drafted?.Review is > 0 and var review ? review : null,
+            ReviewState = change.Drafted?.Review > 0 ? change.Drafted.ReviewState : null,
+        };
 }
 
 internal sealed record DiffBody(IReadOnlyList<ChangeBody> Changes, IReadOnlyList<ConfigurationName> TextOnly);
@@ -184,7 +201,9 @@ internal sealed record TargetBody(
         "The newest release of the environment that the caller knows. "
             + "If there is a newer one, the request is refused. Without this number, nothing is checked."
     )]
-        long? ExpectedRelease = null
+        long? ExpectedRelease = null,
+    [property: Description("Only these drafted keys or groups; * stands for any text. Not for a rollback.")]
+        IReadOnlyList<string>? Keys = null
 )
 {
     /// <param name="field">Its path in the body.</param>
@@ -195,7 +214,19 @@ internal sealed record TargetBody(
             Name ?? "",
             JsonBody.NotNull(Selector, field + ".selector"),
             ExpectedRelease
-        );
+        ) with
+        {
+            Keys = Keys is []
+                ? throw new ConfigException(
+                    new(
+                        ConfigErrorCode.InvalidRequest,
+                        "The list of keys is empty.",
+                        field + ".keys",
+                        "Name a key, or leave the list out for all keys."
+                    )
+                )
+                : JsonBody.NotNull(Keys, field + ".keys"),
+        };
 }
 
 internal sealed record PublishBody(

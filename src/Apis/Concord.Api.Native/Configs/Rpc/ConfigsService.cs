@@ -239,7 +239,11 @@ public sealed class ConfigsService(
         Messages.Outcome(
             await access
                 .Releases(context.GetHttpContext())
-                .PublishAsync(Requests.Targets(request.Targets), Requests.Release(request), context.CancellationToken)
+                .PublishAsync(
+                    Requests.Targets(request.Targets, request.Selections),
+                    Requests.Release(request),
+                    context.CancellationToken
+                )
         );
 
     public override async Task<PublishResponse> Rollback(RollbackRequest request, ServerCallContext context) =>
@@ -484,6 +488,25 @@ public static class Requests
                 )
             )
             .ToList();
+
+    public static IReadOnlyList<ReleaseTarget> Targets(
+        IReadOnlyList<Target> targets,
+        IReadOnlyList<Selection> selections
+    ) =>
+        targets.Count > 0 && selections.Count > 0
+            ? throw new ConfigException(
+                new(
+                    ConfigErrorCode.InvalidRequest,
+                    "The request has targets and selections.",
+                    "selections",
+                    "Send each target as a selection without keys."
+                )
+            )
+            :
+            [
+                .. Targets(targets),
+                .. selections.Select(static one => Targets([one.Target ?? new()])[0] with { Keys = one.Keys }),
+            ];
 
     public static ReleaseRequest Release(PublishRequest request) =>
         new(request.Author, request.Message, request.DryRun, request.OwnOnly, request.IfPlan)

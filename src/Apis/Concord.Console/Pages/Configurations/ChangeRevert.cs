@@ -14,9 +14,10 @@ internal static partial class ChangeRevert
 {
     /// <summary>The key to revert. If elements were added, removed or moved, that is their whole list.</summary>
     public static string KeyOf(KeyChange change) =>
-        change is { Kind: KeyChange.Types.Kind.Changed, ByElement: null }
-            ? change.Key
-            : Index().Split(change.Key, 2)[0];
+        change is { Kind: KeyChange.Types.Kind.Changed, ByElement: null } ? change.Key : UnitOf(change.Key);
+
+    /// <summary>The list that a key is in; otherwise the key itself.</summary>
+    public static string UnitOf(string key) => Index().Split(key, 2)[0];
 
     /// <summary>Identifies the changes that a page shows. An etag would cost the page a read of each draft.</summary>
     public static string Fingerprint(IEnumerable<KeyChange> changes)

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Concord.WebConsole.Pages.Configurations;
 
-public sealed record ChangesModel(EnvironmentHead Head, PendingRelease Pending)
+public sealed record ChangesModel(EnvironmentHead Head, PendingRelease Pending, DraftPicks Picks)
 {
     /// <summary>Why the last form was refused, or else why publishing would be.</summary>
     public PageProblem? Problem { get; init; } = Pending.Problem;
@@ -19,14 +19,20 @@ public sealed record ChangesModel(EnvironmentHead Head, PendingRelease Pending)
         Head
             .Configurations.Where(static one => one.HasDraft)
             .Select(static one => one.Id)
-            .Union(Pending.Changes.Select(static change => change.Id))
+            .Union(Picks.Drafted.Select(static change => change.Id))
             .Union(Pending.TextOnly);
 
     /// <summary>The drafts are not those that the visitor wanted to publish.</summary>
     public bool HasMoved { get; init; }
 
+    /// <summary>The documents in which no key changes, also if the release leaves them out.</summary>
+    public IReadOnlyList<ConfigurationId> TextOnly { get; init; } = [];
+
     /// <summary>The visitor has tried to publish.</summary>
     public bool WasSent { get; init; }
+
+    /// <summary>The visitor has tried to publish other keys than those of the preview.</summary>
+    public bool IsNewSelection { get; init; }
 }
 
 /// <summary>What publishing the drafts changes, which instances it reaches, and the button for it.</summary>
@@ -48,8 +54,16 @@ internal static class ChangesPage
     private static async Task<ChangesModel> ReadAsync(Visit visit, bool mayBeMissing = false)
     {
         var head = await EnvironmentHead.ReadAsync(visit, mayBeMissing);
-        return new(head, await PendingRelease.ReadAsync(visit, head.Drafts == 0 ? [] : Targets(visit)));
+        var diff = head.Drafts == 0 ? new() : await DiffAsync(visit);
+        var picks = DraftPicks.Of(visit, diff.Changes);
+        var pending = await PendingRelease.ReadAsync(visit, head.Drafts == 0 ? [] : Targets(visit), picks.Selections);
+        return pending.Plan is { } plan
+            ? new(head, pending, picks.With(plan)) { TextOnly = diff.TextOnly }
+            : new(head, pending, picks) { TextOnly = diff.TextOnly };
     }
+
+    private static Task<DiffResponse> DiffAsync(Visit visit) =>
+        visit.Configs.DiffAsync(new() { Targets = { Targets(visit) } }, cancellationToken: visit.Aborted).ResponseAsync;
 
     private static async Task RevertAsync(Visit visit)
     {
@@ -68,10 +82,24 @@ internal static class ChangesPage
 
     private static async Task PublishAsync(Visit visit)
     {
+        if (visit.Form("way") == "preview" || DraftPicks.HaveChanged(visit))
+        {
+            await visit.ShowAsync<Changes>(
+                await ReadAsync(visit, mayBeMissing: true) with
+                {
+                    IsNewSelection = visit.Form("way") != "preview",
+                }
+            );
+            return;
+        }
+
         string result;
         try
         {
-            result = await PendingRelease.PublishAsync(visit, Targets(visit));
+            var selections = DraftPicks.IsSent(visit)
+                ? DraftPicks.Of(visit, (await DiffAsync(visit)).Changes).Selections
+                : null;
+            result = await PendingRelease.PublishAsync(visit, Targets(visit), selections);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {

@@ -25,16 +25,18 @@ public sealed record PendingRelease(
     public bool ReachesProduction =>
         Plan?.Reaches.Any(static one => Environments.IsProduction(one.Environment)) is true;
 
-    public static async Task<PendingRelease> ReadAsync(Visit visit, Target[] targets)
+    /// <param name="selections">The keys to publish. Null for the whole targets.</param>
+    public static async Task<PendingRelease> ReadAsync(Visit visit, Target[] targets, Selection[]? selections = null)
     {
-        if (targets.Length == 0)
+        if (targets.Length == 0 || selections is [])
         {
-            return new([], [], []);
+            return new(targets, [], []);
         }
 
-        var request = new PublishRequest { Targets = { targets }, Author = Authors.Of(visit) };
+        var request = Request(targets, selections);
+        request.Author = Authors.Of(visit);
         request.DryRun = request.WithPreview = true;
-        var requirements = await PublishForm.RequirementsAsync(visit, targets);
+        var requirements = await PublishForm.RequirementsAsync(visit, request.Targets, selections: request.Selections);
         try
         {
             // The page shows the changes of this plan, and the form publishes this plan.
@@ -52,18 +54,17 @@ public sealed record PendingRelease(
     }
 
     /// <summary>Carries out the form of <see cref="PublishCard"/>, and returns the address of the result.</summary>
-    public static Task<string> PublishAsync(Visit visit, Target[] targets)
+    public static Task<string> PublishAsync(Visit visit, Target[] targets, Selection[]? selections = null)
     {
-        var request = new PublishRequest
-        {
-            Targets = { targets },
-            Author = Authors.Take(visit),
-            Message = visit.Form("message"),
-            IfPlan = visit.Form("seen"),
-            Emergency = PublishForm.Emergency(visit),
-        };
-        return PublishForm.AsksForReview(visit) ? PublishForm.RequestReviewAsync(visit, targets)
+        var request = Request(targets, selections);
+        (request.Author, request.Message) = (Authors.Take(visit), visit.Form("message"));
+        (request.IfPlan, request.Emergency) = (visit.Form("seen"), PublishForm.Emergency(visit));
+        return PublishForm.AsksForReview(visit)
+                ? PublishForm.RequestReviewAsync(visit, request.Targets, selections: request.Selections)
             : request.IfPlan.Length > 0 ? RolloutsPage.PublishAsync(visit, request)
             : throw new RpcException(new(StatusCode.InvalidArgument, "The form does not name its changes."));
     }
+
+    private static PublishRequest Request(Target[] targets, Selection[]? selections) =>
+        selections is null ? new() { Targets = { targets } } : new() { Selections = { selections } };
 }

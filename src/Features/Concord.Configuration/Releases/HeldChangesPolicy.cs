@@ -1,0 +1,83 @@
+using Concord.Configuration.Approvals;
+using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Documents.Merging;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Releases;
+
+/// <summary>
+/// Says what a release leaves to reviews. If there was nothing else, the release may publish one open review, but no
+/// change that has to wait or was rejected. A preview passes, because a change is previewed before it is scheduled.
+/// </summary>
+public sealed class HeldChangesPolicy : IChangePolicy
+{
+    public void Apply(ChangeContext context)
+    {
+        if (context.Change.Selected is not { Rule.Review: null } selected)
+        {
+            return;
+        }
+
+        foreach (
+            var held in selected.LeftOut.GroupBy(static one => one.Holder!.Number).Take(ConfigLimits.ProblemsListed)
+        )
+        {
+            context.Warn($"Left out and still drafted: {Describe(context, [.. held])}.");
+        }
+
+        var holds = selected
+            .Taken.Where(static one => one is { Holder: not null, IsNamed: false })
+            .GroupBy(static one => one.Holder!.Number)
+            .Select(static held => held.ToList())
+            .ToList();
+        if (context.Request.DryRun || holds is not [var first, ..])
+        {
+            return;
+        }
+
+        var review = first[0].Holder!;
+        var (code, remedy) = review switch
+        {
+            { IsOpen: false } => (ConfigErrorCode.ReviewRequired, "Change it, or request a new review."),
+            { Schedule: not null } => (
+                ConfigErrorCode.NothingToPublish,
+                $"To publish it now: 'concord review publish {review.Number}'."
+            ),
+            _ when holds.Count > 1 || first.Exists(one => IsJoined(context, one)) => (
+                ConfigErrorCode.Conflict,
+                $"To publish all of that review: 'concord review publish {review.Number}'."
+            ),
+            _ => (default, null),
+        };
+        if (remedy is not null)
+        {
+            throw Refusal.Of(
+                code,
+                $"The release would contain {Describe(context, first)}.",
+                $"{remedy} Keys that you name with --key are published anyway.",
+                "targets"
+            );
+        }
+    }
+
+    /// <summary>The publisher has edited a list that has another person's unapproved change.</summary>
+    private static bool IsJoined(ChangeContext context, DraftedUnit unit) =>
+        context.Clearance is not { ApprovedBy.Count: > 0 }
+        && People.Others(context.Before.Rights, unit.Part.Authors, context.Change.Actor.Author) is { Count: > 0 }
+        && People.AreSame(context.Before.Rights, unit.Part.Authors[0], context.Change.Actor.Author)
+        && !People.AreSame(context.Before.Rights, unit.Holder!.Timeline[0].Actor.Author, context.Change.Actor.Author);
+
+    private static string Describe(ChangeContext context, List<DraftedUnit> held)
+    {
+        var names = held.Where(one => context.Before.Rights.MayReadDraft(one.Path))
+            .Select(static one =>
+                one.Unit is null or ChangeUnits.Document
+                    ? $"the draft of {one.Path}"
+                    : $"'{ConfigNames.Shorten(one.Unit)}' of {one.Path}"
+            )
+            .ToList();
+        var review = held[0].Holder!;
+        return $"{(names.Count > 0 ? Refusal.Some(names) : "a draft")} (review {review.Number} is {ReviewHolds.StateOf(review)})";
+    }
+}

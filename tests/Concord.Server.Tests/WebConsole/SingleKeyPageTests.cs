@@ -1,0 +1,84 @@
+using System.Net;
+using AngleSharp.Dom;
+using AngleSharp.Html.Dom;
+using Concord.Tests.Configs.Rest;
+
+namespace Concord.Tests.WebConsole;
+
+public sealed class SingleKeyPageTests(RestServer server) : IClassFixture<RestServer>, IDisposable
+{
+    private readonly Visitor _visitor = new(server.Url);
+
+    public void Dispose() => _visitor.Dispose();
+
+    [Fact]
+    public async Task A_type_can_be_chosen_and_is_shown()
+    {
+        await server.ReleaseAsync("types/prod", "yaml", "port: 80");
+
+        var changes = await SaveAsync("types", "ann", "port", "80", "String");
+
+        Assert.Equal(["number", "string"], Texts(changes, ".diff .value .mark"));
+        var values = await _visitor.OpenAsync("apps/types/prod");
+        Assert.Equal(
+            ["number", "string"],
+            values.QuerySelectorAll(".type").Select(static one => one.GetAttribute("data-type"))
+        );
+    }
+
+    [Fact]
+    public async Task Only_ticked_changes_are_published_after_their_preview()
+    {
+        const string Place = "apps/picks/prod/changes";
+        await server.ReleaseAsync("picks/prod", "yaml", "host: a\npool: 1");
+        await SaveAsync("picks", "ann", "host", "b");
+        var page = await SaveAsync("picks", "bob", "pool", "2");
+        Assert.Equal(["ann", "bob"], Texts(page, ".diff .who"));
+        page.QuerySelector<IHtmlInputElement>("[data-pick=host]")!.IsChecked = false;
+
+        page = await _visitor.SubmitAsync(page.Form(Place), "Publish 2 changes");
+        page = await _visitor.SubmitAsync(page.Form(Place), "Publish 1 change");
+
+        Assert.Equal(["pool"], Texts(page, "td.key"));
+        Assert.Equal(["ann"], Texts(await _visitor.OpenAsync(Place), ".diff .who"));
+    }
+
+    [Fact]
+    public async Task A_change_under_review_is_not_ticked_beside_another_one()
+    {
+        const string Place = "apps/held/prod/changes";
+        await server.ReleaseAsync("held/prod", "yaml", "host: a\npool: 1");
+        var page = await SaveAsync("held", "ann", "host", "b");
+        await _visitor.SubmitAsync(page.Form(Place), "Review or schedule…");
+        page = await SaveAsync("held", "bob", "pool", "2");
+        Assert.Equal("pool", Assert.Single(page.QuerySelectorAll("[data-pick][checked]")).GetAttribute("data-pick"));
+
+        page = await _visitor.SubmitAsync(page.Form(Place), "Review or schedule…");
+
+        Assert.Equal(["pool"], Texts(page, "td.key"));
+    }
+
+    private static IEnumerable<string> Texts(IDocument page, string selector) =>
+        page.QuerySelectorAll(selector).Select(static one => one.TextContent.Trim());
+
+    /// <summary>Returns the page of changes.</summary>
+    private async Task<IHtmlDocument> SaveAsync(
+        string application,
+        string author,
+        string key,
+        string value,
+        string type = ""
+    )
+    {
+        var place = $"apps/{application}/prod/key";
+        var page = await _visitor.OpenAsync($"{place}?key={key}");
+        return await _visitor.SubmitAsync(
+            page.Form(place),
+            "Save draft",
+            HttpStatusCode.OK,
+            ("value", value),
+            ("type", type),
+            ("author", author)
+        );
+    }
+}
