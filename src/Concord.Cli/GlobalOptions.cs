@@ -124,12 +124,14 @@ internal sealed class GlobalOptions
     public ConcordTlsOptions TlsOf(ParseResult parsed, CliHost host)
     {
         var keyFile = StoreKeyOf(parsed) is null ? parsed.GetValue(KeyFile) : null;
+        var certificate = Set(
+            parsed.GetValue(CertificateFile) ?? host.Variable(ConcordTlsOptions.CertificateFileVariable)
+        );
+        keyFile ??= certificate is null ? null : Config.DraftedKeysOption.KeyFileOf(parsed);
         var tls = new ConcordTlsOptions
         {
             CaFile = Set(parsed.GetValue(CaFile) ?? host.Variable(ConcordTlsOptions.CaFileVariable)),
-            CertificateFile = Set(
-                parsed.GetValue(CertificateFile) ?? host.Variable(ConcordTlsOptions.CertificateFileVariable)
-            ),
+            CertificateFile = certificate,
             KeyFile = Set(keyFile ?? host.Variable(ConcordTlsOptions.KeyFileVariable)),
             SkipVerification =
                 parsed.GetValue(SkipVerification)

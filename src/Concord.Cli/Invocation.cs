@@ -40,6 +40,8 @@ internal sealed class Invocation : IAsyncDisposable
 
     public TimeSpan Timeout => _global.TimeoutOf(Parsed);
 
+    public string? KeyFile => _global.TlsOf(Parsed, Host).KeyFile;
+
     public string Author => _global.AuthorOf(Parsed, Host);
 
     /// <summary>The user that signs in with a password. Null if there is none.</summary>

@@ -106,9 +106,9 @@ internal sealed class DiscardCommand : CliCommand
         return Visible.Author(others.OfType<string>());
     }
 
-    /// <summary>The user decides, because two users can give the same author, such as <c>root@bastion</c>.</summary>
+    /// <summary>Two users can give the same author, such as <c>root@bastion</c>.</summary>
     private static bool IsCaller(Invocation call, string? caller, string author) =>
         Protocol.V1.AuthorName.Split(author) is var (given, user)
-            ? (caller is null ? given == call.Author : user == caller)
+            ? given == call.Author && (caller is null || user == caller)
             : author == call.Author || author == caller;
 }

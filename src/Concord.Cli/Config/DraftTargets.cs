@@ -19,7 +19,7 @@ internal sealed class DraftTargets
     {
         command.Add(_named);
         command.Add(_all);
-        command.Add(_keys);
+        _keys.AddTo(command, _named);
         command.Validators.Add(result =>
         {
             if (result.GetResult(_named) is { Tokens.Count: > 0 } == result.GetValue(_all))

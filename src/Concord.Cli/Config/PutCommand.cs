@@ -100,7 +100,7 @@ internal sealed class PutCommand : CliCommand
         "concord config put orders/prod pricing:discount=10 features:fast-checkout=true",
         "concord config put orders/prod@zone=eu-1 pricing:currency=EUR",
         "concord config put orders/prod 'Brokers=[a,b]'",
-        "concord config put orders/prod/limits Pool:=50 'Zip:=\"10115\"'",
+        "concord config put orders/prod/limits Pool:=50 Proxy:=null",
         "cat password.txt | concord config put orders/prod Db:Password=- --secret",
         "concord config put orders/default --file appsettings.json",
         "concord config put orders/prod/nlog --file nlog.json --references keep",

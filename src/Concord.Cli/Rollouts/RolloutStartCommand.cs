@@ -17,7 +17,7 @@ internal sealed class RolloutStartCommand : CliCommand
         : base("start", "Publish drafts to a few instances first, and to more while the gates pass.")
     {
         Add(_targets);
-        Add(_keys);
+        _keys.AddTo(this, _targets);
         _publish.AddTo(this);
         _rollout.AddTo(this);
         Add(_wait);

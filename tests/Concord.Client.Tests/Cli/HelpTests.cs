@@ -39,7 +39,9 @@ public sealed class HelpTests
             .Split(' ')
             .Aggregate((Command)root, (at, name) => at.Subcommands.Single(one => one.Name == name));
 
-        Assert.Empty(NamesOf(found.Options).Intersect(NamesOf(root.Options.Where(static one => one.Recursive))));
+        // The option for drafted keys passes the key of a certificate on.
+        var own = found.Options.Where(static one => one is not Concord.Cli.Config.DraftedKeysOption);
+        Assert.Empty(NamesOf(own).Intersect(NamesOf(root.Options.Where(static one => one.Recursive))));
 
         static IEnumerable<string> NamesOf(IEnumerable<Option> options) =>
             options.SelectMany(static one => one.Aliases.Append(one.Name));

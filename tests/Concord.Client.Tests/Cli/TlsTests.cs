@@ -52,6 +52,9 @@ public sealed class TlsTests : IDisposable
 
         await RunAsync("config", "import", file, "orders/prod");
         await RunAsync("config", "publish", "orders/prod", "-m", "First");
+        await RunAsync("config", "put", "orders/prod", "b:=2", "c:=\"3\"", "kept=4");
+        var some = await RunAsync("config", "publish", "-m", "Some", "--key", "b", "orders/prod", "c");
+        Assert.Contains("2 added", some, StringComparison.Ordinal);
         await RunAsync("mirror", "add", "redis://127.0.0.1:1", "--app", "orders", "--env", "prod");
 
         Assert.DoesNotContain(issued.KeyFile, await RunAsync("mirror", "list", "-o", "json"), StringComparison.Ordinal);

@@ -109,7 +109,6 @@ public sealed class EveryWayInTests
         Func<Task>[] edits =
         [
             () => team.OkAsync("pat", "config put orders/prod limit=66"),
-            () => team.OkAsync("pat", "config put orders/prod@zone=eu limit=66"),
             () => team.OkAsync("pat", "config delete orders/prod"),
             () => team.OkAsync("pat", $"config import \"{file}\" orders/prod"),
             async () =>
@@ -143,6 +142,10 @@ public sealed class EveryWayInTests
         await team.ApproveAsync();
         await team.RefusedAsync("pat", "config publish orders/prod/application -m m", Unapproved);
         await team.RefusedAsync("pat", "config publish orders/prod shared/default -m m", Unapproved);
+        await team.OkAsync("pat", "config put orders/prod@zone=eu limit=66");
+        await team.RefusedAsync("pat", "config publish orders/prod -m m", Unapproved);
+        await team.RefusedAsync("pat", "config publish orders/prod --key limit c -m m", Unapproved);
+        await team.OkAsync("pat", "config discard orders/prod@zone=eu");
         Assert.Equal(before, await team.OkAsync("root", "config get orders/prod -o json"));
 
         // The approved change passes, but only once.

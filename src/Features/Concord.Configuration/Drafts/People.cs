@@ -6,25 +6,30 @@ namespace Concord.Configuration.Drafts;
 
 /// <summary>
 /// Compares authors. The command line adds the host to the name that it gives (<c>ann@laptop</c>), and Ann is the same
-/// person on every host. A signed-in user is one person, whatever name the client adds. The user's name is
-/// compared whole, because <c>ann@a.com</c> and <c>ann@b.com</c> are two users.
+/// person on every host. The name of a signed-in user is compared whole, because <c>ann@a.com</c> and <c>ann@b.com</c>
+/// are two users. The console gives no name, so a user alone is that user under any name. Only two different names
+/// mean two people, who share an account.
 /// </summary>
 internal static partial class People
 {
     /// <summary>Each author once, except <paramref name="self"/>.</summary>
-    public static IReadOnlyList<string> Others(ConfigRights caller, IEnumerable<string> authors, string self)
+    public static IReadOnlyList<string> Others(ConfigRights caller, IEnumerable<string> authors, string self) =>
+        [
+            .. authors
+                .Where(author => !AreSame(caller, author, self))
+                .DistinctBy(author => Person(author, caller.IsSignedIn)),
+        ];
+
+    public static bool AreSame(ConfigRights caller, string one, string other)
     {
-        var known = new HashSet<(string Given, string? User)> { Person(self, caller.IsSignedIn) };
-        return authors.Where(author => known.Add(Person(author, caller.IsSignedIn))).ToList();
+        var (a, b) = (Person(one, caller.IsSignedIn), Person(other, caller.IsSignedIn));
+        return a.User == b.User && (a.Given == b.Given || a.Given is null || b.Given is null);
     }
 
-    public static bool AreSame(ConfigRights caller, string one, string other) =>
-        Person(one, caller.IsSignedIn) == Person(other, caller.IsSignedIn);
-
     /// <param name="isSignedIn">While people sign in, a name that stands alone is the name of a user.</param>
-    private static (string Given, string? User) Person(string author, bool isSignedIn) =>
-        AuthorName.Split(author) is var (_, user) ? ("", user)
-        : isSignedIn ? ("", author)
+    private static (string? Given, string? User) Person(string author, bool isSignedIn) =>
+        AuthorName.Split(author) is var (given, user) ? ((string?)Name(given), (string?)user)
+        : isSignedIn ? (null, author)
         : (Name(author), null);
 
     public static string Name(string given) => Host().Replace(given, "").ToUpperInvariant();
