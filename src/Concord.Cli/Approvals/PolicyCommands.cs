@@ -30,6 +30,7 @@ internal static class PolicyCommands
             new("APPROVALS", Right: true),
             new("APPROVERS"),
             new("ROLLOUT"),
+            new("FLAG OFF"),
             new("FREEZES")
         );
         foreach (var policy in policies)
@@ -39,6 +40,7 @@ internal static class PolicyCommands
                 $"{policy.Approvals}",
                 policy.Approvers.Count > 0 ? Visible.Of(string.Join(", ", policy.Approvers)) : "any",
                 policy.Strategy.Length > 0 ? policy.Strategy : "-",
+                policy.AllowsFlagOff ? "exempt" : "-",
                 policy.Freezes.Count > 0 ? $"{string.Join(", ", policy.Freezes)} ({policy.TimeZone})" : "-"
             );
         }
@@ -77,6 +79,12 @@ internal static class PolicyCommands
             Description = "The zone of the freeze windows, such as Europe/Berlin. A new policy has UTC",
         };
 
+        private readonly Option<bool?> _flagOff = new("--allow-flag-off")
+        {
+            HelpName = "true|false",
+            Description = "Turning a flag off needs no approval and no rollout, and ignores freezes",
+        };
+
         public SetCommand()
             : base("set", "Create or change a policy. Settings that you leave out stay as they are.")
         {
@@ -86,12 +94,13 @@ internal static class PolicyCommands
             Add(_strategy);
             Add(_freezes);
             Add(_zone);
+            Add(_flagOff);
             Add(OutputOption.TableOrJson());
         }
 
         public override IReadOnlyList<string> Examples { get; } =
         [
-            "concord policy set '*/prod' --approvals 1",
+            "concord policy set '*/prod' --approvals 1 --allow-flag-off",
             "concord policy set billing/prod --approvals 2 --approvers role:finance --strategy canary",
             "concord policy set '*/prod' --freeze 'Fri 16:00..Mon 08:00' --time-zone Europe/Berlin",
         ];
@@ -105,6 +114,7 @@ internal static class PolicyCommands
                 Strategy = call.Get(_strategy) is None ? "" : call.Get(_strategy),
                 Freezes = Items(call.Get(_freezes)),
                 TimeZone = call.Get(_zone),
+                AllowsFlagOff = call.Get(_flagOff),
             };
             if (edit == new PolicyEdit())
             {

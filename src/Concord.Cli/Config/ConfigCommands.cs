@@ -21,6 +21,7 @@ internal static class ConfigCommands
             new DiscardCommand(),
             new PublishCommand(),
             new RollbackCommand(),
+            new RevertCommand(),
             new HistoryCommand(),
             new ShowCommand(),
             new PruneCommand(),

@@ -20,12 +20,18 @@ internal sealed class HistoryCommand : CliCommand
         min: 1
     );
 
+    private readonly Option<bool> _own = new("--own")
+    {
+        Description = "Leave out the releases of an environment's defaults and imports",
+    };
+
     public HistoryCommand()
-        : base("history", "List releases, newest first.")
+        : base("history", "List releases, newest first. An environment has the inherited ones too.")
     {
         Add(_scope);
         Add(_limit);
         Add(_before);
+        Add(_own);
         Add(OutputOption.TableOrJson());
     }
 
@@ -35,12 +41,11 @@ internal sealed class HistoryCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var scope = call.GetOptional(_scope);
-        var page = await call.Client.Configs.ListReleasesAsync(
-            scope.Application,
-            scope.Environment,
-            (int)Math.Min(call.Get(_limit) ?? 20, int.MaxValue),
-            call.Get(_before) ?? 0,
-            stop
+        var (limit, before) = ((int)Math.Min(call.Get(_limit) ?? 20, int.MaxValue), call.Get(_before) ?? 0);
+        var page = await (
+            scope is { Application: { } application, Environment: { } environment } && !call.Get(_own)
+                ? call.Client.History.ListAsync(application, environment, limit, before, stop)
+                : call.Client.Configs.ListReleasesAsync(scope.Application, scope.Environment, limit, before, stop)
         );
         if (call.WantsJson)
         {
@@ -79,6 +84,8 @@ internal sealed class HistoryCommand : CliCommand
                 Moment.Local(release.Time, call.Host.Time),
                 Visible.Author(release.Author),
                 Visible.Of(release.RollbackTo is { } to ? $"{release.Message} (back to {to})" : release.Message)
+                    + (release.Reverts is { } reverted ? $" (reverts {reverted})" : "")
+                    + (release.Source is { } source ? $" (from {Visible.Of(source)})" : "")
                     + Clearance(release)
                     + (release.Status is { } status ? $" ({Visible.Of(status)})" : ""),
                 string.Join(' ', release.Items.Select(item => item.Removed ? $"-{item.Path}" : item.Path.ToString()))

@@ -1,10 +1,12 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Config;
 
 /// <summary>What publish and rollback have in common.</summary>
-internal sealed class PublishArguments(bool needsMessage = true)
+/// <param name="optionalWith">A further option of the command with which it needs no message.</param>
+internal sealed class PublishArguments(bool needsMessage = true, string? optionalWith = null)
 {
     private readonly Option<string?> _message = new("--message", "-m")
     {
@@ -27,7 +29,9 @@ internal sealed class PublishArguments(bool needsMessage = true)
         command.Validators.Add(result =>
         {
             var hasMessage = result.GetResult(_message)?.Tokens is [var text] && !string.IsNullOrWhiteSpace(text.Value);
-            if (needsMessage && result.GetResult(_dryRun) is null && !hasMessage)
+            var isExempt =
+                optionalWith is not null && result.GetResult(optionalWith) is OptionResult { Implicit: false };
+            if (needsMessage && result.GetResult(_dryRun) is null && !hasMessage && !isExempt)
             {
                 result.AddError("give a reason with --message (-m), or preview the changes with --dry-run");
             }

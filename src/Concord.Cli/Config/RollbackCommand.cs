@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
 using Concord.Cli.Regions;
-using Concord.Cli.Rollouts;
 using Concord.Client;
 using Concord.Client.Configs;
 
@@ -17,11 +16,10 @@ internal sealed class RollbackCommand : CliCommand
     private readonly Option<long?> _to = NumberOption.Create(
         "--to",
         "RELEASE",
-        "The release to go back to. Default: the one before the newest release of the targets",
+        "The release to go back to. Default: undo the newest change, unless it is inherited or a rollback",
         min: 1
     );
-    private readonly PublishArguments _publish = new();
-    private readonly ReleaseWait _wait = new();
+    private readonly UndoArguments _undo = new();
     private readonly AllRegionsOption _allRegions = new();
 
     public RollbackCommand()
@@ -29,8 +27,7 @@ internal sealed class RollbackCommand : CliCommand
     {
         Add(_targets);
         Add(_to);
-        _publish.AddTo(this);
-        _wait.AddTo(this);
+        _undo.AddTo(this);
         Add(_allRegions);
         Add(OutputOption.TableOrJson());
         Validators.Add(result =>
@@ -46,6 +43,7 @@ internal sealed class RollbackCommand : CliCommand
     [
         "concord config rollback orders/prod --dry-run",
         "concord config rollback orders/prod --to 11 -m 'Discount was wrong'",
+        "concord config rollback orders/prod --to 9 --keep-secrets --keep-flags -m 'As on Monday'",
     ];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
@@ -61,19 +59,18 @@ internal sealed class RollbackCommand : CliCommand
             );
         }
 
-        var options = _publish.Options(call);
         var isForAll = await _allRegions.IsSetAsync(call, stop);
-        var spreads = isForAll && !options.DryRun;
-        var to = call.Get(_to) ?? await PreviousAsync(call.Client.Configs, targets, stop);
-        var retry = $"Repeat the command with --to {to}";
+        var spreads = isForAll && _undo.Publishes(call);
+        var to = call.Get(_to);
         PublishResult result;
         try
         {
-            result = await call.Client.Configs.RollbackAsync(to, targets, options, stop);
+            var undone = await _undo.RunAsync(call, new() { Targets = targets, ToRelease = to }, stop);
+            (result, to) = (undone.Release, undone.RollbackTo);
         }
         catch (ConcordServerException nothing) when (spreads && nothing.Code == "nothing_to_publish")
         {
-            await AllRegionsOption.SpreadAsync(call, targets, null, retry, stop);
+            await AllRegionsOption.SpreadAsync(call, targets, null, "Repeat the command", stop);
             return ExitCode.Ok;
         }
 
@@ -88,79 +85,21 @@ internal sealed class RollbackCommand : CliCommand
 
         if (spreads)
         {
-            await AllRegionsOption.SpreadAsync(call, targets, result.Release, retry, stop);
+            await AllRegionsOption.SpreadAsync(
+                call,
+                targets,
+                result.Release,
+                $"Repeat the command with --to {to}",
+                stop
+            );
         }
 
-        var done = $"Release {result.Release} is published: back to the state of release {to}.";
-        var exit = await _wait.ReportAsync(call, result, done, stop);
+        var exit = await _undo.ReportAsync(call, result, $"back to the state of release {to}", stop);
         if (spreads && !call.WantsJson)
         {
             call.Screen.Line("The other regions publish it as soon as they can be reached.");
         }
 
         return exit;
-    }
-
-    private static async Task<long> PreviousAsync(
-        ConfigsClient configs,
-        ReleaseTarget[] targets,
-        CancellationToken stop
-    )
-    {
-        var releases = new List<Release>();
-        foreach (var target in targets)
-        {
-            releases.AddRange(await LastLiveAsync(configs, target, stop));
-        }
-
-        return releases.DistinctBy(static one => one.Number).OrderBy(static one => one.Number).ToList() switch
-        {
-            // A retry, or a colleague in the same incident, would bring the bad release back.
-            [.., var previous, { RollbackTo: not null } newest] => throw new CommandException(
-                ExitCode.Conflict,
-                $"The newest release, {newest.Number}, is a rollback already.",
-                $"Use --to {newest.Number} to keep its state, --to {previous.Number} to undo it, "
-                    + "or an earlier release from 'concord config history'."
-            ),
-            [.., var previous, _] => previous.Number,
-            _ => throw new CommandException(
-                ExitCode.NotFound,
-                "There is no earlier release to go back to.",
-                "See 'concord config history'. 'concord config delete' takes a first release back."
-            ),
-        };
-    }
-
-    /// <summary>The newest releases. An aborted rollout and the release that has taken it back cancel out.</summary>
-    private static async Task<List<Release>> LastLiveAsync(
-        ConfigsClient configs,
-        ReleaseTarget target,
-        CancellationToken stop
-    )
-    {
-        var name = target.Name is null
-            ? null
-            : new ConfigurationPath(target.Application, target.Environment, target.Name, target.Labels).LocalName;
-        var (live, before) = (new List<Release>(), 0L);
-        do
-        {
-            var page = await configs.ListReleasesAsync(
-                target.Application,
-                target.Environment,
-                before: before,
-                cancellationToken: stop
-            );
-            foreach (var release in page.Releases.Where(one => one.Items.Any(item => Includes(item.Path))))
-            {
-                live = release.Status == "aborted" ? [.. live.SkipLast(1)] : [.. live, release];
-            }
-
-            before = page.More ? page.Releases[^1].Number : 0;
-        } while (before > 0 && live.Count <= 2);
-        return live;
-
-        bool Includes(ConfigurationPath path) =>
-            new Scope(target.Application, target.Environment).Includes(path.Application, path.Environment)
-            && name?.Equals(path.LocalName, StringComparison.OrdinalIgnoreCase) != false;
     }
 }

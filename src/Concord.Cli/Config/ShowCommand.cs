@@ -77,6 +77,11 @@ internal sealed class ShowCommand : CliCommand
             screen.Line(Ink.Dim("how   "), $"back to the state of release {to}");
         }
 
+        if (release.Reverts is { } reverted)
+        {
+            screen.Line(Ink.Dim("how   "), $"reverts release {reverted}");
+        }
+
         foreach (var item in release.Items.Where(item => item.Removed))
         {
             screen.Line(Ink.Dim("withdraws "), new Ink(item.Path.ToString(), Palette.Removed));

@@ -49,10 +49,11 @@ internal sealed class FlagChangeCommand : CliCommand
             Remove = Name == "delete",
             AsDraft = call.Get(_draft) && !options.DryRun,
         };
-        var (flag, created, release, draft) = await call.Client.Flags.ChangeAsync(
-            path,
-            _definition?.ApplyTo(change, call) ?? change,
-            stop
+        var result = await call.Client.Flags.ChangeAsync(path, _definition?.ApplyTo(change, call) ?? change, stop);
+        var (flag, created, release, draft) = result;
+        PublishReport.Warn(
+            call,
+            result.AbortedRollouts.Select(static one => $"Rollout {one} is aborted, because it changes this flag.")
         );
         if (draft is not null)
         {
@@ -71,7 +72,9 @@ internal sealed class FlagChangeCommand : CliCommand
 
         var outcome =
             draft is not null ? "Draft saved"
-            : release is null ? "Nothing to change"
+            : release is null
+                ? result.AbortedRollouts.Count > 0 ? "Taken back from the canaries"
+                    : "Nothing to change"
             : release.DryRun ? "Dry run"
             : $"Release {release.Release} is published";
         var state =

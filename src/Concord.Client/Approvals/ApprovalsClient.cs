@@ -46,6 +46,11 @@ public sealed class ApprovalsClient
             request.TimeZone = zone;
         }
 
+        if (edit.AllowsFlagOff is { } allows)
+        {
+            request.AllowsFlagOff = allows;
+        }
+
         return ToRecord(await _api.SetPolicyAsync(request, cancellationToken: cancellationToken).ConfigureAwait(false));
     }
 
@@ -139,7 +144,10 @@ public sealed class ApprovalsClient
             policy.Strategy,
             [.. policy.Freezes],
             policy.TimeZone
-        );
+        )
+        {
+            AllowsFlagOff = policy.AllowsFlagOff,
+        };
 
     private static Review ToRecord(V1.ReviewSummary review) =>
         new()

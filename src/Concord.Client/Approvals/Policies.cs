@@ -14,7 +14,11 @@ public sealed record PublishPolicy(
     string Strategy,
     IReadOnlyList<string> Freezes,
     string TimeZone
-);
+)
+{
+    /// <summary>Turning a flag off needs no approval and no rollout, and ignores freezes.</summary>
+    public bool AllowsFlagOff { get; init; }
+}
 
 /// <summary>New settings of a <see cref="PublishPolicy"/>. Null keeps one, and an empty value clears it.</summary>
 public sealed record PolicyEdit
@@ -28,4 +32,6 @@ public sealed record PolicyEdit
     public IReadOnlyList<string>? Freezes { get; init; }
 
     public string? TimeZone { get; init; }
+
+    public bool? AllowsFlagOff { get; init; }
 }

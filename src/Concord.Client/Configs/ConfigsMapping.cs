@@ -202,6 +202,8 @@ internal static class ConfigsMapping
             Message = release.Message,
             Status = release.Status.Length == 0 ? null : release.Status,
             RollbackTo = release.RollbackTo == 0 ? null : release.RollbackTo,
+            Reverts = release.Reverts == 0 ? null : release.Reverts,
+            Source = release.Source.Length == 0 ? null : release.Source,
             Review = release.Review == 0 ? null : release.Review,
             ApprovedBy = release.ApprovedBy.Count == 0 ? null : [.. release.ApprovedBy],
             Emergency = release.Emergency.Length == 0 ? null : release.Emergency,

@@ -3,12 +3,82 @@ using V1 = Concord.Protocol.V1;
 
 namespace Concord.Client.Configs;
 
-/// <summary>Prunes old releases, and pins those that must stay. Errors are as in <see cref="ConfigsClient"/>.</summary>
+/// <summary>
+/// Takes releases back, prunes old ones, and pins those that must stay. Errors are as in <see cref="ConfigsClient"/>.
+/// </summary>
 public sealed class HistoryClient
 {
     private readonly V1.History.HistoryClient _history;
 
-    internal HistoryClient(CallInvoker invoker) => _history = new V1.History.HistoryClient(invoker);
+    private readonly V1.Configs.ConfigsClient _configs;
+
+    internal HistoryClient(CallInvoker invoker) => (_history, _configs) = (new(invoker), new(invoker));
+
+    /// <summary>
+    /// As <see cref="ConfigsClient.ListReleasesAsync"/> for one environment, with the releases of its defaults and
+    /// imports that have changed its effective settings.
+    /// </summary>
+    public async Task<ReleasePage> ListAsync(
+        string application,
+        string environment,
+        int limit = 50,
+        long before = 0,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var request = new V1.ListReleasesRequest
+        {
+            Application = application,
+            Environment = environment,
+            Limit = limit,
+            Before = before,
+            Inherited = true,
+        };
+        var response = await _configs
+            .ListReleasesAsync(request, cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
+        return new([.. response.Releases.Select(ConfigsMapping.ToRecord)], response.More);
+    }
+
+    /// <summary>
+    /// Rolls back, or reverts one release. Without a number it refuses if the newest change of the targets is inherited
+    /// or is a rollback.
+    /// </summary>
+    public async Task<UndoResult> UndoAsync(
+        UndoOptions undo,
+        PublishOptions options,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(undo);
+        ArgumentNullException.ThrowIfNull(options);
+        var request = new V1.UndoRequest
+        {
+            Targets = { undo.Targets.Select(ConfigsMapping.ToMessage) },
+            ToRelease = undo.ToRelease ?? 0,
+            Revert = undo.Revert ?? 0,
+            Keys = { undo.Keys },
+            KeepSecrets = undo.KeepSecrets,
+            KeepFlags = undo.KeepFlags,
+            Draft = undo.AsDrafts,
+            Author = options.Author,
+            Message = options.Message,
+            DryRun = options.DryRun,
+            WithPreview = options.WithPreview,
+            IfPlan = options.IfPlan,
+            Emergency = options.Emergency,
+        };
+        var response = await _history
+            .UndoAsync(request, cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
+        return new()
+        {
+            Release = response.Release.ToRecord(),
+            RollbackTo = response.RollbackTo == 0 ? null : response.RollbackTo,
+            RestoresSecrets = response.RestoresSecrets,
+            SwitchesFlagsOn = response.SwitchesFlagsOn,
+        };
+    }
 
     /// <summary>
     /// Deletes old versions for good. Live and pinned ones stay. After an error or a cancellation, a part may be

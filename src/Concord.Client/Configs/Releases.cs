@@ -17,6 +17,12 @@ public sealed record Release
     /// <summary>The release whose content a rollback restored. Null for a publish.</summary>
     public required long? RollbackTo { get; init; }
 
+    /// <summary>The release whose keys it has taken back.</summary>
+    public long? Reverts { get; init; }
+
+    /// <summary>In <see cref="HistoryClient.ListAsync"/>: the APP/ENV that an inherited release comes from.</summary>
+    public string? Source { get; init; }
+
     /// <summary>The review that it came from.</summary>
     public long? Review { get; init; }
 

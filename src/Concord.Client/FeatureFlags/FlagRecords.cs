@@ -95,4 +95,8 @@ public sealed record FlagChangeResult(
     bool Created,
     PublishResult? Release,
     ConfigurationDraft? Draft
-);
+)
+{
+    /// <summary>The rollouts that had to end, so that the flag is off for their canaries too.</summary>
+    public IReadOnlyList<long> AbortedRollouts { get; init; } = [];
+}

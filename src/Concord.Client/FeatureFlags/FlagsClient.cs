@@ -96,7 +96,10 @@ public sealed class FlagsClient
             answer.Created,
             answer.Release?.ToRecord(),
             answer.Draft?.ToRecord()
-        );
+        )
+        {
+            AbortedRollouts = [.. answer.AbortedRollouts],
+        };
     }
 
     private static V1.FlagInfo ToMessage(FlagChange change) =>

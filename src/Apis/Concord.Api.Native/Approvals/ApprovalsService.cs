@@ -22,7 +22,8 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             request.Approvers?.Items,
             request.HasStrategy ? request.Strategy : null,
             request.Freezes?.Items,
-            request.HasTimeZone ? request.TimeZone : null
+            request.HasTimeZone ? request.TimeZone : null,
+            request.HasAllowsFlagOff ? request.AllowsFlagOff : null
         );
         return Message(await Policies(context).SetAsync(request.Pattern, edit, context.CancellationToken));
     }
@@ -104,9 +105,10 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             Strategy = policy.Strategy,
             Freezes = { policy.Freezes },
             TimeZone = policy.TimeZone,
+            AllowsFlagOff = policy.AllowsFlagOff,
         };
 
-    private static V1.PolicyRequirements Message(PolicyRequirements requirements) =>
+    internal static V1.PolicyRequirements Message(PolicyRequirements requirements) =>
         new()
         {
             Approvals =

@@ -9,7 +9,7 @@ using Concord.Store;
 
 namespace Concord.Api.Native.Configs;
 
-/// <summary>Registers pruning, pins and the retention rule.</summary>
+/// <summary>Registers undo, pruning, pins and the retention rule.</summary>
 internal static class HistorySlice
 {
     public static void AddHistory(this IServiceCollection services)
@@ -35,7 +35,7 @@ internal static class HistorySlice
                 method switch
                 {
                     "ListPins" => EndpointPolicy.User with { Work = WorkClass.ConfigRead, IsReadOnly = true },
-                    "Prune" or "SetPin" => edit,
+                    "Prune" or "SetPin" or "Undo" => edit,
                     _ => null,
                 },
             unknown: edit

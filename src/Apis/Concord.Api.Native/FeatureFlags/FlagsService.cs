@@ -1,8 +1,10 @@
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Configs.Rpc;
+using Concord.Api.Native.Rollouts;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Rollouts;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Grpc.Core;
@@ -10,7 +12,7 @@ using Grpc.Core;
 namespace Concord.Api.Native.FeatureFlags;
 
 /// <summary>Flags for people, who see masks instead of secrets.</summary>
-internal sealed class FlagsService(ConfigAccess access) : Flags.FlagsBase
+internal sealed class FlagsService(ConfigAccess access, RolloutAccess rollouts) : Flags.FlagsBase
 {
     public override async Task<ListFlagsResponse> ListFlags(ListFlagsRequest request, ServerCallContext context)
     {
@@ -50,16 +52,20 @@ internal sealed class FlagsService(ConfigAccess access) : Flags.FlagsBase
     public override async Task<ChangeFlagResponse> ChangeFlag(ChangeFlagRequest request, ServerCallContext context)
     {
         var http = context.GetHttpContext();
-        var changes = new FlagChanges(access.Drafts(http), access.Releases(http));
-        var (flag, isCreated, release, draft) = await changes.ApplyAsync(
-            Path(request.Id),
-            request,
-            context.CancellationToken
-        );
+        var changes = new FlagChanges(access.Drafts(http), access.Releases(http))
+        {
+            AbortRollout = (rollout, reason) =>
+                rollouts
+                    .For(http)
+                    .ControlAsync(rollout, RolloutCommand.Abort, request.Author, reason, context.CancellationToken),
+        };
+        var outcome = await changes.ApplyAsync(Path(request.Id), request, context.CancellationToken);
+        var (flag, isCreated, release, draft) = outcome;
         return new()
         {
             Flag = flag is null ? null : Info(flag),
             Created = isCreated,
+            AbortedRollouts = { outcome.AbortedRollouts },
             Release = release is null ? null : Messages.Outcome(release),
             Draft = draft is null ? null : Messages.Draft(draft),
         };

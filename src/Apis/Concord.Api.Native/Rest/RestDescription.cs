@@ -76,6 +76,8 @@ internal static class RestDescription
             "With since: the 'view' of the last answer. "
             + "If this server's view of that revision differs, it answers at once.",
         ["generation"] = "The generation that the registration returned. Default: the current registration.",
+        ["inherited"] =
+            "With app and env: also the releases of defaults and imports that changed its effective settings.",
         ["before"] = "Only releases below this number: the last one of the previous page.",
     };
 
@@ -188,7 +190,7 @@ internal static class RestDescription
                 AddContent(operation, "text/event-stream");
                 AddHeader(operation, "Last-Event-ID", "The same as 'from'; browsers send it when they connect again.");
                 break;
-            case "PutDraft" or "EditDraft" or "RemoveConfiguration" or "Publish" or "Rollback":
+            case "PutDraft" or "EditDraft" or "RemoveConfiguration" or "Publish" or "Rollback" or "Undo":
                 AddHeader(operation, RestRequests.AuthorHeader, "The author, shown in the history.");
                 break;
         }

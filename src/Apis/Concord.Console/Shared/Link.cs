@@ -28,6 +28,8 @@ internal static class Link
             ("of", of == 0 ? "" : of.ToString(System.Globalization.CultureInfo.InvariantCulture))
         );
 
+    public static string Undo(long release) => $"{Release(release)}/undo";
+
     /// <param name="page">A page of the document, such as <c>/edit</c>.</param>
     public static string Document(ConfigurationId id, string page = "") =>
         With($"{Environment(id.Application, id.Environment)}/documents/{Part(id.Name)}{page}", ("for", Selector(id)));

@@ -19,6 +19,12 @@ internal static class DraftNotes
     )
     {
         var notes = DraftReferences.Notes(state, path, document, wasAsked).ToList();
+        var isComplete = notes.Count == 0;
+        if (RolloutNote.Of(state, path, document, keys) is { } held)
+        {
+            notes.Add(held);
+        }
+
         if (path.IsImports)
         {
             if (LostImports(state, path, document) is { Count: > 0 } lost)
@@ -33,7 +39,7 @@ internal static class DraftNotes
             return notes;
         }
 
-        if (notes.Count == 0 && LostDefaults.Note(state, path, document) is { } unfilled)
+        if (isComplete && LostDefaults.Note(state, path, document) is { } unfilled)
         {
             notes.Add(unfilled);
         }

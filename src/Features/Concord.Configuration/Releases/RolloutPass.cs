@@ -50,10 +50,7 @@ internal static class RolloutPass
         }
 
         context.Require(Unchanged.In(state.Store, RolloutKeys.Active(rollout)));
-        context.Write(
-            RolloutRecords.PutActive(rollout, [.. state.SourcesOf(rollout).Union(own)]),
-            new PutOperation(RolloutKeys.Passed(rollout), default)
-        );
+        context.Write(RolloutRecords.PutPassed(state, rollout, own));
         context.Write(
             documents
                 .Where(one => staged.Head(one.Path)?.Rollout == rollout)

@@ -33,7 +33,9 @@ internal static class RolloutRecords
 
     /// <summary>The scopes that the views of an active rollout are made from.</summary>
     public static IReadOnlyList<Scope> SourcesOf(this ConfigState state, long release) =>
-        Decode(state.Store.Get(RolloutKeys.Active(release).Span), RolloutJson.Default.VersionedScopeArray) ?? [];
+        Scopes(state, RolloutKeys.Active(release)) is [_, ..] first
+            ? [.. first, .. Scopes(state, RolloutKeys.Passed(release))]
+            : [];
 
     public static StagedRelease? StagedIn(this ConfigState state, Scope scope) =>
         state.Store.Get(RolloutKeys.Marker(scope).Span) is { } marker
@@ -116,6 +118,16 @@ internal static class RolloutRecords
     public static PutOperation PutActive(long release, Scope[] sources) =>
         new(RolloutKeys.Active(release), Encode(sources, RolloutJson.Default.VersionedScopeArray));
 
+    /// <param name="sources">The scopes that the views of the rollout are made from now.</param>
+    public static PutOperation PutPassed(ConfigState state, long release, IEnumerable<Scope> sources) =>
+        new(
+            RolloutKeys.Passed(release),
+            Encode(
+                [.. sources.Except(state.SourcesOf(release)), .. Scopes(state, RolloutKeys.Passed(release))],
+                RolloutJson.Default.VersionedScopeArray
+            )
+        );
+
     public static PutOperation PutRebased(long release, ConfigPath path, ConfigDocument? document) =>
         new(
             RolloutKeys.Rebased(release, path),
@@ -129,6 +141,9 @@ internal static class RolloutRecords
                 RolloutKeys.Marker(scope),
                 Encoding.UTF8.GetBytes(rollout.Release.ToString(CultureInfo.InvariantCulture))
             ));
+
+    private static Scope[] Scopes(ConfigState state, ReadOnlyMemory<byte> key) =>
+        Decode(state.Store.Get(key.Span), RolloutJson.Default.VersionedScopeArray) ?? [];
 
     private static ConfigDocument? Read(KeyVersion rebased) =>
         ReleaseContent.HoldsText(rebased.ValueSpan) ? ReleaseContent.Written.Read(rebased.ValueSpan) : null;

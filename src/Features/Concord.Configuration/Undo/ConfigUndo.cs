@@ -135,17 +135,14 @@ public sealed class ConfigUndo(ConfigReleases releases)
             return change;
         }
 
-        var settings = new ComparedSettings(path, change.Before, change.After);
-        var (present, old) = (settings.Of(change.Before), settings.Of(change.After));
-        var secrets = DocumentMerge
-            .Changes(present, old)
-            .Where(key =>
-                SecretMask.IsIn(present.GetValueOrDefault(key).Text) || SecretMask.IsIn(old.GetValueOrDefault(key).Text)
-            )
-            .Select(DocumentMerge.UnitOf);
-        var all = RevertPlanner.Units(present, old);
-        var others = all.Except(DocumentMerge.Colliding(secrets, all), KeyText.Identity).ToList();
-        return others.Count == all.Count ? change
+        var isSecret = RevertPlanner
+            .Changes(path, change.Before, change.After)
+            .ToLookup(
+                static unit => unit.Any(static one => SecretMask.IsIn(one.Old.Text) || SecretMask.IsIn(one.New.Text)),
+                static unit => unit.Key
+            );
+        var others = isSecret[false].ToList();
+        return !isSecret[true].Any() ? change
             : others.Count == 0 ? null
             : change with
             {

@@ -2,7 +2,6 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
-using Concord.Documents.Editing;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
@@ -96,9 +95,7 @@ internal sealed class RevertPlanner(ConfigState state, IReadOnlyList<string> key
         var (path, head) = (item.ConfigPath, state.Head(item.ConfigPath));
         var (previous, before) = state.At(path, item.PreviousRelease);
         var (after, present) = (state.Document(path, release), state.PublishedDocument(path));
-        var settings = new ComparedSettings(path, before, after, present);
-        var (old, written, now) = (settings.Of(before), settings.Of(after), settings.Of(present));
-        var changed = Units(old, written);
+        var changed = Units(path, before, after);
         var named = keys.Count == 0 ? changed : changed.FindAll(IsNamed);
         if (present == after && named.Count == changed.Count && (keys.Count == 0 || named.Count > 0))
         {
@@ -112,8 +109,8 @@ internal sealed class RevertPlanner(ConfigState state, IReadOnlyList<string> key
         }
 
         // A key that has its old value again needs no change, and is no conflict.
-        var left = named.Intersect(Units(old, now), KeyText.Identity).ToList();
-        var overwritten = DocumentMerge.Colliding(Units(written, now), left);
+        var left = named.Intersect(Units(path, before, present), KeyText.Identity).ToList();
+        var overwritten = DocumentMerge.Colliding(Units(path, after, present), left);
         _overwritten.UnionWith(overwritten.Select(static key => $"'{ConfigNames.Shorten(key)}'"));
         return left.Except(overwritten, KeyText.Identity).ToList() is [_, ..] units
             ? new(path, head?.Release ?? 0, present, CopyKeys(state, path, from: before, into: present, units))
@@ -130,36 +127,32 @@ internal sealed class RevertPlanner(ConfigState state, IReadOnlyList<string> key
         static bool Overlap(string key, string unit) => KeyText.IsAtOrBelow(unit, DocumentMerge.UnitOf(key));
     }
 
-    /// <summary>The keys that differ. A list counts as one, because a mix of two is a list that nobody wrote.</summary>
-    internal static List<string> Units(Dictionary<string, Written> one, Dictionary<string, Written> other) =>
-        [.. DocumentMerge.Changes(one, other).Select(DocumentMerge.UnitOf).Distinct(KeyText.Identity)];
+    /// <summary>The values that differ, by their units. A missing document counts as an empty one.</summary>
+    internal static IEnumerable<IGrouping<string, ValueChange>> Changes(
+        ConfigPath path,
+        ConfigDocument? one,
+        ConfigDocument? other
+    ) => ChangeUnits.Of(path, one, other ?? Emptied(one)).Where(static unit => unit.Key != ChangeUnits.Document);
 
-    /// <summary>Gives keys of one document the values that another has, or removes them.</summary>
+    /// <summary>Gives units of one document the values that another has, or removes them.</summary>
     internal static ConfigDocument CopyKeys(
         ConfigState state,
         ConfigPath path,
         ConfigDocument? from,
         ConfigDocument? into,
         List<string> units
-    )
-    {
-        try
-        {
-            return into is null
-                ? SettingsCopy.Into(null, from!, path.Name, units.ToHashSet(KeyText.Identity), state.Checkpoint)
-                : KeyRevert.Of(path, from, into, units, state.Checkpoint);
-        }
-        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.CannotEdit)
-        {
-            throw new ConfigException(
-                e.Error with
-                {
-                    Path = path,
-                    Message = $"{path}: {e.Error.Message}",
-                    Remedy = "Edit the document and publish it, or roll all of it back.",
-                },
-                e
-            );
-        }
-    }
+    ) =>
+        ChangeUnits.Take(path, into, (from ?? Emptied(into))!, units.ToHashSet(KeyText.Identity), state.Checkpoint)
+        ?? throw Refusal.Of(
+            ConfigErrorCode.CannotEdit,
+            $"'{ConfigNames.Shorten(string.Join("', '", units))}' of {path} cannot be taken back alone.",
+            "Edit the document and publish it, or roll all of it back.",
+            "targets"
+        );
+
+    private static List<string> Units(ConfigPath path, ConfigDocument? one, ConfigDocument? other) =>
+        [.. Changes(path, one, other).Select(static unit => unit.Key)];
+
+    private static ConfigDocument? Emptied(ConfigDocument? document) =>
+        document is null ? null : document with { Content = "" };
 }

@@ -166,6 +166,12 @@ internal static class WaysInData
             Message = "m",
             DryRun = true,
         }),
+        ["concord.v1.History/Undo"] = ("p", static _ => new UndoRequest
+        {
+            ToRelease = 1,
+            Targets = { ShopTarget },
+            DryRun = true,
+        }),
         ["concord.v1.History/Prune"] = ("", static _ => new PruneRequest
         {
             Application = "shop",
@@ -364,6 +370,11 @@ internal static class WaysInData
         ["RequestReview"] = ("ep", "", """{"targets":[{"application":"shop","environment":"prod"}]}"""),
         ["ListReleases"] = ("grep", "", null),
         ["GetRelease"] = ("grep", "", null),
+        ["Undo"] = (
+            "p",
+            "",
+            """{"toRelease":1,"targets":[{"application":"shop","environment":"prod"}],"dryRun":true}"""
+        ),
         ["Prune"] = ("", "", """{"application":"shop","keep":1,"dryRun":true}"""),
         ["ListPins"] = ("grep", "", null),
         ["Pin"] = ("p", "", null),

@@ -315,6 +315,9 @@ internal sealed record ReleaseBody(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Clearance? Clearance,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Commit,
     [property: Description("Set if it is being rolled out, was aborted, or was rejected by instances.")] string? Status,
+    [property: Description("The release whose keys it has taken back.")] long? Reverts,
+    [property: Description("With 'inherited': the APP/ENV that it comes from, unless it is the environment's own.")]
+        string? Source,
     IReadOnlyList<ReleaseItemBody> Items
 )
 {
@@ -329,6 +332,8 @@ internal sealed record ReleaseBody(
             record.Clearance,
             record.Commit,
             record.Status,
+            record.Reverts == 0 ? null : record.Reverts,
+            record.Source,
             record
                 .Items.Select(static item => new ReleaseItemBody(
                     ConfigurationName.Of(item.ConfigPath),
@@ -495,6 +500,7 @@ internal sealed record InstanceList(IReadOnlyList<InstanceBody> Instances, strin
 [JsonSerializable(typeof(ReleaseList))]
 [JsonSerializable(typeof(ReleaseDetails))]
 [JsonSerializable(typeof(PruneBody))]
+[JsonSerializable(typeof(UndoBody))]
 [JsonSerializable(typeof(PrunedBody))]
 [JsonSerializable(typeof(PinList))]
 [JsonSerializable(typeof(PinChange))]

@@ -1,8 +1,10 @@
 using System.ComponentModel;
 using Concord.Api.Native.Rest;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Retention;
 using Concord.Configuration.Storage;
+using Concord.Configuration.Undo;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -25,6 +27,13 @@ internal static class HistoryEndpoints
                 "Deletes old versions for good. Repeat the request with its cursor while the answer has 'next'"
             )
             .Accepts<PruneBody>("application/json", RestDescription.AnyType);
+        routes
+            .MapPost("/releases/undo", UndoAsync)
+            .WithName("Undo")
+            .WithMetadata(ConfigsRest.Edit)
+            .ProducesWriteProblems()
+            .WithSummary("Undoes the newest change of the targets, rolls them back, or reverts the keys of one release")
+            .Accepts<UndoBody>("application/json", RestDescription.AnyType);
         routes.MapGet("/pins", ListPinsAsync).WithName("ListPins").WithSummary("The releases that are never pruned");
         routes
             .MapPut(PinRoute, SetPinAsync)
@@ -38,6 +47,34 @@ internal static class HistoryEndpoints
             .WithMetadata(ConfigsRest.Edit)
             .ProducesWriteProblems()
             .WithSummary("Removes the pin of this environment from a release");
+    }
+
+    private static async Task<Results<Created<PublishedBody>, Ok<PublishedBody>>> UndoAsync(
+        ConfigAccess access,
+        HttpContext http
+    )
+    {
+        var body = await RestRequests.JsonAsync(http.Request, RestJson.Default.UndoBody, http.RequestAborted);
+        var order = new UndoOrder(ReleaseEndpoints.Targets(body.Targets))
+        {
+            ToRelease = body.ToRelease,
+            Revert = body.Revert,
+            Keys = [.. JsonBody.NotNull(body.Keys, "keys")],
+            Keeps = UndoOrder.Keeping(body.KeepSecrets, body.KeepFlags),
+            AsDrafts = body.Draft,
+        };
+        var request = new ReleaseRequest(
+            RestRequests.Author(http.Request, body.Author),
+            body.Message ?? "",
+            body.DryRun
+        )
+        {
+            WithPreview = body.WithPreview,
+            Emergency = body.Emergency ?? "",
+        };
+        return ReleaseEndpoints.Answer(
+            (await new ConfigUndo(access.Releases(http)).ApplyAsync(order, request, http.RequestAborted)).Release
+        );
     }
 
     private static async Task<Ok<PrunedBody>> PruneAsync(ConfigAccess access, FleetInstances fleet, HttpContext http)
@@ -96,6 +133,21 @@ internal static class HistoryEndpoints
         );
     }
 }
+
+internal sealed record UndoBody(
+    [property: Description("Required unless a release is named.")] IReadOnlyList<TargetBody>? Targets = null,
+    [property: Description("Roll back to the state after this release.")] long ToRelease = 0,
+    [property: Description("Take back only the keys of this release.")] long Revert = 0,
+    [property: Description("For 'revert': only these keys or groups.")] IReadOnlyList<string>? Keys = null,
+    [property: Description("Secrets keep their present values.")] bool KeepSecrets = false,
+    [property: Description("Feature flags stay as they are.")] bool KeepFlags = false,
+    [property: Description("Save drafts instead of publishing. The response reads like a dry run.")] bool Draft = false,
+    string? Message = null,
+    string? Author = null,
+    bool DryRun = false,
+    bool WithPreview = false,
+    [property: Description("Skip approvals, freezes and required rollouts for this reason.")] string? Emergency = null
+);
 
 internal sealed record PruneBody(
     [property: Description("Without it, all applications are pruned.")] string? Application = null,

@@ -101,6 +101,7 @@ internal static class ReleaseEndpoints
         string? env,
         int? limit,
         long? before,
+        bool? inherited,
         ConfigAccess access,
         HttpRequest request,
         CancellationToken cancellation
@@ -108,7 +109,7 @@ internal static class ReleaseEndpoints
     {
         var (page, more) = await access
             .History(request.HttpContext)
-            .ListAsync(app ?? "", env ?? "", limit ?? 0, before ?? 0, cancellation);
+            .ListAsync(app ?? "", env ?? "", limit ?? 0, before ?? 0, cancellation, inherited ?? false);
         return TypedResults.Ok(
             new ReleaseList(
                 page.Select(static release => ReleaseBody.Of(release.Record, release.Revision)).ToList(),
@@ -136,7 +137,7 @@ internal static class ReleaseEndpoints
         );
     }
 
-    private static Results<Created<PublishedBody>, Ok<PublishedBody>> Answer(ReleaseOutcome outcome)
+    internal static Results<Created<PublishedBody>, Ok<PublishedBody>> Answer(ReleaseOutcome outcome)
     {
         var body = PublishedBody.Of(outcome);
         return body.DryRun ? TypedResults.Ok(body) : TypedResults.Created($"/v1/releases/{body.Release}", body);

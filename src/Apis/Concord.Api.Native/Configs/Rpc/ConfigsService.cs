@@ -270,7 +270,8 @@ public sealed class ConfigsService(
                 request.Environment,
                 request.Limit,
                 request.Before,
-                context.CancellationToken
+                context.CancellationToken,
+                request.Inherited
             );
         return new()
         {

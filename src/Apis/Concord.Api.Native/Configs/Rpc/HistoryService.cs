@@ -1,5 +1,8 @@
+using Concord.Api.Native.Approvals;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Retention;
+using Concord.Configuration.Undo;
 using Concord.Protocol.V1;
 using Grpc.Core;
 
@@ -7,6 +10,36 @@ namespace Concord.Api.Native.Configs.Rpc;
 
 internal sealed class HistoryService(ConfigAccess access, FleetInstances fleet) : History.HistoryBase
 {
+    public override async Task<UndoResponse> Undo(UndoRequest request, ServerCallContext context)
+    {
+        var order = new UndoOrder(Requests.Targets(request.Targets))
+        {
+            ToRelease = request.ToRelease,
+            Revert = request.Revert,
+            Keys = request.Keys,
+            Keeps = UndoOrder.Keeping(request.KeepSecrets, request.KeepFlags),
+            AsDrafts = request.Draft,
+        };
+        var release = new ReleaseRequest(request.Author, request.Message, request.DryRun, IfPlan: request.IfPlan)
+        {
+            WithPreview = request.WithPreview,
+            Emergency = request.Emergency,
+        };
+        var outcome = await new ConfigUndo(access.Releases(context.GetHttpContext())).ApplyAsync(
+            order,
+            release,
+            context.CancellationToken
+        );
+        return new()
+        {
+            Release = Messages.Outcome(outcome.Release),
+            RollbackTo = outcome.RollbackTo,
+            RestoresSecrets = outcome.Restores.HasFlag(Restored.Secrets),
+            SwitchesFlagsOn = outcome.Restores.HasFlag(Restored.Flags),
+            Requirements = outcome.Requirements is { } required ? ApprovalsService.Message(required) : null,
+        };
+    }
+
     public override Task<PruneResponse> Prune(PruneRequest request, ServerCallContext context) =>
         new HistoryPruner(access.Store(context.GetHttpContext()), fleet).PruneAsync(request, context.CancellationToken);
 

@@ -29,7 +29,10 @@ public sealed record EnvironmentHead(
 
     public string Place => Link.Environment(Application, Environment);
 
-    public long Release => Configurations.Select(static one => one.Release).DefaultIfEmpty().Max();
+    /// <summary>The newest release of its history, which may come from the defaults or an import.</summary>
+    public long Release { get; init; }
+
+    public long OwnRelease => Configurations.Select(static one => one.Release).DefaultIfEmpty().Max();
 
     public int Drafts => Configurations.Count(static one => one.HasDraft);
 
@@ -65,6 +68,7 @@ public sealed record EnvironmentHead(
             return new(application, environment, found, connected.Entries, connected.Silent, others)
             {
                 HasMore = hasMore,
+                Release = await NewestAsync(visit, application, environment),
             };
         }
         catch (RpcException e)
@@ -77,6 +81,22 @@ public sealed record EnvironmentHead(
         }
 
         bool IsSame(string other) => other.Equals(environment, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static async Task<long> NewestAsync(Visit visit, string application, string environment)
+    {
+        var newest = await visit.Configs.ListReleasesAsync(
+            new()
+            {
+                Application = application,
+                Environment = environment,
+                Inherited = true,
+                Limit = 1,
+            },
+            cancellationToken: visit.Aborted
+        );
+        visit.Server.Forget(visit.Http, newest);
+        return newest.Releases.FirstOrDefault()?.Number ?? 0;
     }
 
     private static async Task<ListConfigurationsResponse> ConfigurationsAsync(Visit visit, string application)

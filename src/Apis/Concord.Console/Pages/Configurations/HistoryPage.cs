@@ -6,7 +6,7 @@ namespace Concord.WebConsole.Pages.Configurations;
 /// <param name="Before">Only releases below this one are shown. 0 starts at the newest.</param>
 public sealed record HistoryModel(EnvironmentHead Head, long Before, ListReleasesResponse Found);
 
-/// <summary>The releases that touched an application in an environment.</summary>
+/// <summary>The releases of an environment, with those of its defaults and imports that changed its values.</summary>
 internal static class HistoryPage
 {
     private const int ReleasesPerPage = 50;
@@ -24,6 +24,7 @@ internal static class HistoryPage
                 Environment = head.Environment,
                 Before = before,
                 Limit = ReleasesPerPage,
+                Inherited = true,
             },
             cancellationToken: visit.Aborted
         );

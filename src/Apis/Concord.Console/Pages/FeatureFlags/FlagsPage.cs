@@ -108,7 +108,8 @@ internal static class FlagsPage
                     : Link.With(
                         $"{place}/flags",
                         ("published", $"{answer.Release?.Release}"),
-                        ("overridden", isOverridden ? "1" : "")
+                        ("overridden", isOverridden ? "1" : ""),
+                        ("aborted", answer.AbortedRollouts is [var aborted, ..] ? $"{aborted}" : "")
                     )
             );
         }

@@ -9,56 +9,76 @@ namespace Concord.WebConsole.Pages.Releases;
 
 /// <param name="Application">Only this application is rolled back. Empty means all.</param>
 /// <param name="Of">Only environments that this release touched are rolled back. 0 means all.</param>
-/// <param name="Plan">What the rollback would change; null if it is refused.</param>
-public sealed record RollbackModel(
-    long To,
-    string Application,
-    string Environment,
-    long Of,
-    PublishResponse? Plan,
-    PageProblem? Problem,
-    string Message
-)
+public sealed record RollbackModel(UndoRequest Request, string Application, string Environment, long Of)
 {
-    /// <summary>An undo names the release that is undone, not the one before it.</summary>
-    public string Title => Of == To + 1 && Later.Count == 0 ? $"Undo release {Of}" : $"Roll back to release {To}";
+    /// <summary>What would change; null if it is refused.</summary>
+    public UndoResponse? Plan { get; init; }
 
-    /// <summary>The newest of the other releases that an undo would revert too.</summary>
-    public IReadOnlyList<Release> Later { get; init; } = [];
+    public PageProblem? Problem { get; init; }
+
+    /// <summary>The visitor has tried to publish it.</summary>
+    public bool WasSent { get; init; }
+
+    public bool IsRevert => Request.Revert > 0;
+
+    public long Number => Math.Max(Request.Revert, Request.ToRelease);
+
+    public string Title => IsRevert ? $"Undo release {Number}" : $"Roll back to release {Number}";
+
+    public string Address => IsRevert ? Link.Undo(Number) : Link.Rollback(Number, Application, Environment, Of);
 
     /// <summary>
     /// A production environment if the rollback changes one, otherwise the environment of the request.
     /// </summary>
     public string Look =>
-        Plan?.Reaches.Select(static place => place.Environment).FirstOrDefault(Environments.IsProduction)
+        Plan?.Release.Reaches.Select(static place => place.Environment).FirstOrDefault(Environments.IsProduction)
         ?? Environment;
-
-    /// <summary>Null if the visitor can neither publish this nor request a review.</summary>
-    public PolicyRequirements? Requirements { get; init; }
-
-    /// <summary>The visitor has tried to roll back.</summary>
-    public bool WasSent { get; init; }
 }
 
-/// <summary>Shows what a rollback changes, then carries it out.</summary>
+/// <summary>Shows what a rollback or the undo of one release changes, then carries it out.</summary>
 internal static class RollbackPage
 {
-    /// <summary>Enough to warn. The changes below show the rest.</summary>
-    private const int LaterShown = 5;
-
     public static void Map(PageRoutes pages)
     {
-        pages.Get("releases/{number:long}/rollback", static async visit =>
-            await visit.ShowAsync<Rollback>(await PlanAsync(visit, await RequestAsync(visit)))
-        );
-        pages.Post("releases/{number:long}/rollback", RollBackAsync);
+        foreach (var (page, isRevert) in ((string, bool)[])[("rollback", false), ("undo", true)])
+        {
+            pages.Get($"releases/{{number:long}}/{page}", visit => ShowAsync(visit, isRevert));
+            pages.Post($"releases/{{number:long}}/{page}", visit => PublishAsync(visit, isRevert));
+        }
     }
 
-    private static async Task<RollbackRequest> RequestAsync(Visit visit)
+    /// <summary>A rollback leaves secrets and flags out until the visitor asks for them, if it has more to do.</summary>
+    private static async Task ShowAsync(Visit visit, bool isRevert)
     {
-        var request = new RollbackRequest
+        var request = await RequestAsync(visit, isRevert, visit.Query);
+        var model = await PlanAsync(visit, request);
+        if (
+            !isRevert
+            && visit.Query("chosen").Length == 0
+            && model.Plan is { } whole
+            && (whole.RestoresSecrets || whole.SwitchesFlagsOn)
+        )
         {
-            ToRelease = long.Parse(visit.Route("number"), CultureInfo.InvariantCulture),
+            var careful = await PlanAsync(
+                visit,
+                new(request) { KeepSecrets = whole.RestoresSecrets, KeepFlags = whole.SwitchesFlagsOn }
+            );
+            model = careful.Plan is null ? model : careful;
+        }
+
+        await visit.ShowAsync<Rollback>(model);
+    }
+
+    /// <param name="field">Reads the choices, from the query or from the form.</param>
+    private static async Task<UndoRequest> RequestAsync(Visit visit, bool isRevert, Func<string, string> field)
+    {
+        var number = long.Parse(visit.Route("number"), CultureInfo.InvariantCulture);
+        var request = new UndoRequest
+        {
+            Revert = isRevert ? number : 0,
+            ToRelease = isRevert ? 0 : number,
+            KeepSecrets = field("keep-secrets").Length > 0,
+            KeepFlags = field("keep-flags").Length > 0,
             DryRun = true,
             WithPreview = true,
         };
@@ -87,27 +107,12 @@ internal static class RollbackPage
         return request;
     }
 
-    private static async Task<RollbackModel> PlanAsync(Visit visit, RollbackRequest request)
+    private static async Task<RollbackModel> PlanAsync(Visit visit, UndoRequest request)
     {
-        var model = new RollbackModel(
-            request.ToRelease,
-            visit.Query("app"),
-            visit.Query("env"),
-            visit.Number("of"),
-            null,
-            null,
-            request.Message
-        );
+        var model = new RollbackModel(request, visit.Query("app"), visit.Query("env"), visit.Number("of"));
         try
         {
-            // The plan comes first, so that it contains no release that is not named.
-            var plan = await visit.Configs.RollbackAsync(request, cancellationToken: visit.Aborted);
-            return model with
-            {
-                Plan = plan,
-                Requirements = await PublishForm.RequirementsAsync(visit, request.Targets, request.ToRelease),
-                Later = model.Of == model.To + 1 ? await LaterAsync(visit, request) : [],
-            };
+            return model with { Plan = await UndoAsync(visit, request) };
         }
         catch (RpcException e)
             when (PageProblem.Of(e) is { Kind: ProblemKind.Refused or ProblemKind.NotAllowed } problem)
@@ -116,37 +121,9 @@ internal static class RollbackPage
         }
     }
 
-    /// <summary>The releases that have changed the targets after the one that is undone, newest first.</summary>
-    private static async Task<IReadOnlyList<Release>> LaterAsync(Visit visit, RollbackRequest request)
+    private static async Task PublishAsync(Visit visit, bool isRevert)
     {
-        var undone = request.ToRelease + 1;
-        var places = request.Targets.Select(static one => (one.Application, one.Environment)).ToHashSet();
-        var (later, asked) = (new List<Release>(), new ListReleasesRequest());
-        do
-        {
-            var found = await visit.Configs.ListReleasesAsync(asked, cancellationToken: visit.Aborted);
-            var known = later.Count;
-            later.AddRange(
-                found.Releases.Where(one =>
-                    one.Number > undone
-                    && one.Items.Any(item => places.Contains((item.Id.Application, item.Id.Environment)))
-                )
-            );
-            if (later.Count == known)
-            {
-                // Otherwise a long history would leave no room for the page.
-                visit.Server.Forget(visit.Http, found);
-            }
-
-            asked.Before = found is { More: true, Releases: [.., var oldest] } ? oldest.Number : 0;
-        } while (asked.Before > undone && later.Count < LaterShown);
-
-        return [.. later.Take(LaterShown)];
-    }
-
-    private static async Task RollBackAsync(Visit visit)
-    {
-        var request = await RequestAsync(visit);
+        var request = await RequestAsync(visit, isRevert, visit.Form);
         request.Message = visit.Form("message");
         request.Author = Authors.Take(visit);
         request.DryRun = false;
@@ -161,8 +138,8 @@ internal static class RollbackPage
         try
         {
             result = PublishForm.AsksForReview(visit)
-                ? await PublishForm.RequestReviewAsync(visit, request.Targets, request.ToRelease)
-                : Link.Release((await visit.Configs.RollbackAsync(request, cancellationToken: visit.Aborted)).Release);
+                ? await ReviewAsync(visit, request)
+                : Link.Release((await UndoAsync(visit, request)).Release.Release);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
@@ -173,8 +150,40 @@ internal static class RollbackPage
         await visit.GoTo(result);
     }
 
-    /// <summary>Shows what the rollback would change now, and why it was not carried out.</summary>
-    private static async Task ExplainAsync(Visit visit, RollbackRequest request, PageProblem problem)
+    /// <summary>A review describes drafts or a whole rollback. Anything else becomes a draft first.</summary>
+    private static async Task<string> ReviewAsync(Visit visit, UndoRequest request)
+    {
+        if (request is { Revert: 0, KeepSecrets: false, KeepFlags: false })
+        {
+            return await PublishForm.RequestReviewAsync(visit, request.Targets, request.ToRelease);
+        }
+
+        var drafted = (await UndoAsync(visit, new(request) { Draft = true })).Release;
+        var targets = drafted
+            .Changes.Select(static one => one.Id)
+            .Concat(drafted.TextOnly)
+            .Distinct()
+            .Select(static id => new Target
+            {
+                Application = id.Application,
+                Environment = id.Environment,
+                Name = id.Name,
+                Selector = { id.Selector },
+            });
+        var report = await visit.Approvals.RequestReviewAsync(
+            new()
+            {
+                Targets = { targets },
+                Author = request.Author,
+                Message = request.Message,
+            },
+            cancellationToken: visit.Aborted
+        );
+        return Link.Review(report.Review.Number);
+    }
+
+    /// <summary>Shows what would change now, and why it was not carried out.</summary>
+    private static async Task ExplainAsync(Visit visit, UndoRequest request, PageProblem problem)
     {
         request.DryRun = true;
         request.IfPlan = "";
@@ -194,4 +203,7 @@ internal static class RollbackPage
             hasMoved ? StatusCodes.Status409Conflict : problem.Status
         );
     }
+
+    private static async Task<UndoResponse> UndoAsync(Visit visit, UndoRequest request) =>
+        await new History.HistoryClient(visit.Api).UndoAsync(request, cancellationToken: visit.Aborted);
 }

@@ -39,6 +39,7 @@ internal static class PoliciesPage
             Strategy = visit.Form("strategy"),
             Freezes = { Items("freezes") },
             TimeZone = visit.Form("zone").Trim(),
+            AllowsFlagOff = visit.Form("flag-off") == "on",
         };
         try
         {
@@ -74,5 +75,6 @@ internal static class PoliciesPage
             Strategy = policy.Strategy,
             Freezes = new() { Items = { policy.Freezes } },
             TimeZone = policy.TimeZone,
+            AllowsFlagOff = policy.AllowsFlagOff,
         };
 }
