@@ -109,6 +109,29 @@ public sealed class PollTests : IAsyncLifetime
         Assert.Equal((SentSecrets.HiddenReason, 1), (Assert.Single(Listed).Reason, _centre.Hub.Pushes.Rejected));
     }
 
+    [Theory]
+    [InlineData(2, "from (secret) to (secret)")]
+    [InlineData(9, SentSecrets.HiddenReason)]
+    public async Task A_rejection_does_not_show_the_secret_that_the_poller_still_uses(long applied, string shown)
+    {
+        var (old, rotated) = (await RotateAsync("correct-horse"), await RotateAsync("battery-staple"));
+        var report = new InstanceReport(
+            new(old.TextVersion, applied, true, "", 1),
+            new(rotated.TextVersion, rotated.Release, false, "from correct-horse to battery-staple", 1)
+        );
+
+        await _centre.Reader.PollAsync(Query, First with { Report = report }, default);
+
+        Assert.Equal(shown, Assert.Single(Listed).Reason);
+
+        async Task<ResolvedView> RotateAsync(string password)
+        {
+            await _centre.PutSecretAsync("shop/prod", "password", password);
+            await _centre.PublishAsync("shop/prod");
+            return await _centre.Reader.GetAsync(Query, default);
+        }
+    }
+
     [Fact]
     public async Task A_subscriber_without_reports_counts_as_having_applied_what_it_has_got()
     {

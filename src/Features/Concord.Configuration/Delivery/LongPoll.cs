@@ -23,6 +23,9 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
             await hub.CatchUp.TryCatchUpAsync(store, cancellation);
         }
 
+        var report = poll.Report is { } told
+            ? await new AppliedSecrets(store, hub.Resolver, query).RedactAsync(told, cancellation)
+            : null;
         ViewSubscription? subscription = null;
         WatchEvent.Full? answer;
         hub.Add(_connection);
@@ -30,7 +33,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
         {
             subscription = await reader.SubscribeAsync(_connection, 0, query, poll.Known, cancellation);
             await Task.WhenAny(_connection.Answered, _connection.Completion).WaitAsync(cancellation);
-            ReplacePrevious(subscription);
+            ReplacePrevious(subscription, report);
             await WaitAsync(subscription, cancellation);
         }
         finally
@@ -50,7 +53,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
     }
 
     /// <summary>The report comes first, so that no census finds the instance without one.</summary>
-    private void ReplacePrevious(ViewSubscription subscription)
+    private void ReplacePrevious(ViewSubscription subscription, InstanceReport? report)
     {
         if (_key is not { } key)
         {
@@ -59,7 +62,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
 
         var previous = hub.Polls.Find(key);
         subscription.ConnectedUnixMs = (previous ?? subscription).ConnectedUnixMs;
-        if (poll.Report is { } report)
+        if (report is not null)
         {
             subscription.Take(report, previous?.Report);
         }

@@ -12,19 +12,24 @@ internal sealed class SentSecrets
     public const string HiddenReason = "(hidden: it may quote a secret of an earlier release)";
 
     private volatile Sent _last = new("", []);
-    private IReadOnlyCollection<string> _applied = [];
+    private Sent _applied = new("", []);
 
     public void Add(string version, ResolvedView view) => _last = new(version, view.Secrets);
 
+    /// <summary>False if an earlier connection has delivered what the instance uses.</summary>
+    public bool Knows(ApplyReport applied) =>
+        ResolvedView.TextOf(_applied.Version) == ResolvedView.TextOf(applied.Version);
+
     public ApplyReport Redact(ApplyReport report)
     {
-        var (version, secrets) = _last;
-        _applied = report.Applied && report.Version == version ? secrets : _applied;
+        var last = _last;
+        var (version, secrets) = last;
+        _applied = report.Applied && report.Version == version ? last : _applied;
         return report.Reason.Length == 0 ? report
             : report.Version == version
                 ? report with
                 {
-                    Reason = SecretRedaction.Of(report.Reason, secrets.Concat(_applied)),
+                    Reason = SecretRedaction.Of(report.Reason, secrets.Concat(_applied.Secrets)),
                 }
             : report with { Reason = HiddenReason };
     }

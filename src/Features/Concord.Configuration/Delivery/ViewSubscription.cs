@@ -114,7 +114,12 @@ public sealed class ViewSubscription(
     {
         var sent = _sentVersion ?? "";
         _lastApplied = report.Applied is { } applied ? AsSent(applied) : _lastApplied;
-        var last = Keep(AsSent((report.Rejected ?? report.Applied)!));
+        var last = AsSent((report.Rejected ?? report.Applied)!);
+
+        // The reason in a poll has passed AppliedSecrets.
+        var mayQuoteUnknown =
+            connection is not PollConnection && report.Applied is { } used && _secrets?.Knows(used) == false;
+        last = Keep(mayQuoteUnknown ? Hidden(last) : last);
         if ((last.Version, last.Applied) != (before?.Version, before?.Applied))
         {
             Connection.Told(last);
@@ -122,15 +127,13 @@ public sealed class ViewSubscription(
 
         // Clients of text protocols know only the short version.
         ApplyReport AsSent(ApplyReport one) =>
-            one.Version == ResolvedView.TextOf(sent)
-                ? one with
-                {
-                    Version = sent,
-                }
-                : one with
-                {
-                    Reason = one.Reason.Length == 0 ? "" : SentSecrets.HiddenReason,
-                };
+            one.Version == ResolvedView.TextOf(sent) ? one with { Version = sent } : Hidden(one);
+
+        static ApplyReport Hidden(ApplyReport one) =>
+            one with
+            {
+                Reason = one.Reason.Length == 0 ? "" : SentSecrets.HiddenReason,
+            };
     }
 
     /// <summary>The event to send now, or null. Called by the one writer of the connection.</summary>

@@ -58,12 +58,10 @@ public sealed class SecretsPolicy : IChangePolicy
 
     /// <summary>It resolves nothing, so applications without secrets publish as fast as before.</summary>
     private static bool MayReachSecrets(ChangeContext context) =>
-        context
-            .Affected.Select(scope => ViewKey.OfAll(context.After, scope.Application, scope.Environment))
-            .SelectMany(key => ViewLayers.Of(context.After, key).Scopes)
-            .Select(static scope => scope.Application)
-            .Distinct()
-            .Any(name =>
-                ConfigState.Read(context.Before.Store, new(SecretRecords.Values(name)) { Limit = 1 }).Items.Count > 0
-            );
+        ViewSecrets.MayBeIn(
+            context.Before,
+            context
+                .Affected.Select(scope => ViewKey.OfAll(context.After, scope.Application, scope.Environment))
+                .SelectMany(key => ViewLayers.Of(context.After, key).Scopes)
+        );
 }

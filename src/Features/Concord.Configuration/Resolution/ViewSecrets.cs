@@ -1,4 +1,5 @@
 using Concord.Configuration.Encryption;
+using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -37,6 +38,13 @@ internal sealed class ViewSecrets
 
         return sources.Count == 0 ? null : new(view, sources);
     }
+
+    /// <summary>False if the applications have no secrets in any release. It resolves nothing.</summary>
+    public static bool MayBeIn(ConfigState state, IEnumerable<Scope> scopes) =>
+        scopes
+            .Select(static scope => scope.Application)
+            .Distinct()
+            .Any(name => ConfigState.Read(state.Store, new(SecretRecords.Values(name)) { Limit = 1 }).Items.Count > 0);
 
     public ViewSecrets Only(Func<ConfigPath, bool> isWanted) =>
         new(_view, _sources.Where(one => isWanted(one.Value)).ToDictionary());

@@ -1,0 +1,52 @@
+using Concord.Admission;
+using Concord.Configuration.Encryption;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// Removes the secrets that a poller still uses from the reason of its rejection. Another request has delivered them,
+/// perhaps at another member, so they are read again with the rights of the poller.
+/// </summary>
+internal sealed class AppliedSecrets(ConfigStore store, ViewResolver resolver, ConfigQuery query)
+{
+    public async Task<InstanceReport> RedactAsync(InstanceReport report, CancellationToken cancellation) =>
+        report is { Applied: { } applied, Rejected: { Reason.Length: > 0 } rejected }
+        && store.View().Get(SecretRecords.Keys.Span) is not null
+            ? report with
+            {
+                Rejected = rejected with
+                {
+                    Reason = await store.RunAsync(
+                        WorkClass.ConfigRead,
+                        state => Redact(state, applied, rejected.Reason),
+                        cancellation
+                    ),
+                },
+            }
+            : report;
+
+    private string Redact(ConfigState state, ApplyReport applied, string reason) =>
+        !ViewSecrets.MayBeIn(state, ViewLayers.Of(state, query.Key).Scopes) ? reason
+        : Find(state, applied) is { } view ? SecretRedaction.Of(reason, view.Secrets)
+        : SentSecrets.HiddenReason;
+
+    /// <summary>Null if the release is pruned or rewritten, or if the poller may no longer read it.</summary>
+    private ResolvedView? Find(ConfigState state, ApplyReport applied)
+    {
+        var key = query.Key;
+        try
+        {
+            var then = new ViewKey(key.Application, key.Environment, key.Names, key.Labels, applied.Release);
+            var view = resolver.Get(state, new(then), "applied").Delivered;
+            return ResolvedView.TextOf(query.VersionOf(view)) == ResolvedView.TextOf(applied.Version) ? view : null;
+        }
+        catch (ConfigException)
+        {
+            return null;
+        }
+    }
+}
