@@ -116,6 +116,44 @@ public sealed class MasterKeyTests : SecretServers
         await Wait.UntilAsync(() => instance.Current.Settings.GetValueOrDefault("Db:Password") == "two", "it recovers");
     }
 
+    [Theory]
+    [InlineData(0, "config put shared/prod b=2 --secret")]
+    [InlineData(1, "secrets mark shared/prod a")]
+    public async Task A_publisher_learns_of_an_unseen_importer_that_lacks_the_right(long release, string edit)
+    {
+        await using var server = await ConcordServer.StartAsync(
+            OptionsIn("data", new() { Key = Key }) with
+            {
+                BcryptCost = 4,
+            }
+        );
+        await RunAsync(server, "config put shared/prod a=1");
+        await RunAsync(server, "config put shop/prod/imports --file - --format yaml", input: "- shared");
+        await RunAsync(server, "config publish --all -m first");
+        await RunAsync(server, "auth enable --root-password root");
+        User = "root:root";
+        foreach (var (name, right) in new[] { ("app", "read */*"), ("platform", "owner shared") })
+        {
+            await RunAsync(server, $"role add {name}");
+            await RunAsync(server, $"role grant-config {name} {right}");
+            await RunAsync(server, $"user add {name}:{name} --role {name}");
+        }
+
+        await using var client = new ConcordClient(
+            new ConcordClientOptions { Endpoints = server.ClientUrls, Credentials = new("app", "app") }
+        );
+        await using var instance = client.Subscribe(new("shop", "prod") { Release = release });
+        await Wait.UntilAsync(() => instance.Current is not null, "the instance is connected");
+        User = "platform:platform";
+        await RunAsync(server, edit);
+
+        Assert.Contains(
+            "1 connected instance of applications that you cannot see",
+            await RunAsync(server, "config publish shared/prod -m secret"),
+            StringComparison.Ordinal
+        );
+    }
+
     [Fact]
     [SystemTest]
     public async Task A_server_without_a_disk_gets_its_secrets_from_the_engine()

@@ -1,9 +1,11 @@
 using Concord.Admission;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Store;
@@ -12,7 +14,8 @@ namespace Concord.Configuration.Secrets;
 
 /// <summary>Tells a publisher who will not get the secrets of a release. That needs the other members, so it cannot be
 /// a stage of the pipeline.</summary>
-public sealed class SecretWarnings(FleetInstances fleet, SecretsAdministration administration)
+/// <param name="server">The store with the rights of the server.</param>
+public sealed class SecretWarnings(ConfigStore server, FleetInstances fleet, SecretsAdministration administration)
 {
     /// <summary>A fleet can have a user for each instance.</summary>
     private const int UsersListed = 10;
@@ -33,7 +36,7 @@ public sealed class SecretWarnings(FleetInstances fleet, SecretsAdministration a
             .ToList();
         try
         {
-            warnings.AddRange(await OfInstancesAsync(store, change, outcome.Plan.Reaches, cancellation));
+            warnings.AddRange(await OfInstancesAsync(store, change, cancellation));
         }
         catch (Exception e) when (e is StoreException or ConfigException)
         {
@@ -48,7 +51,6 @@ public sealed class SecretWarnings(FleetInstances fleet, SecretsAdministration a
     private async Task<List<string>> OfInstancesAsync(
         ConfigStore store,
         ChangeSet change,
-        IReadOnlyList<Scope> reached,
         CancellationToken cancellation
     )
     {
@@ -57,23 +59,21 @@ public sealed class SecretWarnings(FleetInstances fleet, SecretsAdministration a
             return [];
         }
 
-        var applications = reached.Select(static scope => scope.Application).ToHashSet();
-        var only = applications.Count == 1 ? applications.First() : null;
-        var (instances, _) = await fleet.ListAsync(store, only, null, cancellation);
+        // The publisher of shared settings may have no rights on their importers.
+        var (instances, _) = await fleet.ListAsync(server, null, null, cancellation);
         return await store.RunAsync(
             WorkClass.ConfigRead,
             state =>
                 Refusals(
                         state.With(change.Documents.Select(static one => new PlannedChange(one.Path, one.After))),
-                        instances.Where(one =>
-                            applications.Contains(one.Status.View.Application) && one.Status.View.Release == 0
-                        )
+                        change,
+                        instances
                     )
                     .GroupBy(static one => (one.User, one.Scope), static one => one.Instances)
                     .Take(UsersListed)
                     .Select(static same =>
                         $"{same.Sum()} connected {(same.Sum() == 1 ? "instance" : "instances")} "
-                        + $"of the user {same.Key.User} "
+                        + (same.Key.User is { } user ? $"of the user {user} " : "of applications that you cannot see ")
                         + $"may not read the secrets of {same.Key.Scope}, and will get no new settings until "
                         + $"'concord role grant-config ROLE read-secrets {same.Key.Scope}'."
                     )
@@ -82,19 +82,42 @@ public sealed class SecretWarnings(FleetInstances fleet, SecretsAdministration a
         );
     }
 
-    private static IEnumerable<(string User, string Scope, int Instances)> Refusals(
+    /// <returns>The user is null if the publisher may not see the instances.</returns>
+    private static IEnumerable<(string? User, string Scope, int Instances)> Refusals(
         ConfigState after,
+        ChangeSet change,
         IEnumerable<ConnectedInstance> instances
-    ) =>
-        from family in instances.GroupBy(static one => one.Status.View.With(Labels.Empty))
-        let asked = ViewLayers.Of(after, family.Key).AskedLabels
-        from view in family.GroupBy(one => family.Key.With(one.Labels.Only(asked)))
-        let sources = ViewSecrets.Of(ResolvedView.Of(after, view.Key))?.Sources.Where(after.Rights.MayRead).ToList()
-            ?? []
-        from user in view.CountBy(static one => one.Status.User)
-        let rights = RightsOf(after.Store, user.Key)
-        from path in sources.Where(path => rights?.MayReadSecrets(path) == false).Take(1)
-        select (user.Key, $"{path.Application}/{path.Environment}", user.Value);
+    )
+    {
+        var changed = change.Paths.Select(static path => new Scope(path.Application, path.Environment)).ToHashSet();
+        var secretKeys = change
+            .Documents.SelectMany(
+                static one => SecretSealer.SecretsOf(one.Path, one.After),
+                static (one, secret) => (one.Path, secret.Key)
+            )
+            .ToLookup(static one => SecretSealer.WithoutIndexes(one.Key), static one => one.Path, KeyText.Identity);
+        return from family in instances.GroupBy(static one => one.Status.View.With(Labels.Empty))
+            let layers = ViewLayers.Of(after, family.Key)
+            where changed.Overlaps(layers.Scopes)
+            let isVisible = after.Rights.MayReadSome(family.Key.Application, family.Key.Environment)
+            from view in family.GroupBy(one => family.Key.With(one.Labels.Only(layers.AskedLabels)))
+            let sources = SourcesOf(ResolvedView.Of(after, view.Key)).Where(after.Rights.MayRead).ToList()
+            from user in view.CountBy(static one => one.Status.User)
+            let rights = RightsOf(after.Store, user.Key)
+            from path in sources.Where(path => rights?.MayReadSecrets(path) == false).Take(1)
+            select (isVisible ? user.Key : null, $"{path.Application}/{path.Environment}", user.Value);
+
+        // A key that becomes secret is also encrypted in earlier releases.
+        IEnumerable<ConfigPath> SourcesOf(ResolvedView view) =>
+            view.Key.Release == 0
+                ? ViewSecrets.Of(view)?.Sources ?? []
+                : (
+                    from setting in view.Settings
+                    let path = view.Layers.Layers[setting.Raw.Layer].Head.Path
+                    where secretKeys[SecretSealer.WithoutIndexes(setting.Key)].Contains(path)
+                    select path
+                ).Distinct();
+    }
 
     private static ConfigRights? RightsOf(KeySpaceView view, string user) =>
         view.Auth.Identify(new(user, view.Auth.Revision), out var rights) == StoreError.None

@@ -71,7 +71,11 @@ public sealed class SecretsAdministration(ICluster cluster, SecretsKeeper keeper
     {
         var patterns = KeyPatterns.From([.. keys.DefaultIfEmpty("")], "keys");
         (path, _) = await store.UpdateAsync(UpdateOptions.Draft(path), Plan, cancellation);
-        return [SecretsPolicy.OldCopies, .. await AwaitProtectionAsync(store, [path], cancellation)];
+        return
+        [
+            $"Services on a fixed release with these keys now need the right read-secrets. {SecretsPolicy.OldCopies}",
+            .. await AwaitProtectionAsync(store, [path], cancellation),
+        ];
 
         Update<ConfigPath> Plan(ConfigState state)
         {
