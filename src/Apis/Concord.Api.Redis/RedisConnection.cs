@@ -123,6 +123,7 @@ internal sealed class RedisConnection : IDisposable
     public void Dispose()
     {
         _session.EndAnswer();
+        _session.Close();
         _outbox.Drop();
         _share.Dispose();
         _gone.Dispose();

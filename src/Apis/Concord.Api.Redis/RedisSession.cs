@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Configuration.Resolution;
 using Concord.Mvcc;
@@ -45,6 +46,7 @@ internal sealed class RedisSession(
     private KeySpaceView? _pinned;
 
     /// <summary>The client was allowed to read before.</summary>
+    private ITimer? _expiry;
     private bool _wasWelcome;
 
     /// <summary>The large hash that the present answer is written from.</summary>
@@ -417,6 +419,7 @@ internal sealed class RedisSession(
             : AuthRefusal.None;
         if (refusal == AuthRefusal.None)
         {
+            WatchExpiry();
             ListenIfNeeded();
         }
 
@@ -441,11 +444,21 @@ internal sealed class RedisSession(
         Name = "";
         Subscriptions.Clear();
         caller.SignOut();
+        WatchExpiry();
         _wasWelcome = false;
         ListenIfNeeded();
     }
 
     public void End() => IsOver = true;
+
+    /// <summary>The connection is closed, so its JWT need not be watched any more.</summary>
+    public void Close() => _expiry?.Dispose();
+
+    private void WatchExpiry()
+    {
+        _expiry?.Dispose();
+        _expiry = JwtExpiry.Watch(Caller, redisPort.Time, outbox.End);
+    }
 
     /// <summary>
     /// Adds the client to those that are notified of releases if it has subscribed or keeps copies. Otherwise removes

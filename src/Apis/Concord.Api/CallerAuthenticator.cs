@@ -170,6 +170,12 @@ public sealed class CallerAuthenticator(
             http.Response.RegisterForDispose(call);
         }
 
+        // Every client opens a broken stream again, and takes its present JWT for that.
+        if (!http.Policy().OutlivesJwt && JwtExpiry.Watch(result.Caller, store.Time, http.Abort) is { } expiry)
+        {
+            http.Response.RegisterForDisposeAsync(expiry);
+        }
+
         return result;
     }
 

@@ -39,6 +39,21 @@ public sealed class TrustRuleTests : IdentityTestBase
     }
 
     [Fact]
+    public async Task What_a_jwt_has_opened_ends_shortly_after_its_expiry()
+    {
+        await using var issuer = await TestIssuer.StartAsync();
+        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "all", "shop:*") with { Keys = issuer.Keys });
+        var (caller, _) = await FreshMember().Tokens.IdentifyAsync(issuer.Sign(Claims(issuer)), "test", Cancellation);
+        var hasEnded = false;
+        await using var expiry = AccessControl.Machines.JwtExpiry.Watch(caller, Time, () => hasEnded = true);
+
+        Time.Advance(TimeSpan.FromHours(1));
+        Assert.False(hasEnded);
+        Time.Advance(TimeSpan.FromSeconds(5));
+        Assert.True(hasEnded);
+    }
+
+    [Fact]
     public async Task Keys_follow_a_rotation_and_outlast_an_outage_of_the_issuer()
     {
         await using var issuer = await TestIssuer.StartAsync();

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
+using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Api.Compatible.Nacos.Wire;
 using Concord.Api.Errors;
@@ -108,6 +109,9 @@ internal sealed class NacosConnection(
         async Task RunAsync()
         {
             using var context = Extend(call);
+            using var expiry = JwtExpiry.Watch(call.Caller, time, () =>
+                _failure.TrySetException(new AdapterException(ApiError.Of(AuthRefusal.InvalidToken)))
+            );
             try
             {
                 await follow(context, ending.Token);

@@ -88,6 +88,7 @@ public static class RegistrySlice
                     {
                         HandlesRevocation = true,
                         IsSubscription = true,
+                        OutlivesJwt = method == "Register",
                     },
                     "RegisterInstance" or "Renew" or "SetState" or "SetDrain" or "Deregister" => EndpointPolicy.User,
                     "SetMaintenance" or "ConfigureService" or "WatchChecks" or "ReportCheck" => EndpointPolicy.User,

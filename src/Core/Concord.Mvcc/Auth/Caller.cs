@@ -28,4 +28,7 @@ public sealed record Caller(string User, long AuthRevision)
     /// new token or match another rule. This is not in the log either.
     /// </summary>
     public bool IsMachine { get; init; }
+
+    /// <summary>When the JWT of the caller expires. 0 without one. It is not in the log.</summary>
+    public long ExpiresUnixMs { get; init; }
 }

@@ -156,7 +156,11 @@ public sealed class MachineTokens(
             var now = time.GetUtcNow();
             if (await jwt.ProblemAsync(rule.Credential.Trust!, keys, now) is not { } problem)
             {
-                var caller = machines.CallerOf(rule) with { Subject = jwt.Subject };
+                var caller = machines.CallerOf(rule) with
+                {
+                    Subject = jwt.Subject,
+                    ExpiresUnixMs = jwt.Expires.ToUnixTimeMilliseconds(),
+                };
                 return new(
                     new Proof(rule, caller, jwt.Expires < now + ProofLifetime ? jwt.Expires : now + ProofLifetime)
                 );
