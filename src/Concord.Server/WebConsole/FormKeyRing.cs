@@ -74,7 +74,8 @@ internal sealed class FormKeyRing(IStore store) : IXmlRepository
         using var timeLimit = new CancellationTokenSource(TimeLimit, store.Time);
         try
         {
-            return store.ProposeAsync(write, timeLimit.Token).AsTask().GetAwaiter().GetResult();
+            // People must be able to sign in to a full store, to make room.
+            return store.ProposeOverQuotaAsync(write, timeLimit.Token).AsTask().GetAwaiter().GetResult();
         }
         catch (OperationCanceledException)
         {

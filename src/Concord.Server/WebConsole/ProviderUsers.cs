@@ -94,7 +94,7 @@ internal sealed class ProviderUsers(IStore store, ConsoleSessions sessions, Auth
             []
         );
         var result = await store
-            .ProposeAsync(new WriteCommand(claim) { Caller = Caller.Server }, cancellation)
+            .ProposeOverQuotaAsync(new WriteCommand(claim) { Caller = Caller.Server }, cancellation)
             .ConfigureAwait(false);
         Check(result.Error);
     }

@@ -38,6 +38,19 @@ public sealed class SignInTests
     }
 
     [Fact]
+    public async Task The_first_sign_in_works_in_a_full_store()
+    {
+        await using var server = await AuthServer.EnabledAsync();
+        server.Server.Replica.RefusesGrowth = true;
+        using var visitor = new Visitor(server.Server);
+        var form = (await visitor.OpenAsync("apps")).Form("signin");
+
+        await visitor.SubmitAsync(form, "Sign in", HttpStatusCode.OK, ("user", "root"), ("password", "root"));
+
+        Assert.EndsWith("/apps", visitor.Place.AbsolutePath, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_check_of_a_form_waits_while_pages_are_rendered()
     {
         await using var server = await AuthServer.EnabledAsync();

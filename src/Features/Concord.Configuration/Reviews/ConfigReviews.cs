@@ -492,6 +492,9 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
                 Reason = action.Comment,
                 Author = action.Author,
             },
+
+            // A full store must not keep anybody from stopping a release.
+            Quota = step.Closes || step == ReviewStep.Unschedule ? QuotaRule.Overdraft : QuotaRule.Enforced,
         };
     }
 
