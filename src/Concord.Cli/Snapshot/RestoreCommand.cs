@@ -3,6 +3,7 @@ using System.Globalization;
 using Concord.Backups;
 using Concord.Cli.Cluster;
 using Concord.Cli.Output;
+using Concord.Configuration.Rollouts;
 using Concord.EtcdBackend;
 using Concord.Mvcc;
 using Concord.Storage;
@@ -84,6 +85,11 @@ internal sealed class RestoreCommand : CliCommand
                 : (ReadEtcd(call, etcd, progress, stop), 0UL);
             member = RestoredMember.Of(space, origin, founder, membership);
             directory.Fill(member, progress.Show, stop);
+        }
+
+        foreach (var warning in RestoredWork.Warnings(member.View))
+        {
+            call.ErrorScreen.Line(new Ink("warning: ", Palette.Warning), warning);
         }
 
         Write(call, member.Identity, member.View);

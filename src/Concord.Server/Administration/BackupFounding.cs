@@ -1,4 +1,5 @@
 using Concord.Backups;
+using Concord.Configuration.Rollouts;
 using Concord.Mvcc;
 using Concord.Settings;
 using Concord.Storage;
@@ -54,7 +55,15 @@ internal static partial class BackupFounding
 
             new NewDataDirectory(disk.Root).Fill(member, progress: null, cancellation);
             Restored(logger, member.Identity.ClusterId, member.View.Revision);
-            return founding with { Identity = member.Identity };
+            foreach (var warning in RestoredWork.Warnings(member.View))
+            {
+                Waiting(logger, warning);
+            }
+
+            return founding with
+            {
+                Identity = member.Identity,
+            };
         }
         catch (StorageDamagedException error)
         {
@@ -115,4 +124,7 @@ internal static partial class BackupFounding
 
     [LoggerMessage(11112, LogLevel.Warning, "--restore-from has no effect: this member has data, or joins a cluster")]
     private static partial void NotRestored(ILogger logger);
+
+    [LoggerMessage(11113, LogLevel.Warning, "{Warning}")]
+    private static partial void Waiting(ILogger logger, string warning);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Concord.Mvcc;
+using Concord.Mvcc.Audit;
 using Concord.Mvcc.Auth;
 using Concord.Node;
 using Concord.Protocol.V1;
@@ -68,7 +69,7 @@ public sealed record RestoredMember(MemberIdentity Identity, Membership Membersh
     {
         if (space.View.Audit.Newest is { } newest)
         {
-            var audit = new AuditEvent("backup.restore", $"cluster {clusterId:x}")
+            var audit = new AuditEvent(AuditLog.RestoreAction, $"cluster {clusterId:x}")
             {
                 Detail = "at some time after the entry before",
                 TimeUnixMs = newest.Event.TimeUnixMs,

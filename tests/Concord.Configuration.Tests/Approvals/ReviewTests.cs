@@ -1,9 +1,11 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Concord.AccessControl.Machines;
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
+using Concord.Mvcc.Audit;
 using Concord.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -310,6 +312,54 @@ public sealed class ReviewTests : IAsyncLifetime
         Assert.Equal("3", await _team.LimitAsync());
     }
 
+    [Theory]
+    [InlineData("1h", "token that scheduled it has expired")]
+    [InlineData("2d", "published as release 4")]
+    public async Task A_schedule_needs_a_token_that_is_still_valid(string lifetime, string shown)
+    {
+        var token = await _team.OkAsync("root", $"token create ci --role pat --expires {lifetime}");
+        var job = new Cli.CliStart
+        {
+            Endpoint = _team.Server.Url,
+            Variables = new Dictionary<string, string> { ["CONCORD_TOKEN"] = token.Split('\n')[0] },
+        };
+        await job.RunAsync("review", "publish", await _team.ApproveAsync(), "--at", $"{_tomorrow:O}");
+
+        await TickAsync(0);
+
+        await _team.ShowsAsync("amy", "review show 1", shown);
+    }
+
+    [Theory]
+    [InlineData(false, "comes from a backup")]
+    [InlineData(true, "published as release 4")]
+    public async Task A_restored_schedule_is_kept_only_if_it_is_set_again(bool isSetAgain, string shown)
+    {
+        await _team.OkAsync("pat", $"{Publish} --at {_tomorrow:O}");
+        var store = _team.Service<IStore>();
+        await store.RecordAsync(new(AuditLog.RestoreAction, ""), default);
+        Assert.Contains(
+            "Scheduled reviews",
+            Assert.Single(Configuration.Rollouts.RestoredWork.Warnings(store.View)),
+            StringComparison.Ordinal
+        );
+        await _team.OkAsync("amy", "review approve 1");
+        await _team.OkAsync("pat", isSetAgain ? $"review publish 1 --at {_tomorrow:O}" : "review list");
+
+        await TickAsync(0);
+
+        await _team.ShowsAsync("amy", "review show 1", shown);
+    }
+
+    [Fact]
+    public async Task A_release_can_be_stopped_in_a_full_store()
+    {
+        await _team.OkAsync("pat", $"{Publish} --at {_tomorrow:O}");
+        _team.Server.Server.Replica.RefusesGrowth = true;
+
+        await _team.OkAsync("pat", "review unschedule 1", "review withdraw 1");
+    }
+
     [Fact]
     public async Task Wrong_settings_are_refused_and_leave_the_policy_as_it_is()
     {
@@ -341,10 +391,12 @@ public sealed class ReviewTests : IAsyncLifetime
 
     private async Task TickAsync(int minutesLate)
     {
+        var time = new FakeTimeProvider(_tomorrow.AddMinutes(minutesLate));
         using var scheduler = new ReviewScheduler(
             _team.Service<IStore>(),
             _team.Service<ConfigStore>(),
-            new FakeTimeProvider(_tomorrow.AddMinutes(minutesLate)),
+            new MachineDirectory(_team.Service<IStore>(), time, NullLogger<MachineDirectory>.Instance).HasExpired,
+            time,
             NullLogger<ConfigReleases>.Instance
         );
         await scheduler.PublishDueAsync(TestContext.Current.CancellationToken);

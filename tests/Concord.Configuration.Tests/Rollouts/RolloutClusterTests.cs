@@ -1,7 +1,12 @@
 using Concord.Client.Cache;
+using Concord.Configuration.Model;
+using Concord.Configuration.Rollouts;
+using Concord.Configuration.Storage;
+using Concord.Store;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Rollouts;
@@ -23,6 +28,26 @@ public sealed class RolloutClusterTests
         await cluster.RunAsync(0, $"{mode} (aborted)", "config history shop/prod");
         await cluster.RunAsync(0, "release 2, which was aborted", "config rollback shop/prod --to 2 --dry-run");
         await cluster.RunAsync(3, "aborted already", "rollout resume 2");
+    }
+
+    [Fact]
+    public async Task A_restored_rollout_takes_no_step_until_a_person_resumes_it()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        await cluster.RollAsync("new", 0, "", "--steps 100 --bake 1s");
+        var replica = cluster.Servers.Server(0).Replica;
+        await replica.RecordAsync(new(Concord.Mvcc.Audit.AuditLog.RestoreAction, ""), default);
+        Assert.Contains("next step: 2.", Assert.Single(RestoredWork.Warnings(replica.View)), StringComparison.Ordinal);
+
+        await cluster.Fleet.AddAsync(1);
+        await Wait.UntilAsync(() => StateOf() == RolloutState.Paused, "it pauses");
+        Assert.Equal(["old"], cluster.Fleet.Instances[0].Received);
+
+        await cluster.RunAsync(0, "", "rollout resume 2");
+        await Wait.UntilAsync(() => StateOf() == RolloutState.Completed, "it continues");
+
+        RolloutState StateOf() =>
+            cluster.Servers.Server(0).Services.GetRequiredService<ConfigStore>().State().Rollout(2)!.State;
     }
 
     [Fact]

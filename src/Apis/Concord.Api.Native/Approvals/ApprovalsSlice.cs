@@ -1,6 +1,10 @@
+using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Api.Native.Rpc;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Reviews;
+using Concord.Configuration.Storage;
+using Concord.Store;
 
 namespace Concord.Api.Native.Approvals;
 
@@ -9,7 +13,13 @@ public static class ApprovalsSlice
 {
     public static void AddApprovals(this IServiceCollection services)
     {
-        services.AddHostedService<ReviewScheduler>();
+        services.AddHostedService(static all => new ReviewScheduler(
+            all.GetRequiredService<IStore>(),
+            all.GetRequiredService<ConfigStore>(),
+            all.GetRequiredService<MachineDirectory>().HasExpired,
+            all.GetRequiredService<TimeProvider>(),
+            all.GetRequiredService<ILogger<ConfigReleases>>()
+        ));
         services.AddSingleton<ApprovalsService>();
         services
             .AddGrpc()

@@ -8,15 +8,19 @@ namespace Concord.Mvcc.Audit;
 /// </summary>
 public sealed class AuditLog
 {
+    /// <summary>The action of the entry with which a restored cluster begins.</summary>
+    public const string RestoreAction = "backup.restore";
+
     /// <summary>The array and the tree node of an entry. Retention depends on it, so it never changes.</summary>
     private const int EntryOverheadBytes = 80;
 
     /// <summary>Encoded entries take a third of the memory of decoded ones.</summary>
     private readonly ImmutableList<byte[]> _entries;
 
-    private AuditLog(ImmutableList<byte[]> entries, long sizeBytes) => (_entries, SizeBytes) = (entries, sizeBytes);
+    private AuditLog(ImmutableList<byte[]> entries, long sizeBytes, long restoredRevision) =>
+        (_entries, SizeBytes, RestoredRevision) = (entries, sizeBytes, restoredRevision);
 
-    public static AuditLog Empty { get; } = new([], 0);
+    public static AuditLog Empty { get; } = new([], 0, 0);
 
     /// <summary>It never returns to 0, because retention keeps the newest entry.</summary>
     public int Count => _entries.Count;
@@ -28,6 +32,12 @@ public sealed class AuditLog
     /// retention cannot drop it, and every snapshot and backup has it.
     /// </summary>
     public bool HasFourthLevel => Count > 0 && AuditEncoding.HasFourthLevel(_entries[^1]);
+
+    /// <summary>
+    /// Keys up to this revision come from a backup. It is 0 without a restore, and after a restart if retention has
+    /// dropped that entry. So it may differ between members, and no command may depend on it.
+    /// </summary>
+    public long RestoredRevision { get; }
 
     public AuditEntry? Newest => Count == 0 ? null : this[Count - 1];
 
@@ -42,14 +52,14 @@ public sealed class AuditLog
     /// <exception cref="FormatException">An entry cannot be read.</exception>
     public static AuditLog Load(IReadOnlyList<byte[]> entries)
     {
-        var bytes = 0L;
+        var (bytes, restored) = (0L, 0L);
         foreach (var entry in entries)
         {
-            AuditEncoding.Decode(entry);
+            restored = RestoredAfter(AuditEncoding.Decode(entry), restored);
             bytes += SizeOf(entry);
         }
 
-        return new([.. entries], bytes);
+        return new([.. entries], bytes, restored);
     }
 
     /// <summary>The entries between two sequence numbers, without these two.</summary>
@@ -78,8 +88,15 @@ public sealed class AuditLog
         var oldest = (previous?.Oldest ?? 1) + dropped;
         var entry = new AuditEntry(sequence, oldest, revision, audit, previous?.Hash ?? "", "");
         var encoded = AuditEncoding.Encode(entry with { Hash = entry.ComputeHash() }, hasFourthLevel || HasFourthLevel);
-        return new(_entries.RemoveRange(0, dropped).Add(encoded), bytes + SizeOf(encoded));
+        return new(
+            _entries.RemoveRange(0, dropped).Add(encoded),
+            bytes + SizeOf(encoded),
+            RestoredAfter(entry, RestoredRevision)
+        );
     }
+
+    private static long RestoredAfter(AuditEntry entry, long before) =>
+        entry.Event.Action == RestoreAction ? entry.Revision : before;
 
     private static long SizeOf(byte[] entry) => entry.Length + EntryOverheadBytes;
 

@@ -19,6 +19,11 @@ public sealed class MachineDirectory(IStore store, TimeProvider time, ILogger<Ma
 
     public static bool IsPerson(AuthUser user) => MachineCredential.Of(user) is null;
 
+    /// <summary>The user of an expired token keeps its roles, but nothing may be done in its name.</summary>
+    public bool HasExpired(string user) =>
+        Current.ByUser.TryGetValue(user, out var machine)
+        && machine.Credential.IsExpiredAt(time.GetUtcNow().ToUnixTimeMilliseconds());
+
     private MachineSet Update()
     {
         lock (_lock)

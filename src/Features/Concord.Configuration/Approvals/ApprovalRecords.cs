@@ -51,6 +51,13 @@ internal static class ApprovalRecords
 
     public static IEnumerable<ReviewRecord> Scheduled(ConfigState state) => Indexed(state, ScheduledIndex);
 
+    /// <summary>The revision at which somebody has set the schedule of a review. Null if it has none.</summary>
+    public static long? ScheduledAt(ConfigState state, long number) =>
+        state.Store.Get(Key(ScheduledIndex, number))?.ModRevision;
+
+    public static IEnumerable<long> ScheduledNumbers(KeySpaceView view) =>
+        ConfigState.Read(view, new(Under(ScheduledIndex))).Items.Select(ConfigKeys.NumberOf);
+
     /// <summary>Stores a review that has one new entry, and tells the webhooks.</summary>
     public static TransactionOperation Save(ConfigState state, ReviewRecord review)
     {
@@ -65,12 +72,16 @@ internal static class ApprovalRecords
                         ? ReleasePins.Pin(review.RollbackTo, holder)
                         : ReleasePins.Unpin(review.RollbackTo, holder),
                 ];
+        Operation[] schedule =
+            review.Schedule is null || review.Timeline[^1].Step == ReviewStep.Schedule.Done
+                ? [Index(Key(ScheduledIndex, review.Number), review.Schedule is not null)]
+                : [];
         return new(
             [Same(state, key), Unchanged.History(state)],
             [
                 VersionedRecord.Put(key, review, ApprovalJson.Default.ReviewRecord),
                 Index(Key(OpenIndex, review.Number), review.IsOpen),
-                Index(Key(ScheduledIndex, review.Number), review.Schedule is not null),
+                .. schedule,
                 .. pin,
                 .. Outbox.Enqueue(state.Store, EventOf(state, review)),
             ],

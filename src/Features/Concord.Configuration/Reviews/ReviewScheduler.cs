@@ -11,9 +11,11 @@ namespace Concord.Configuration.Reviews;
 /// Publishes scheduled reviews while this member leads. It has no state: the release closes the review in the same
 /// transaction, so two leaders cannot both publish it.
 /// </summary>
+/// <param name="hasExpired">Whether a user is an access token whose time is over.</param>
 public sealed partial class ReviewScheduler(
     IStore keys,
     ConfigStore store,
+    Func<string, bool> hasExpired,
     TimeProvider time,
     ILogger<ConfigReleases> logger
 ) : BackgroundService
@@ -59,6 +61,16 @@ public sealed partial class ReviewScheduler(
         if (time.GetUtcNow() - schedule.Time > DelayMax)
         {
             return $"Its time was missed by more than {DelayMax.Minutes} minutes.";
+        }
+
+        if (ApprovalRecords.ScheduledAt(store.State(), number) <= keys.View.Audit.RestoredRevision)
+        {
+            return "The schedule comes from a backup, and may have been cancelled since.";
+        }
+
+        if (keys.View.Auth.IsEnabled && hasExpired(schedule.User))
+        {
+            return "The token that scheduled it has expired.";
         }
 
         using var request = new RequestContext(store.Admission)

@@ -144,12 +144,21 @@ public sealed class ConfigRollouts(
             var now = store.Time.GetUtcNow();
             var by = $"by {actor.Author}{(reason.Length > 0 ? $": {reason}" : ".")}";
             var next = Apply(rollout, command, by, now.ToUnixTimeMilliseconds());
-            if (next == rollout)
+            var confirmation =
+                command is RolloutCommand.Resume or RolloutCommand.Promote && next.IsActive
+                    ? RestoredWork.Confirmation(state, release)
+                    : null;
+            if (next == rollout && confirmation is null)
             {
                 return new(Visible(state.Rights, rollout), null, []);
             }
 
             var update = TransitionEncoder.Encode(state, new(next), actor, now);
+            if (confirmation is not null && update.Transaction is { } writes)
+            {
+                update = update with { Transaction = writes with { Success = [.. writes.Success, confirmation] } };
+            }
+
             if (command is RolloutCommand.Promote or RolloutCommand.Complete)
             {
                 var required = Protection

@@ -84,7 +84,7 @@ public sealed class RolloutDriver(
         var seen = await leadership.Observer.ObserveAsync(state, rollout, stopping);
         if (leadership.Controller.Next(rollout, seen) is { } transition)
         {
-            await CommitAsync(state, rollout, transition, stopping);
+            await CommitAsync(state, rollout, RestoredWork.Hold(state, rollout, transition), stopping);
         }
 
         if (rollout is { Steps.Count: 0, Reason: "" })
