@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
+using Concord.Configuration.Encryption;
+using Concord.Configuration.Secrets;
 using Concord.Configuration.Webhooks;
+using Concord.Store;
 using Concord.Tests.Configs;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -99,12 +102,42 @@ public sealed class WebhookSenderTests : IAsyncDisposable
         );
     }
 
+    [Theory]
+    [InlineData(FeatureLevel.Third, true)]
+    [InlineData(FeatureLevel.Fourth, false)]
+    public async Task The_secret_and_the_path_are_encrypted_and_outlive_a_rotation(FeatureLevel level, bool isPlain)
+    {
+        _centre.Bare.Level = level;
+        await _centre.PutSecretAsync("orders/prod", "a", "b");
+        var secret = await Hooks.AddAsync(new("hook", "http://127.0.0.1/t0ken", "", [], ""), false, _cancellation);
+        var rotated = DataKeys.Of(_centre.Keys)!.Activate(_centre.Store.Keyring.Create());
+        await _centre.Store.WriteAsync(rotated.Put(), [], _cancellation);
+        while (KeyRotation.Steps(_centre.Store.State(), []).FirstOrDefault() is { } step)
+        {
+            await _centre.Store.WriteAsync(step, [], _cancellation);
+        }
+
+        var stored = Outbox.Webhooks(_centre.Keys).Single();
+        Assert.Equal(
+            (isPlain, isPlain),
+            (stored.Secret.Length > 0, stored.Settings.Url.Contains("t0ken", StringComparison.Ordinal))
+        );
+        var opened = WebhookSecrets.Open(_centre.Store.State(), stored);
+        Assert.Equal((secret, "http://127.0.0.1/t0ken"), (WebhookRequest.Show(opened.Secret), opened.Settings.Url));
+    }
+
     private Task<string> AddAsync() =>
         Hooks.AddAsync(new("hook", "http://127.0.0.1/", "", [], ""), false, _cancellation);
 
     private async Task LeadAsync(Func<int> answer, CancellationToken life)
     {
-        using var sender = new WebhookSender(_centre.Bare, SendAsync, _centre.Time, NullLogger<WebhookSender>.Instance);
+        using var sender = new WebhookSender(
+            _centre.Bare,
+            _centre.Store,
+            SendAsync,
+            _centre.Time,
+            NullLogger<WebhookSender>.Instance
+        );
         await sender.SendDueAsync(life);
 
         async Task<int> SendAsync(HttpRequestMessage request, CancellationToken cancellation)

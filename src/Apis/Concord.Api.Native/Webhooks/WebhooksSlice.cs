@@ -1,5 +1,6 @@
 using Concord.Api.Native.Rpc;
 using Concord.Checks;
+using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Store;
 
@@ -12,6 +13,7 @@ public static class WebhooksSlice
     {
         services.AddHostedService(static all => new WebhookSender(
             all.GetRequiredService<IStore>(),
+            all.GetRequiredService<ConfigStore>(),
             (request, cancellation) => all.GetRequiredService<HealthProbes>().SendAsync(request, cancellation),
             all.GetRequiredService<TimeProvider>(),
             all.GetRequiredService<ILogger<WebhookSender>>()

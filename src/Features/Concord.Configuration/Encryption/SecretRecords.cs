@@ -80,7 +80,9 @@ internal static class SecretRecords
         return (ConfigPath.Parse(name[..slash]), name[(slash + 1)..]);
     }
 
-    public static string KeyIdOf(KeyVersion value) => Encoding.UTF8.GetString(value.ValueSpan[..KeyIdBytes]);
+    public static string KeyIdOf(KeyVersion value) => KeyIdOf(value.ValueSpan);
+
+    public static string KeyIdOf(ReadOnlySpan<byte> stored) => Encoding.UTF8.GetString(stored[..KeyIdBytes]);
 
     public static int PlainBytesOf(KeyVersion value) => value.ValueSpan.Length - KeyIdBytes - Cipher.OverheadBytes;
 

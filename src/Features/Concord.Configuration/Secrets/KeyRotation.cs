@@ -1,5 +1,6 @@
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Storage;
+using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
@@ -33,6 +34,7 @@ internal static class KeyRotation
                     .Where(value => SecretRecords.KeyIdOf(value) != keys.Active.Id)
                     .GroupBy(static value => SecretRecords.NameOf(value).Path)
                     .SelectMany(stale => Rewrite(state, stale.Key, stale))
+                    .Concat(WebhookSecrets.Rewrite(state, keys.Active.Id))
                     .DefaultIfEmpty(Replace(keys with { Retiring = [] }));
             default:
                 return [];

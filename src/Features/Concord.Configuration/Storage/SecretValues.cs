@@ -33,15 +33,27 @@ internal sealed class SecretValues(ConfigState state) : IDisposable
         state.Store.Get(SecretRecords.Value(path, mask)) is not null;
 
     /// <exception cref="ConfigException">This member lacks the master key.</exception>
-    public string Open(KeyVersion value) =>
-        Encoding.UTF8.GetString(
-            CipherOf(SecretRecords.KeyIdOf(value)).Open(value.ValueSpan[SecretRecords.KeyIdBytes..], value.KeySpan)
-        );
+    public string Open(KeyVersion value) => Encoding.UTF8.GetString(Open(value.ValueSpan, value.KeySpan));
+
+    /// <inheritdoc cref="Open(KeyVersion)"/>
+    public byte[] Open(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> key) =>
+        CipherOf(SecretRecords.KeyIdOf(stored)).Open(stored[SecretRecords.KeyIdBytes..], key);
 
     /// <summary>Stores values by their masks. It fails if the data keys have changed, so no value is ever written with
     /// a retiring key. The first secret creates the first data key.</summary>
     /// <exception cref="ConfigException">This member lacks the master key.</exception>
-    public TransactionOperation Put(ConfigPath path, IEnumerable<KeyValuePair<string, string>> values)
+    public TransactionOperation Put(ConfigPath path, IEnumerable<KeyValuePair<string, string>> values) =>
+        Put(
+            values.Select(one => (SecretRecords.Value(path, one.Key), Encoding.UTF8.GetBytes(one.Value))),
+            static (key, stored) => new(key, stored)
+        );
+
+    /// <summary>The same for any keys of the store.</summary>
+    /// <param name="put">Gets a key and its ciphertext, which it may store within a record.</param>
+    public TransactionOperation Put(
+        IEnumerable<(byte[] Key, byte[] Plain)> values,
+        Func<byte[], byte[], PutOperation> put
+    )
     {
         List<Operation> writes = [];
         if (_keys is null)
@@ -50,11 +62,10 @@ internal sealed class SecretValues(ConfigState state) : IDisposable
             writes.Add(_keys.Put());
         }
 
-        foreach (var (mask, plain) in values)
+        var id = _keys.Active.Id;
+        foreach (var (key, plain) in values)
         {
-            var (key, id) = (SecretRecords.Value(path, mask), _keys.Active.Id);
-            byte[] stored = [.. Encoding.UTF8.GetBytes(id), .. CipherOf(id).Seal(Encoding.UTF8.GetBytes(plain), key)];
-            writes.Add(new PutOperation(key, stored));
+            writes.Add(put(key, [.. Encoding.UTF8.GetBytes(id), .. CipherOf(id).Seal(plain, key)]));
         }
 
         return new([Unchanged.In(state.Store, SecretRecords.Keys)], writes, []);

@@ -6,6 +6,7 @@ using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
+using Concord.Store;
 
 namespace Concord.Configuration.Webhooks;
 
@@ -31,7 +32,7 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
     {
         var stored = new StoredWebhook(Checked(webhook), RandomNumberGenerator.GetBytes(32));
         var name = stored.Settings.Name;
-        await UpdateAsync(new("webhook.add", name) { Detail = Origin(webhook.Url) }, Plan, cancellation);
+        await UpdateAsync(new("webhook.add", name) { Detail = Webhook.OriginOf(webhook.Url) }, Plan, cancellation);
         return WebhookRequest.Show(stored.Secret);
 
         TransactionOperation Plan(ConfigState state)
@@ -56,9 +57,13 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
 
             // An event may have been committed just after an earlier webhook of this name was removed.
             Operation[] cleanup = present is null ? [new DeleteOperation(Outbox.All(name))] : [];
+            var put =
+                store.HasNewFeatures(FeatureLevel.Fourth) && state.Keyring.MasterKeys.Count > 0
+                    ? WebhookSecrets.Put(state, stored)
+                    : new([], [VersionedRecord.Put(key, stored, WebhookJson.Default.StoredWebhook)], []);
             return new(
-                [Unchanged.Key(key, present?.ModRevision ?? 0)],
-                [.. cleanup, VersionedRecord.Put(key, stored, WebhookJson.Default.StoredWebhook)],
+                [Unchanged.Key(key, present?.ModRevision ?? 0), .. put.Comparisons],
+                [.. cleanup, .. put.Success],
                 []
             );
         }
@@ -142,7 +147,7 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
         return new(
             webhook with
             {
-                Url = Origin(webhook.Url),
+                Url = Webhook.OriginOf(webhook.Url),
             },
             Count(WebhookDelivery.Pending),
             Count(WebhookDelivery.Failed)
@@ -168,8 +173,6 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
                 "See 'concord webhook list'.",
                 "name"
             );
-
-    private static string Origin(string url) => new Uri(url).GetLeftPart(UriPartial.Authority);
 
     private static Webhook Checked(Webhook webhook)
     {

@@ -11,6 +11,8 @@ namespace Concord.Configuration.Webhooks;
 /// <param name="Scope">A <see cref="ScopePattern"/>.</param>
 public sealed record Webhook(string Name, string Url, string Format, IReadOnlyList<string> Events, string Scope)
 {
+    internal static string OriginOf(string url) => new Uri(url).GetLeftPart(UriPartial.Authority);
+
     /// <summary>The event with only the scopes that this webhook follows. Null if it does not want it.</summary>
     internal ConfigEvent? Filter(ConfigEvent happened) =>
         Events.Any(pattern => NamePattern.Matches(pattern, happened.Type))
@@ -23,7 +25,11 @@ public sealed record Webhook(string Name, string Url, string Format, IReadOnlyLi
             : null;
 }
 
-internal sealed record StoredWebhook(Webhook Settings, byte[] Secret) : VersionedRecord;
+internal sealed record StoredWebhook(Webhook Settings, byte[] Secret) : VersionedRecord
+{
+    /// <summary>The whole record, encrypted. If it is set, the secret and the path of the URL are only in it.</summary>
+    public byte[]? Encrypted { get; init; }
+}
 
 /// <summary>One event for one webhook.</summary>
 /// <param name="Id">The same in each attempt. Later events have higher ids.</param>

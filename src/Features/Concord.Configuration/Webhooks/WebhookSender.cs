@@ -13,6 +13,7 @@ namespace Concord.Configuration.Webhooks;
 /// <param name="send">Makes a request under the rules for targets, and returns the status.</param>
 public sealed partial class WebhookSender(
     IStore store,
+    ConfigStore configs,
     Func<HttpRequestMessage, CancellationToken, Task<int>> send,
     TimeProvider time,
     ILogger<WebhookSender> logger
@@ -105,9 +106,13 @@ public sealed partial class WebhookSender(
     {
         using var timeout = new CancellationTokenSource(AttemptTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
-        using var request = WebhookRequest.Create(webhook, delivery, time.GetUtcNow());
         try
         {
+            using var request = WebhookRequest.Create(
+                WebhookSecrets.Open(configs.State(), webhook),
+                delivery,
+                time.GetUtcNow()
+            );
             var status = await send(request, either.Token);
             return After(delivery, status is >= 200 and < 300, $"HTTP {status}");
         }
