@@ -252,7 +252,7 @@ internal sealed class ElectionService(EtcdStore store, EtcdStreams streams, IHos
             : new LeaderResponse
             {
                 Header = store.Header(view.Revision),
-                Kv = EtcdAnswers.ToPair(StoredSecrets.Hide(view.Auth, caller, head)),
+                Kv = EtcdAnswers.ToPair(StoredSecrets.Hide(view, caller, head)),
             };
 
     /// <param name="known">The version of the head in this state, if no search is necessary.</param>

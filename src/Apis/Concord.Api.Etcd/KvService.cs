@@ -126,7 +126,7 @@ public sealed class KvService(EtcdStore store, KvResponseMemory? responses = nul
 
         var answer = TransactionAnswer.From(
             transaction,
-            StoredSecrets.Hide(store.View.Auth, caller, (TransactionResult)result.Result!),
+            StoredSecrets.Hide(store.View, caller, (TransactionResult)result.Result!),
             result.Revision,
             store.Header(result.Revision)
         );
@@ -349,7 +349,7 @@ public sealed class KvService(EtcdStore store, KvResponseMemory? responses = nul
     {
         EtcdStore.Require(view.CheckAccess(caller, operation));
         StoredSecrets.RequireNoComparison(view, caller, operation);
-        var found = StoredSecrets.Hide(view.Auth, caller, store.Range(view, operation));
+        var found = StoredSecrets.Hide(view, caller, store.Range(view, operation));
         if (http is null || responses is null)
         {
             return found;

@@ -63,15 +63,15 @@ public static class StoredSecrets
         range.IsSingle ? AuthNames.Reserved.Contains(range.Start.Span) : Common(range, AuthNames.Reserved) is not null;
 
     /// <summary>The pair as the caller may see it.</summary>
-    public static KeyVersion Hide(AuthState auth, Caller? caller, KeyVersion pair) =>
-        MustHide(auth, caller, [pair]) ? Clean(pair, null) : pair;
+    public static KeyVersion Hide(KeySpaceView view, Caller? caller, KeyVersion pair) =>
+        MustHide(view, caller, [pair]) ? Clean(view, pair, null) : pair;
 
     /// <summary>The result as the caller may see it.</summary>
-    public static RangeResult Hide(AuthState auth, Caller? caller, RangeResult range) =>
-        MustHide(auth, caller, range.Items)
+    public static RangeResult Hide(KeySpaceView view, Caller? caller, RangeResult range) =>
+        MustHide(view, caller, range.Items)
             ? range with
             {
-                Items = [.. range.Items.Select(static pair => Clean(pair, null))],
+                Items = [.. range.Items.Select(pair => Clean(view, pair, null))],
             }
             : range;
 
@@ -79,8 +79,8 @@ public static class StoredSecrets
     /// The result as the caller may see it. Previous pairs of writes need no filtering, because only root writes these
     /// keys.
     /// </summary>
-    public static TransactionResult Hide(AuthState auth, Caller? caller, TransactionResult transaction) =>
-        !auth.IsEnabled
+    public static TransactionResult Hide(KeySpaceView view, Caller? caller, TransactionResult transaction) =>
+        !view.Auth.IsEnabled
             ? transaction
             : transaction with
             {
@@ -89,8 +89,8 @@ public static class StoredSecrets
                     .. transaction.Results.Select(result =>
                         result switch
                         {
-                            RangeResult range => Hide(auth, caller, range),
-                            TransactionResult nested => Hide(auth, caller, nested),
+                            RangeResult range => Hide(view, caller, range),
+                            TransactionResult nested => Hide(view, caller, nested),
                             _ => result,
                         }
                     ),
@@ -98,11 +98,11 @@ public static class StoredSecrets
             };
 
     /// <summary>The events as the caller may see them, and their previous pairs too.</summary>
-    public static WatchNotice.Events Hide(AuthState auth, Caller? caller, WatchNotice.Events events) =>
-        MustHide(auth, caller, events.Changes)
+    public static WatchNotice.Events Hide(KeySpaceView view, Caller? caller, WatchNotice.Events events) =>
+        MustHide(view, caller, events.Changes)
             ? events with
             {
-                Changes = [.. events.Changes.Select(change => Clean(change, events.Before(change)))],
+                Changes = [.. events.Changes.Select(change => Clean(view, change, events.Before(change)))],
             }
             : events;
 
@@ -124,7 +124,7 @@ public static class StoredSecrets
         if (operation is not TransactionOperation transaction)
         {
             return operation is RangeOperation { SortTarget: SortTarget.Value } range
-                && AreIn(view, range.Range, range.Revision, ref oldKeys);
+                && (SortsOldDocuments(view, range) || AreIn(view, range.Range, range.Revision, ref oldKeys));
         }
 
         foreach (var one in transaction.Comparisons)
@@ -145,6 +145,11 @@ public static class StoredSecrets
 
         return false;
     }
+
+    private static bool SortsOldDocuments(KeySpaceView view, RangeOperation range) =>
+        range is { Revision: > 0, Range.IsSingle: false }
+        && OldDocuments.Ranges.Any(place => Common(range.Range, place) is not null)
+        && OldDocuments.HasAnySecrets(view);
 
     /// <summary>It lists no keys, because a transaction may have a hundred thousand ranges.</summary>
     private static bool AreIn(KeySpaceView view, KeyRange range, long revision, ref long oldKeys)
@@ -193,8 +198,11 @@ public static class StoredSecrets
         return start.Span.SequenceCompareTo(end.Span) < 0 ? new KeyRange(start, end) : null;
     }
 
-    private static bool MustHide(AuthState auth, Caller? caller, IReadOnlyList<KeyVersion> pairs) =>
-        auth.IsEnabled && pairs.Any(static pair => PlaceOf(pair.KeySpan) is not null) && !IsRoot(auth, caller);
+    private static bool MustHide(KeySpaceView view, Caller? caller, IReadOnlyList<KeyVersion> pairs) =>
+        view.Auth.IsEnabled
+        && pairs.Any(static pair => AuthNames.Reserved.Contains(pair.KeySpan))
+        && !IsRoot(view.Auth, caller)
+        && pairs.Any(pair => PlaceOf(pair.KeySpan) is not null || OldDocuments.IsProtected(view, pair.KeySpan));
 
     private static bool IsRoot(AuthState auth, Caller? caller) =>
         auth.Identify(caller, out var rights) == StoreError.None && rights!.IsRoot;
@@ -215,13 +223,21 @@ public static class StoredSecrets
         return null;
     }
 
-    private static KeyVersion Clean(KeyVersion pair, KeyVersion? previous) =>
-        PlaceOf(pair.KeySpan) is { } place
-            ? pair.With(
-                pair.IsTombstone ? [] : place.Clean(pair.ValueSpan),
-                previous is null ? null : Clean(previous, null)
-            )
-            : pair;
+    private static KeyVersion Clean(KeySpaceView view, KeyVersion pair, KeyVersion? previous)
+    {
+        var place = PlaceOf(pair.KeySpan);
+        if (place is null && !OldDocuments.IsProtected(view, pair.KeySpan))
+        {
+            return pair;
+        }
+
+        var value =
+            pair.IsTombstone ? []
+            : place is not null ? place.Clean(pair.ValueSpan)
+            : OldDocuments.IsReplaced(view, pair) ? []
+            : pair.ValueSpan.ToArray();
+        return pair.With(value, previous is null ? null : Clean(view, previous, null));
+    }
 
     private static RegionList Without(RegionList list) =>
         list with

@@ -380,7 +380,7 @@ internal sealed class WatchSession(
             return 1;
         }
 
-        var visible = StoredSecrets.Hide(view.Auth, grant.Caller, events);
+        var visible = StoredSecrets.Hide(view, grant.Caller, events);
         _output.Add(header, visible, grant.PreviousPairs, watchId: delivery.WatchId);
         return 1 + _output.Repeat(delivery.Others.Span[..CountSame(grant, delivery.Others, view.Auth)]);
     }
@@ -421,7 +421,7 @@ internal sealed class WatchSession(
             return true;
         }
 
-        var visible = StoredSecrets.Hide(view.Auth, grant.Caller, events);
+        var visible = StoredSecrets.Hide(view, grant.Caller, events);
         foreach (
             var (part, hasMore) in WatchOutput.Split(
                 header,

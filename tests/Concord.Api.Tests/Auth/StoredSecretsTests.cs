@@ -83,6 +83,39 @@ public sealed class StoredSecretsTests : IAsyncLifetime
         static bool HasKey(KeyValue pair) => Stored.ContainsKey(pair.Key.ToStringUtf8());
     }
 
+    [Theory]
+    [InlineData("/concord/config/drafts/shop/prod/application")]
+    [InlineData("/concord/config/contents/shop/prod/application/0000000001")]
+    public async Task Only_root_sees_the_replaced_documents_of_a_configuration_with_secrets(string key)
+    {
+        var old = (await PutAsync(key, "clear")).Header.Revision;
+        await PutAsync(key, "masked");
+        Assert.Equal("clear", await GetAsync(_alice, old));
+
+        await PutAsync(
+            Encoding.UTF8.GetString(
+                Configuration.Encryption.SecretRecords.Value(
+                    new("shop", "prod", "application", Documents.Model.Labels.Empty),
+                    "m"
+                )
+            ),
+            "x"
+        );
+
+        Assert.Equal(
+            ("", "masked", "clear"),
+            (await GetAsync(_alice, old), await GetAsync(_alice, 0), await GetAsync(_root, old))
+        );
+
+        Task<PutResponse> PutAsync(string at, string value) =>
+            _server.Kv(_root).PutAsync(new() { Key = Bytes(at), Value = Bytes(value) }).ResponseAsync;
+
+        async Task<string> GetAsync(CallInvoker user, long revision) =>
+            (await _server.Kv(user).RangeAsync(new() { Key = Bytes(key), Revision = revision }))
+                .Kvs[0]
+                .Value.ToStringUtf8();
+    }
+
     [Fact]
     public async Task Others_still_see_where_the_regions_are()
     {
