@@ -134,6 +134,13 @@ public sealed record SharedRelease(
     /// <summary>That of the last release there.</summary>
     public Clearance? Clearance { get; init; }
 
+    /// <summary>
+    /// By <see cref="SharedClearance.NameOf"/>: that of the release that made or removed each document. Null if none has
+    /// one, or if an earlier version has made the release.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, Clearance?>? Clearances { get; init; }
+
     /// <summary>Null if the value is not a release. Users who may write keys can write anything there.</summary>
     public static SharedRelease? Decode(ReadOnlySpan<byte> value)
     {

@@ -151,7 +151,10 @@ public sealed class SharedReleases(
         var state = configs.State(view);
         var target = state.Spelled([ReleaseTarget.From(application, environment, "", [], null)])[0];
         (application, environment) = (target.Application, target.Environment);
-        var last = state.Release(state.LastRelease(application, environment))?.Record;
+
+        // The newest release may be a rollout, whose documents are not published yet.
+        var heads = state.Heads(application, environment);
+        var last = state.Release(heads.Select(static head => head.Release).DefaultIfEmpty().Max())?.Record;
         var documents = Published(state, application, environment);
         if (documents.Count == 0)
         {
@@ -183,6 +186,7 @@ public sealed class SharedReleases(
             RegionId = regions.Here?.Id,
             Revision = view.Revision,
             Clearance = last?.Clearance,
+            Clearances = SharedClearance.Of(state, heads),
         };
         var content = JsonSerializer.SerializeToUtf8Bytes(release, RegionJson.Default.SharedRelease);
         if (content.Length > GlobalValues.BytesMax)
@@ -270,12 +274,14 @@ public sealed class SharedReleases(
         var isOld = false;
         try
         {
+            var place = ReleaseTarget.From(application, release.Environment ?? environment, "", [], null);
+            var clearance = SharedClearance.For(configs.State(), place, release);
             await new ConfigReleases(configs, time, logging.CreateLogger<ConfigReleases>())
             {
                 Pipeline = ChangePipeline.Default.With(new NotePolicy(note)),
             }
                 .AdoptAsync(
-                    ReleaseTarget.From(application, release.Environment ?? environment, "", [], null),
+                    place,
                     known =>
                     {
                         // Another server of this region may have done more already.
@@ -284,13 +290,9 @@ public sealed class SharedReleases(
                             || ReleaseNote.Read(store.View, target) != noted;
                         return isOld
                             ? throw NothingToPublish.Error("This was published before.", "No action is needed.")
-                            : release.Documents.ToDictionary(
-                                one =>
-                                    ConfigPath.From(known.Application, known.Environment, one.Name, one.Labels, "name"),
-                                Document
-                            );
+                            : Documents(known, release);
                     },
-                    new(release.Author, $"{message}{origin}".TrimStart()) { OriginClearance = release.Clearance },
+                    new(release.Author, $"{message}{origin}".TrimStart()) { OriginClearance = clearance },
                     cancellation
                 )
                 .ConfigureAwait(false);
@@ -314,6 +316,12 @@ public sealed class SharedReleases(
             return error.Message;
         }
     }
+
+    internal static Dictionary<ConfigPath, ConfigDocument> Documents(ReleaseTarget target, SharedRelease release) =>
+        release.Documents.ToDictionary(
+            one => ConfigPath.From(target.Application, target.Environment, one.Name, one.Labels, "name"),
+            Document
+        );
 
     /// <summary>The other region has published it, perhaps with an earlier version that had fewer limits.</summary>
     internal static ConfigDocument Document(SharedDocument document) =>

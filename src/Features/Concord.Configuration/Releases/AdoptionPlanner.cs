@@ -2,6 +2,7 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Releases;
 
@@ -42,6 +43,16 @@ internal static class AdoptionPlanner
         if (changes.Count == 0)
         {
             throw NothingToPublish.Error($"{target} has these documents already.", "No action is needed.");
+        }
+
+        if (changes.Find(static change => SecretMask.IsIn(change.Before?.Content ?? "")) is { } secret)
+        {
+            // Shared documents have no secrets, so services here would lose theirs.
+            throw Refusal.Of(
+                ConfigErrorCode.Conflict,
+                $"{secret.Path} has secrets in this region, and the shared release would remove them. Move them to an application that it imports.",
+                "The region takes the release when this environment has no secrets."
+            );
         }
 
         return new(actor, ChangeKind.Adoption, changes);
