@@ -50,6 +50,19 @@ public sealed class EnvironmentCommandTests : TeamTest
         Assert.DoesNotMatch("beta", flags);
     }
 
+    [Fact]
+    public async Task An_imported_audience_holds_a_flag_back_and_a_clone_warns_of_it()
+    {
+        await RunAsync("flag set shared/dev beta --users ann");
+        await RunAsync("flag set shared/default other");
+        await ReleaseFileAsync("shop/default/imports", "yaml", "- shared/flags");
+        await ReleaseAsync("shop/prod", "a=1");
+        await RunAsync("flag on shop/dev beta");
+
+        Assert.Matches("beta:enabled.*comes from an import", await RunAsync(Promote));
+        Assert.Matches("'beta' will be on for everybody", await RunAsync("config clone shop/dev shop/test"));
+    }
+
     [Theory]
     [InlineData("yaml", "l:\n  - a\nn: 2\n", "yaml", "# kept\nl:\n  - x\n  - y\nn: 1\n")]
     [InlineData("yaml", "l: [a, b, c]\non: true\n", "yaml", "l: [x]\n")]

@@ -45,6 +45,7 @@ internal static class Cloning
 
         var marks = EnvironmentKeys.Of(state, from.Application);
         var staying = from.Environment == to.Environment ? new([]) : marks.Patterns();
+        List<(ConfigPath From, PlannedChange Copy)> copies = [];
         foreach (var head in heads)
         {
             var path = state.Spelled(
@@ -65,17 +66,18 @@ internal static class Cloning
                 ))
                 .ToList();
             result.Skipped.AddRange(skipped);
-            result.Put(
-                batch,
-                path,
-                null,
+            var copy =
                 skipped.Count == 0
                     ? document
                     : DraftBatch.Naming(path, () =>
                         Without(state, document, path.Name, skipped.ConvertAll(static one => one.Key))
-                    )
-            );
+                    );
+            result.Put(batch, path, null, copy);
+            copies.Add((head.Path, new(path, copy)));
         }
+
+        var after = state.With(copies.Select(static one => one.Copy));
+        result.Notes.AddRange(copies.SelectMany(one => LostAudiences.Of(state, one.From, after, one.Copy.Path)));
 
         if (to.Environment is null)
         {

@@ -115,6 +115,7 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
             .Select(one => unitOf(one.Key))
             .ToHashSet(KeyText.Identity);
         var copied = new HashSet<string>(KeyText.Identity);
+        List<SkippedKey> held = [];
         foreach (var unit in wanted.Concat(present).Select(static one => one.Key).Distinct(KeyText.Identity))
         {
             var both = wanted[unit].Concat(present[unit]).ToList();
@@ -136,6 +137,14 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
                 : both.Exists(one => _marked.Includes(one.Key)) ? StayReason.EnvironmentKey
                 : sourceSets || isNamed ? StayReason.None
                 : StayReason.OnlyInTarget;
+            if (
+                stays is StayReason.Secret or StayReason.EnvironmentKey
+                || (stays == StayReason.Imported && wanted[unit].Any())
+            )
+            {
+                held.Add(new(to, unit, stays));
+            }
+
             if (stays == StayReason.None)
             {
                 copied.Add(unit);
@@ -148,12 +157,14 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
 
         if (to.Name == FlagDocuments.Name)
         {
-            KeepFlagsWhole(to, copied);
+            KeepFlagsWhole(to, copied, held);
         }
 
         if (copied.Count > 0)
         {
-            result.Put(batch, to, start, DraftBatch.Naming(to, () => Copy(from, start, copied)));
+            var document = DraftBatch.Naming(to, () => Copy(from, start, copied));
+            result.Put(batch, to, start, document);
+            result.Notes.AddRange(LostAudiences.Of(_state, from, _state.With([new(to, document)]), to));
         }
 
         static bool Sets(ResolvedView view, IEnumerable<ResolvedSetting> settings, ConfigPath path) =>
@@ -161,11 +172,13 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
     }
 
     /// <summary>A flag that is promoted without its audience would be on for everybody.</summary>
-    private void KeepFlagsWhole(ConfigPath to, HashSet<string> copied)
+    private void KeepFlagsWhole(ConfigPath to, HashSet<string> copied, List<SkippedKey> staying)
     {
-        var held = result
-            .Skipped.Where(one => one.Path == to && one.Reason is StayReason.Secret or StayReason.EnvironmentKey)
-            .ToLookup(static one => FlagDocuments.EntryOf(one.Key), static one => one.Reason, KeyText.Identity);
+        var held = staying.ToLookup(
+            static one => FlagDocuments.EntryOf(one.Key),
+            static one => one.Reason,
+            KeyText.Identity
+        );
         foreach (var key in copied.Where(one => held.Contains(FlagDocuments.EntryOf(one))).ToList())
         {
             copied.Remove(key);

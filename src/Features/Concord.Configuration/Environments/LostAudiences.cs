@@ -1,0 +1,34 @@
+using Concord.Configuration.FeatureFlags;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Concord.Routing;
+
+namespace Concord.Configuration.Environments;
+
+/// <summary>Warns of flags that are limited in the source of a copy, and on for everybody in its target.</summary>
+internal static class LostAudiences
+{
+    public static IEnumerable<string> Of(ConfigState before, ConfigPath origin, ConfigState after, ConfigPath to)
+    {
+        if (to.Name != FlagDocuments.Name)
+        {
+            return [];
+        }
+
+        var (source, old, target) = (Flags(before, origin), Flags(before, to), Flags(after, to));
+        return from flag in target.All
+            where
+                IsForEverybody(flag)
+                && !IsForEverybody(old.Find(flag.Name))
+                && source.Find(flag.Name) is { Filters.Count: > 0 }
+            select $"The flag '{flag.Name}' will be on for everybody in {to}, because its audience in {origin} is not copied.";
+
+        static bool IsForEverybody(Flag? flag) => flag is { IsEnabled: true, Filters.Count: 0 };
+
+        static FlagSet Flags(ConfigState state, ConfigPath path) =>
+            ResolvedView.Of(state, FlagSet.KeyOf(path)) is var view && view.Access.IsGrantedTo(state.Rights)
+                ? FlagSet.Of(view)
+                : FlagSet.Empty;
+    }
+}
