@@ -219,6 +219,38 @@ public sealed class ConfigSchemaTests
         }
     }
 
+    [Theory]
+    [InlineData("{'additionalProperties': RULES}", "k#=1")]
+    [InlineData("{'propertyNames': RULES}", "k#=1")]
+    [InlineData("{'properties': {'L': {'items': {}, 'contains': RULES}}}", "l[#]=1")]
+    public void Many_rules_for_many_values_are_refused_before_they_are_evaluated(string form, string line)
+    {
+        var rules = $"{{'allOf': [{string.Join(',', Enumerable.Repeat("{'minLength': 1}", 50))}]}}";
+        var checker = new SchemaChecker(Parse(form.Replace("RULES", rules, StringComparison.Ordinal)))
+        {
+            CostMax = 1_000,
+        };
+
+        Assert.Empty(Check(5));
+        Assert.Contains(
+            "more than 1000 rules",
+            Assert.Throws<ConfigException>(() => Check(50)).Message,
+            StringComparison.Ordinal
+        );
+
+        IReadOnlyList<SchemaViolation> Check(int keys) =>
+            checker.Check(
+                Settings(
+                    string.Join(
+                        '\n',
+                        Enumerable.Range(0, keys).Select(i => line.Replace("#", $"{i}", StringComparison.Ordinal))
+                    )
+                ),
+                true,
+                None
+            );
+    }
+
     private static Gen<string> AnyOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(i => texts[i]);
 
     private static ConfigSchema Parse(string text) => ConfigSchema.Parse(text.Replace('\'', '"'));

@@ -149,7 +149,7 @@ internal sealed class KeyShape
         }
     }
 
-    private static IEnumerable<Subschema> Below(Subschema schema, string name)
+    public static IEnumerable<Subschema> Below(Subschema schema, string name)
     {
         List<Subschema?> found = [schema.Child("properties", name)];
         try

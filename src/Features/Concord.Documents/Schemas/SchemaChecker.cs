@@ -23,7 +23,10 @@ public sealed class SchemaChecker(ConfigSchema schema)
 {
     private readonly Dictionary<(KeyShape, bool IsComplete), ConfigNode> _valid = [];
     private KeyShape _root = KeyShape.Of(schema.Root);
-    private int _evaluated;
+    private long _evaluated;
+
+    /// <summary>The limit of <see cref="EvaluationCost"/> for one view.</summary>
+    internal long CostMax { get; init; } = EvaluationCost.Max;
 
     /// <param name="settings">Effective settings, with references to other keys filled in.</param>
     /// <param name="isComplete">False if other layers may add keys. Then no key is required.</param>
@@ -43,13 +46,13 @@ public sealed class SchemaChecker(ConfigSchema schema)
         }
 
         var root = new CheckedNode(null, TreeOf(settings), _root);
+        _evaluated += Math.Max(root.Node.Nodes, EvaluationCost.Of(schema.Root, root.Node, CostMax));
         var (buffer, places) = (new ArrayBufferWriter<byte>(), new List<CheckedNode>());
         using (var json = new Utf8JsonWriter(buffer))
         {
             Write(json, root, isComplete, places);
         }
 
-        _evaluated += root.Node.Nodes;
         var results = schema.Evaluate(JsonElement.Parse(buffer.WrittenSpan));
         var violations = new ViolationFinder(isComplete, unknown)
             .In(results, root, schema.Root, "false")
