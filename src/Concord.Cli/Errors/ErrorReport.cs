@@ -91,6 +91,14 @@ internal sealed record ErrorReport
                 Message = export.Message,
                 Remedy = export.Remedy,
             },
+            // The limits of exports and directories do not depend on the machine, and a container may be small.
+            OutOfMemoryException => new()
+            {
+                ExitCode = ExitCode.Failure,
+                Code = "too_large",
+                Message = "The input is too large for the memory of this process.",
+                Remedy = "Give it more memory, or fewer and smaller files at a time.",
+            },
             BackupException backup => Of(
                 new CommandException(
                     backup.Failure switch
