@@ -67,13 +67,13 @@ public sealed class ApprovalsClient
         ArgumentNullException.ThrowIfNull(request);
         var message = new V1.RequestReviewRequest
         {
-            Targets = { targets.Select(ConfigsMapping.ToMessage) },
             Author = request.Author,
             Message = request.Message,
             RollbackTo = request.RollbackTo ?? 0,
             AtUnixMs = request.At?.ToUnixTimeMilliseconds() ?? 0,
             IfPlan = request.IfPlan,
         };
+        targets.AddTo(message.Targets, message.Selections);
         return DetailsAsync(_api.RequestReviewAsync(message, cancellationToken: cancellationToken));
     }
 

@@ -357,7 +357,9 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
                 .Select(row =>
                     string.Join(
                         '|',
-                        row.QuerySelectorAll("td:not(.act)").Take(most).Select(static cell => cell.TextContent.Trim())
+                        row.QuerySelectorAll("td:not(.act, .diff .who)")
+                            .Take(most)
+                            .Select(static cell => cell.TextContent.Trim())
                     )
                 )
         );

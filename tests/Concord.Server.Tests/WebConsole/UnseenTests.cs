@@ -283,9 +283,12 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
         static ConfigurationId Id(string name) => new() { Name = name };
         var head = new EnvironmentHead("a", "dev", [new() { Id = Id("listed"), HasDraft = true }], [], [], []);
 
+        var plan = new PublishResponse { Changes = { new KeyChange { Id = Id("late") } } };
+
         var model = new ChangesModel(
             head,
-            new([], [new() { Id = Id("listed") }, new() { Id = Id("late") }], [Id("commented")])
+            new([], plan.Changes, [Id("commented")]),
+            new DraftPicks([new() { Id = Id("listed") }], []).With(plan)
         );
 
         Assert.Equal(["listed", "late", "commented"], model.Drafts.Select(static id => id.Name));
@@ -491,7 +494,7 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
                 .Select(static row =>
                     string.Join(
                         '|',
-                        row.QuerySelectorAll("td:not(.act)").Select(static cell => cell.TextContent.Trim())
+                        row.QuerySelectorAll("td:not(.act, .diff .who)").Select(static cell => cell.TextContent.Trim())
                     )
                 )
         );

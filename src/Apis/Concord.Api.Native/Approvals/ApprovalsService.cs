@@ -43,7 +43,11 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
     ) =>
         Message(
             await Reviews(context)
-                .RequirementsAsync(Requests.Targets(request.Targets), request.RollbackTo, context.CancellationToken)
+                .RequirementsAsync(
+                    Requests.Targets(request.Targets, request.Selections),
+                    request.RollbackTo,
+                    context.CancellationToken
+                )
         );
 
     public override async Task<V1.ReviewReport> RequestReview(
@@ -54,7 +58,12 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
         var action = new ReviewAction(request.Author, request.Message, request.IfPlan, Time(request.AtUnixMs));
         return Message(
             await Reviews(context)
-                .RequestAsync(Requests.Targets(request.Targets), request.RollbackTo, action, context.CancellationToken)
+                .RequestAsync(
+                    Requests.Targets(request.Targets, request.Selections),
+                    request.RollbackTo,
+                    action,
+                    context.CancellationToken
+                )
         );
     }
 

@@ -21,6 +21,7 @@ internal static class PublishForm
                 new()
                 {
                     Targets = { targets },
+                    Selections = { selections ?? [] },
                     RollbackTo = rollbackTo,
                 },
                 cancellationToken: visit.Aborted
@@ -50,6 +51,7 @@ internal static class PublishForm
         var request = new RequestReviewRequest
         {
             Targets = { targets },
+            Selections = { selections ?? [] },
             RollbackTo = rollbackTo,
             Author = Authors.Of(visit),
             Message = visit.Form("message"),
