@@ -34,6 +34,8 @@ public sealed class ConfigAccess(
 
     public ConfigPolicies Policies(HttpContext http) => new(Store(http));
 
+    public EditorPreviews Publisher(HttpContext http) => new(Store(http), time, Releases(http));
+
     public ConfigReviews Reviews(HttpContext http) => new(Store(http), time, Releases(http));
 
     public ConfigWebhooks Webhooks(HttpContext http) => new(Store(http), time);

@@ -76,7 +76,7 @@ internal static class ReleaseEndpoints
         var body = await RestRequests.JsonAsync(request, RestJson.Default.PublishBody, cancellation);
         return Answer(
             await access
-                .Releases(request.HttpContext)
+                .Publisher(request.HttpContext)
                 .PublishAsync(Targets(body.Targets), body.ToRequest(request), cancellation)
         );
     }

@@ -238,7 +238,7 @@ public sealed class ConfigsService(
     public override async Task<PublishResponse> Publish(PublishRequest request, ServerCallContext context) =>
         Messages.Outcome(
             await access
-                .Releases(context.GetHttpContext())
+                .Publisher(context.GetHttpContext())
                 .PublishAsync(
                     Requests.Targets(request.Targets, request.Selections),
                     Requests.Release(request),
