@@ -2,6 +2,7 @@ using Concord.Configuration.Approvals;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
@@ -47,9 +48,19 @@ internal sealed record DraftSelection
             .Where(one => JoinsOwnReviews && one.Holder is { Schedule: null } holder && IsOwn(holder, one.Part))
             .Select(static one => one.Holder!.Number)
             .ToHashSet();
+        // Several documents of an environment may have the key. Its name then means the change that nothing holds.
+        var free = asked
+            .Where(static one => one.Holder is null)
+            .Select(static one => one.Unit)
+            .OfType<string>()
+            .ToHashSet(KeyText.Identity);
         Predicate<DraftedUnit>[] choices =
         [
-            one => IgnoresReviews || one.IsNamed || one.Holder is null || joined.Contains(one.Holder.Number),
+            one =>
+                IgnoresReviews
+                || (one.IsNamed && !free.Contains(one.Unit!))
+                || one.Holder is null
+                || joined.Contains(one.Holder.Number),
             static one => one.Holder is { IsOpen: true, Schedule: null },
         ];
         return choices.Select(asked.FindAll).FirstOrDefault(static taken => taken.Count > 0, asked);
