@@ -18,13 +18,16 @@ public enum RolloutBug
     StepKeepsItsRevision,
     AbortKeepsTheHeads,
     MissingCountsAsApplied,
+    CanariesMissOtherReleases,
+    CompletionOvertakes,
 }
 
 internal sealed class RolloutViolationException(string message) : Exception(message);
 
 /// <summary>
 /// One rollout on three members, second by second. The controller, its transactions, the key space and the selection of
-/// views are real. Raft is one ordered store: members lag behind it, and proposals arrive late or never.
+/// views are real. In half of the runs, other keys of the same document or of the defaults are released meanwhile.
+/// Raft is one ordered store: members lag behind it, and proposals arrive late or never.
 /// </summary>
 internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDisposable
 {
@@ -41,6 +44,9 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
     private Rollout _rollout = null!;
     private int _now;
     private int _stepBegan;
+
+    /// <summary>The value of the other key in the newest release, and by the revision that wrote it.</summary>
+    private readonly List<(long Revision, int Value)> _others = [(0, 0)];
 
     private enum Effect
     {
@@ -64,6 +70,11 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
             _members.ForEach(Replicate);
             _instances.ForEach(Follow);
             _members.ForEach(Lead);
+            if (_rollout.IsActive && seed / 6 % 2 == 1 && _random.Next(5) == 0)
+            {
+                await ReleaseOtherKeyAsync();
+            }
+
             foreach (var proposal in _proposals.FindAll(one => one.Due <= _now))
             {
                 _proposals.Remove(proposal);
@@ -79,7 +90,9 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
 
     private async Task StartAsync()
     {
-        await _centre.ReleaseAsync("shop/prod", "mode=old");
+        await _centre.PutAsync("shop/default", "other=0");
+        await _centre.PutAsync("shop/prod", "mode=old");
+        await _centre.PublishAsync("shop/default", "shop/prod");
         await _centre.PutAsync("shop/prod", "mode=new");
         string[] steps = _random.Next(2) == 0 ? ["10", "50"] : ["zone:b", "20", "70"];
         var plan = RolloutPlan.From("", new(steps, BakeSeconds * 1000, SecondsMax * 1000, 0, "", []));
@@ -96,6 +109,20 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         }
 
         Elect();
+    }
+
+    private async Task ReleaseOtherKeyAsync()
+    {
+        var layer = seed / 12 % 2 == 0 ? "shop/prod" : "shop/default";
+        await _centre.Drafts.EditAsync(
+            ConfigCentre.Path(layer),
+            [new("other", $"{_others.Count}")],
+            [],
+            null,
+            "bob",
+            default
+        );
+        _others.Add(((await _centre.PublishAsync(layer)).Revision, _others.Count));
     }
 
     private void Join() => _instances.Add(new($"{seed}-{_instances.Count}", _instances.Count % 2 == 0 ? "a" : "b"));
@@ -139,9 +166,23 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
             return;
         }
 
-        var view = new ViewSelection(state, new(ConfigCentre.Key("shop", "prod"), new(instance.Id, "", 0, ""))).Layers;
+        var selection = new ViewSelection(state, new(ConfigCentre.Key("shop", "prod"), new(instance.Id, "", 0, "")));
+        var view =
+            bug == RolloutBug.CanariesMissOtherReleases && selection.Key.Staged != 0
+                ? ResolvedView.Of(state, ConfigCentre.Key("shop", "prod", "", Release))
+                : ResolvedView.Of(state, selection);
+        var isNew = view.Settings.Find("mode")!.Value.Value == "new";
         Check(view.Release >= instance.Release, $"an instance hops from release {instance.Release} to {view.Release}");
-        (instance.Release, instance.ServedFrom) = (view.Release, state.Store.Revision);
+        Check(
+            isNew || !instance.HasChange || state.Rollout(Release)!.State == RolloutState.Aborted,
+            "an instance hops back to the stable value"
+        );
+        Check(
+            view.Settings.Find("other")!.Value.Value
+                == $"{_others.FindLast(one => one.Revision <= state.Store.Revision).Value}",
+            "an instance lacks another release"
+        );
+        (instance.Release, instance.HasChange, instance.ServedFrom) = (view.Release, isNew, state.Store.Revision);
         instance.Revision = Math.Max(instance.Revision, view.Revision);
         if (Shows(instance, Effect.Crashes))
         {
@@ -196,7 +237,11 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         var writes = update.Transaction!.Success.Where(one =>
             !(dropsHeads && one is PutOperation put && ConfigKeys.AllHeads.Contains(put.Key.Span))
         );
-        return new(bug == RolloutBug.WritesWithoutComparing ? [] : update.Transaction.Comparisons, [.. writes], []);
+        var comparisons = update.Transaction.Comparisons.Where(one =>
+            bug != RolloutBug.WritesWithoutComparing
+            && (bug != RolloutBug.CompletionOvertakes || one.Range.Contains(RolloutKeys.Record(Release).Span))
+        );
+        return new([.. comparisons], [.. writes], []);
     }
 
     private Observation Observe(Member leader)
@@ -206,7 +251,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
             from one in _instances
             where answering.Contains(one.At!) || bug == RolloutBug.MissingCountsAsApplied
             let uptake = Shows(one, Effect.IsRejected) ? Uptake.Rejected
-            : one.Release == Release ? Uptake.Applied
+            : one.HasChange ? Uptake.Applied
             : Uptake.Pending
             select new Subscriber(one.Id, one.Id, "shop", $"zone={one.Zone}", uptake);
         var registered =
@@ -234,7 +279,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         var isCompleted = _rollout.State == RolloutState.Completed;
         Check(isCompleted == (_rollout.Passed == _rollout.Plan.Steps.Count), "a step is skipped");
         Check(
-            _centre.Settings("shop", "prod") == (isCompleted ? "mode=new" : "mode=old"),
+            _centre.Settings("shop", "prod") == $"mode={(isCompleted ? "new" : "old")} other={_others[^1].Value}",
             "a reader has wrong settings"
         );
         if (_rollout.Steps.Count > before.Steps.Count)
@@ -246,10 +291,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         }
     }
 
-    private bool Shows(Instance instance, Effect effect) => instance.Release == Release && OfRelease == effect;
+    private bool Shows(Instance instance, Effect effect) => instance.HasChange && OfRelease == effect;
 
     private bool HasSettled(Instance instance) =>
-        instance.HasCrashed || instance.Release == Math.Max(Release, _rollout.RevertedBy);
+        instance.HasCrashed || instance.Release == _centre.Store.State().LastRelease().Number;
 
     private bool IsReachable(Member member) => Math.Max(member.DownUntil, member.CutOffUntil) <= _now;
 
@@ -279,6 +324,8 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         public string Zone => zone;
         public Member? At { get; set; }
         public long Release { get; set; }
+        public bool HasChange { get; set; }
+
         public long Revision { get; set; }
         public long ServedFrom { get; set; }
         public bool HasCrashed { get; set; }

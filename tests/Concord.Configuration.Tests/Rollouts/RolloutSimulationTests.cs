@@ -18,6 +18,8 @@ public sealed class RolloutSimulationTests
     [InlineData(RolloutBug.StepKeepsItsRevision, "an instance hops")]
     [InlineData(RolloutBug.AbortKeepsTheHeads, "an instance hops")]
     [InlineData(RolloutBug.MissingCountsAsApplied, "a bad release passes a step")]
+    [InlineData(RolloutBug.CanariesMissOtherReleases, "an instance lacks another release")]
+    [InlineData(RolloutBug.CompletionOvertakes, "a reader has wrong settings")]
     public async Task A_deliberate_bug_is_found(RolloutBug bug, string violation)
     {
         var found = await Assert.ThrowsAsync<RolloutViolationException>(() => RunAsync(200, bug));

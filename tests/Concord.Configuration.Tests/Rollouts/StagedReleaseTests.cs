@@ -7,6 +7,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Store;
 using Concord.Tests.Configs;
+using Concord.Tests.Incidents;
 using Concord.Tests.Retention;
 
 namespace Concord.Tests.Rollouts;
@@ -20,13 +21,13 @@ public sealed class StagedReleaseTests : HistoryTest
     {
         await Centre.ReleaseAsync("shop/prod", "mode=old");
         await Centre.PutAsync("shop/prod@zone=a", "mode=new");
-        var release = await StartAsync("shop/prod");
+        var release = await Centre.StartRolloutAsync("shop/prod");
         Assert.Equal(
             ("new", "old", "old"),
             (await ReadAsync("canary"), await ReadAsync("other"), await ReadAsync(null))
         );
 
-        await MoveAsync(release, end);
+        await Centre.MoveAsync(release, end);
         Assert.Equal((mode, mode, mode), (await ReadAsync("canary"), await ReadAsync("other"), await ReadAsync(null)));
     }
 
@@ -37,20 +38,20 @@ public sealed class StagedReleaseTests : HistoryTest
     [InlineData("common/prod", "shop/prod", true)]
     [InlineData("shop/prod", "shop/dev", false)]
     [InlineData("shop/prod", "billing/prod", false)]
-    public async Task A_release_waits_if_it_shares_a_view_with_a_rollout(string rolled, string other, bool waits)
+    public async Task A_rollout_waits_if_it_shares_a_view_with_another(string rolled, string other, bool waits)
     {
         await DraftImportAsync();
         await Centre.PublishAsync("shop/prod");
         await Centre.PutAsync(rolled, "mode=new");
-        var release = await StartAsync(rolled);
+        var release = await Centre.StartRolloutAsync(rolled);
         await Centre.PutAsync(other, "more=1");
         if (waits)
         {
-            await ConfigErrors.Of(() => Centre.PublishAsync(other), ConfigErrorCode.Conflict, "targets");
-            await MoveAsync(release, RolloutState.Aborted);
+            await ConfigErrors.Of(() => Centre.StartRolloutAsync(other), ConfigErrorCode.Conflict, "targets");
+            await Centre.MoveAsync(release, RolloutState.Aborted);
         }
 
-        await Centre.PublishAsync(other);
+        await Centre.StartRolloutAsync(other);
     }
 
     [Theory]
@@ -60,11 +61,11 @@ public sealed class StagedReleaseTests : HistoryTest
     {
         await Centre.ReleaseAsync("shop/prod", "mode=old");
         await Centre.PutAsync("shop/prod", "mode=new");
-        var release = await StartAsync("shop/prod");
+        var release = await Centre.StartRolloutAsync("shop/prod");
         var meanwhile = (await Centre.ReleaseAsync("billing/prod", "a=1")).Plan.Number;
         Assert.Equal(("new", "old"), (await ReadAsync("canary"), await ReadAsync(null, meanwhile)));
 
-        await MoveAsync(release, end);
+        await Centre.MoveAsync(release, end);
         Assert.Equal((mode, "new"), (await ReadAsync(null, meanwhile), await ReadAsync(null, release)));
 
         await PinAsync(meanwhile);
@@ -78,9 +79,9 @@ public sealed class StagedReleaseTests : HistoryTest
     public async Task An_import_that_was_rolled_out_is_reached_by_later_releases()
     {
         await DraftImportAsync();
-        var release = await StartAsync("shop/prod");
+        var release = await Centre.StartRolloutAsync("shop/prod");
         await Centre.ReleaseAsync("billing/prod", "a=1");
-        await MoveAsync(release, RolloutState.Completed);
+        await Centre.MoveAsync(release, RolloutState.Completed);
 
         Assert.Contains(new("shop", "prod"), (await Centre.ReleaseAsync("common/prod", "mode=next")).Plan.Reaches);
     }
@@ -103,7 +104,7 @@ public sealed class StagedReleaseTests : HistoryTest
         }
 
         await Centre.PutAsync("shop/prod", "mode=new");
-        var census = new MemberCensus(Centre.Store, Centre.Hub, await StartAsync("shop/prod"));
+        var census = new MemberCensus(Centre.Store, Centre.Hub, await Centre.StartRolloutAsync("shop/prod"));
 
         Assert.Equal("a", Assert.Single((await census.ListAsync()).Subscribers!).Id);
     }
@@ -114,11 +115,11 @@ public sealed class StagedReleaseTests : HistoryTest
         await ReleaseAsync(3);
         await Centre.ReleaseAsync("shop/prod", Padding + "mode=old");
         await Centre.PutAsync("shop/prod", Padding + "mode=new");
-        var release = await StartAsync("shop/prod");
+        var release = await Centre.StartRolloutAsync("shop/prod");
         Assert.Equal(3, await PruneAsync(new() { Keep = 1 }));
         Assert.Equal(("new", "old"), (await ReadAsync("canary"), await ReadAsync(null)));
 
-        await MoveAsync(release, RolloutState.Aborted);
+        await Centre.MoveAsync(release, RolloutState.Aborted);
         await PruneAsync(new() { Keep = 1 });
         Assert.Equal("old", await ReadAsync("canary"));
         Assert.Null(Centre.Store.State().Rollout(release));
@@ -130,7 +131,7 @@ public sealed class StagedReleaseTests : HistoryTest
         await Centre.PutSecretAsync("shop/prod", "password", "old");
         await Centre.PublishAsync("shop/prod");
         await Centre.PutSecretAsync("shop/prod", "password", "new");
-        await StartAsync("shop/prod");
+        await Centre.StartRolloutAsync("shop/prod");
         Assert.Equal(("new", "old"), (await ReadAsync("canary"), await ReadAsync("other")));
     }
 
@@ -139,7 +140,7 @@ public sealed class StagedReleaseTests : HistoryTest
     {
         Centre.Bare.OutdatedMembers = ["old"];
         await Centre.PutAsync("shop/prod", "mode=new");
-        var refusal = await Assert.ThrowsAsync<StoreException>(() => StartAsync("shop/prod"));
+        var refusal = await Assert.ThrowsAsync<StoreException>(() => Centre.StartRolloutAsync("shop/prod"));
         Assert.Equal(StoreFailure.MembersOutdated, refusal.Failure);
     }
 
@@ -149,31 +150,6 @@ public sealed class StagedReleaseTests : HistoryTest
         await Centre.ReleaseAsync("shop/prod", "mode=old");
         await Centre.PutAsync("shop/prod/imports", ConfigFormat.Yaml, "- common\n");
     }
-
-    private async Task<long> StartAsync(string target)
-    {
-        var started = await Centre.Releases.PublishAsync(
-            [ConfigCentre.Target(target)],
-            new("ann", "") { Rollout = RolloutPlan.Named("canary") },
-            default
-        );
-        var release = started.Plan.Number;
-        await MoveAsync(release, RolloutState.Running, default(CanarySet).With([CanarySet.KeyOf(release, "canary")]));
-        return release;
-    }
-
-    private async Task MoveAsync(long release, RolloutState next, CanarySet? canaries = null) =>
-        await Centre.Store.UpdateAsync(
-            ConfigRollouts.Moving,
-            state =>
-                TransitionEncoder.Encode(
-                    state,
-                    new(state.Rollout(release)! with { State = next }, canaries),
-                    TransitionEncoder.Controller,
-                    Centre.Time.GetUtcNow()
-                ),
-            default
-        );
 
     private async Task<string> ReadAsync(string? instance, long release = 0)
     {

@@ -1,0 +1,59 @@
+namespace Concord.Tests.Incidents;
+
+public sealed class IncidentModelTests
+{
+    /// <summary>10,000 seeds in the long run.</summary>
+    public static TheoryData<int> Parts => [.. Enumerable.Range(0, Tier.IsLong ? 40 : 2)];
+
+    [Fact]
+    public async Task Features_keep_their_promises_together()
+    {
+        var done = await RunAsync(0, 30, IncidentBug.None);
+
+        // A model whose steps are all refused would pass too.
+        string[] kinds =
+        [
+            "publish",
+            "request",
+            "decide",
+            "flag",
+            "revert",
+            "rollback",
+            "prune",
+            "restore",
+            "passed and Completed",
+            "passed and Aborted",
+        ];
+        Assert.All(kinds, kind => Assert.Contains(kind, done));
+    }
+
+    [Theory]
+    [SystemTest]
+    [MemberData(nameof(Parts))]
+    public Task They_keep_them_for_many_seeds(int part) => RunAsync(part * 250, 250, IncidentBug.None);
+
+    [Theory]
+    [InlineData(IncidentBug.EveryRollbackIsExempt, "a protected view has unapproved values")]
+    [InlineData(IncidentBug.PublishTakesHeldKeys, "a held change rides along")]
+    [InlineData(IncidentBug.RevertRollsBack, "a revert changes other keys")]
+    [InlineData(IncidentBug.SecretIsNotMarked, "a secret is in clear text")]
+    [InlineData(IncidentBug.HistoryLacksInherited, "the history does not explain")]
+    public async Task A_deliberate_bug_is_found(IncidentBug bug, string violation)
+    {
+        var found = await Assert.ThrowsAsync<IncidentViolationException>(() => RunAsync(0, 200, bug));
+        Assert.Contains(violation, found.Message, StringComparison.Ordinal);
+    }
+
+    private static async Task<HashSet<string>> RunAsync(int first, int count, IncidentBug bug)
+    {
+        var done = new HashSet<string>();
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            await using var model = new IncidentModel(seed, bug);
+            await model.RunAsync();
+            done.UnionWith(model.Done);
+        }
+
+        return done;
+    }
+}
