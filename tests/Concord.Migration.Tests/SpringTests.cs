@@ -32,6 +32,25 @@ public sealed class SpringTests
     }
 
     [Fact]
+    public void An_environment_with_only_shared_settings_is_published_if_the_service_has_no_defaults()
+    {
+        var migrated = new Migrated(
+            "spring",
+            ("application.yml", "a: 1"),
+            ("application-prod.yml", "a: 2"),
+            ("orders-dev.yml", "b: 1"),
+            ("billing.yml", "c: 1")
+        );
+
+        Assert.Equal(
+            ["orders/prod/imports"],
+            migrated
+                .Plan.Documents.Select(static one => one.Path.Text)
+                .Where(static path => path.EndsWith("prod/imports", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
     public void A_shared_profile_wins_over_the_main_file_of_a_service()
     {
         var migrated = new Migrated(

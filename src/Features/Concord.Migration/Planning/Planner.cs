@@ -43,6 +43,7 @@ public sealed class Planner
             progress?.Invoke(expected.Count);
         }
 
+        planner.AddEnvironments(source.Views);
         return new(
             planner._documents,
             expected.Sum(static one => one.Settings.Count),
@@ -69,11 +70,35 @@ public sealed class Planner
             var (needed, present) = (list.SelectMany(static view => view.Imports).ToList(), _state.ImportsOf(list.Key));
             if (needed.Except(present).Any() || (needed.Count > 0 && _state.Has(list.Key)))
             {
-                var lines = present.Union(needed).Select(static import => $"- {import}\n");
-                Add(new(list.Key, new(ConfigFormat.Yaml, string.Concat(lines)), []));
+                AddList(list.Key, present.Union(needed));
             }
         }
     }
+
+    /// <summary>
+    /// If an application has settings in some environments but no defaults, the server takes any other environment for
+    /// a mistake. One that has only shared settings therefore gets its own list of imports.
+    /// </summary>
+    private void AddEnvironments(IEnumerable<SourceView> views)
+    {
+        var withSettings = _state.ApplicationsWith(ConfigNames.DefaultName);
+        foreach (
+            var view in views.Where(static one =>
+                one is { Path: { Name: ConfigNames.DefaultName, IsOverlay: false }, Imports.Count: > 0 }
+            )
+        )
+        {
+            var (path, list) = (view.Path, view.Path with { Name = ConfigNames.ImportsName });
+            ConfigPath[] serving = [path, list, path with { Environment = ConfigNames.DefaultEnvironment }];
+            if (withSettings.Contains(path.Application) && !Array.Exists(serving, _state.Has))
+            {
+                AddList(list, _state.ImportsOf(list));
+            }
+        }
+    }
+
+    private void AddList(ConfigPath path, IEnumerable<Import> imports) =>
+        Add(new(path, new(ConfigFormat.Yaml, string.Concat(imports.Select(static import => $"- {import}\n"))), []));
 
     private void AddDocument(SourceView view, List<Setting> expected)
     {

@@ -27,6 +27,9 @@ public sealed class TargetState
             .Keys.Where(path => path.IsImports && ImportsOf(path).Any(one => applications.Contains(one.Application)))
             .Select(static path => path.Application);
 
+    internal HashSet<string> ApplicationsWith(string name) =>
+        [.. _documents.Keys.Where(path => path.Name == name).Select(static path => path.Application)];
+
     internal bool Has(ConfigPath path) => _documents.ContainsKey(path);
 
     internal IReadOnlyList<Import> ImportsOf(ConfigPath path) =>
