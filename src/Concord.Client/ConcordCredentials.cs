@@ -94,8 +94,8 @@ public sealed class ConcordCredentials
     public static ConcordCredentials? FromEnvironment() => FromVariables(Environment.GetEnvironmentVariable);
 
     /// <summary>
-    /// As <see cref="FromEnvironment"/>. An access token or the JWT of an issuer takes precedence over a user. Any other
-    /// text in its variable is ignored: scripts keep the token of a sign-in there, for other programs.
+    /// As <see cref="FromEnvironment"/>. An access token or the JWT of an issuer takes precedence over a user. Any
+    /// other text in its variable is ignored: scripts keep the token of a sign-in there, for other programs.
     /// </summary>
     /// <exception cref="FormatException">There is a name but no password.</exception>
     public static ConcordCredentials? FromVariables(Func<string, string?> variable)

@@ -49,7 +49,7 @@ public sealed record EndpointPolicy(AccessLevel Access)
     /// </summary>
     public bool HandlesRevocation { get; init; }
 
-    /// <summary>The stream delivers no data, and its end would interrupt a service. Others end with their JWT.</summary>
+    /// <summary>The stream delivers no data, and ending it with its JWT would interrupt a service.</summary>
     public bool OutlivesJwt { get; init; }
 
     /// <summary>The handler checks where a form comes from, so browsers may post one.</summary>

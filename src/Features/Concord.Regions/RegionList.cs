@@ -135,8 +135,8 @@ public sealed record SharedRelease(
     public Clearance? Clearance { get; init; }
 
     /// <summary>
-    /// By <see cref="SharedClearance.NameOf"/>: that of the release that made or removed each document. Null if none has
-    /// one, or if an earlier version has made the release.
+    /// By <see cref="SharedClearance.NameOf"/>: that of the release that made or removed each document. Null if none
+    /// has one, or if an earlier version has made the release.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, Clearance?>? Clearances { get; init; }

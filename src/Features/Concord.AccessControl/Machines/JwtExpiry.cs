@@ -14,7 +14,7 @@ public static class JwtExpiry
     /// <summary>Timers accept 49 days at most. A client that is ended early connects again.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromDays(45);
 
-    /// <returns>Null if the caller has no JWT. Dispose of the timer when the call or the connection has ended.</returns>
+    /// <returns>Null if the caller has no JWT. Dispose of the timer when the call or connection ends.</returns>
     public static ITimer? Watch(Caller? caller, TimeProvider time, Action end)
     {
         if (caller is not { ExpiresUnixMs: > 0 })

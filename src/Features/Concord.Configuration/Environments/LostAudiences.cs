@@ -22,7 +22,8 @@ internal static class LostAudiences
                 IsForEverybody(flag)
                 && !IsForEverybody(old.Find(flag.Name))
                 && source.Find(flag.Name) is { Filters.Count: > 0 }
-            select $"The flag '{flag.Name}' will be on for everybody in {to}, because its audience in {origin} is not copied.";
+            select $"The flag '{flag.Name}' will be on for everybody in {to}, "
+                + $"because its audience in {origin} is not copied.";
 
         static bool IsForEverybody(Flag? flag) => flag is { IsEnabled: true, Filters.Count: 0 };
 

@@ -42,7 +42,7 @@ public sealed class Flag
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Fields that only Microsoft's schema has. Other formats have "id", "enabled" and "variants" too.</summary>
+    /// <summary>Fields that only Microsoft's schema has. Others have "id", "enabled" and "variants" too.</summary>
     private static readonly string[] SchemaFields =
     [
         FlagNodes.Filters,

@@ -50,7 +50,8 @@ internal static class AdoptionPlanner
             // Shared documents have no secrets, so services here would lose theirs.
             throw Refusal.Of(
                 ConfigErrorCode.Conflict,
-                $"{secret.Path} has secrets in this region, and the shared release would remove them. Move them to an application that it imports.",
+                $"{secret.Path} has secrets in this region, and the shared release would remove them. "
+                    + "Move them to an application that it imports.",
                 "The region takes the release when this environment has no secrets."
             );
         }

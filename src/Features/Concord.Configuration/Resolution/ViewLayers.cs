@@ -36,7 +36,7 @@ public sealed class ViewLayers
     /// <summary>Withdrawn ones count: a service must not start with only the shared part of its settings.</summary>
     private bool _hasOwnHeads;
 
-    /// <summary>The application has settings of its own, but nothing for this environment. It may be mistyped.</summary>
+    /// <summary>The application has its own settings, but nothing for this environment. It may be mistyped.</summary>
     private bool _isUnknownEnvironment;
 
     private ViewLayers(ViewKey key) => _key = key;

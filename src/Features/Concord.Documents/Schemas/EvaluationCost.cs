@@ -51,7 +51,8 @@ internal sealed class EvaluationCost
         {
             throw new ConfigException(
                 SchemaReader.Invalid(
-                    $"The schema applies more than {_max} rules to these settings, which is the limit for the memory of this process.",
+                    $"The schema applies more than {_max} rules to these settings, "
+                        + "which is the limit for the memory of this process.",
                     "Apply fewer rules to each key, for example by merging those in 'allOf'."
                 )
             );
