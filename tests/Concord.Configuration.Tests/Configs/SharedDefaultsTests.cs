@@ -58,6 +58,8 @@ public sealed class SharedDefaultsTests
 
         await ConfigErrors.Of(() => ReadAsync("prdo"), ConfigErrorCode.UnknownConfiguration, "view.names");
         await ReadAsync("staging");
+        await centre.ReleaseAsync("shared/test", "db=test\n");
+        await ReadAsync("test");
 
         Task ReadAsync(string environment) =>
             centre.Reader.GetAsync(new(ConfigCentre.Key("shop", environment)), default);

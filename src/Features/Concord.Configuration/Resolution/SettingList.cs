@@ -119,7 +119,9 @@ public sealed class SettingList : IReadOnlyList<ResolvedSetting>
     }
 
     /// <summary>What makes this list from another one. Slices that both share are skipped.</summary>
-    /// <param name="isSameType">Compares a setting of this list with one of the other. Null compares only texts.</param>
+    /// <param name="isSameType">
+    /// Compares a setting of this list with one of the other. Null compares only texts.
+    /// </param>
     internal (List<ResolvedSetting> Set, List<string> Removed) ChangesFrom(
         SettingList other,
         Func<ResolvedSetting, ResolvedSetting, bool>? isSameType = null

@@ -36,7 +36,7 @@ public sealed class ViewLayers
     /// <summary>Withdrawn ones count: a service must not start with only the shared part of its settings.</summary>
     private bool _hasOwnHeads;
 
-    /// <summary>The application has its own settings, but nothing for this environment. It may be mistyped.</summary>
+    /// <summary>The application has its own settings, but neither it nor an import has this environment.</summary>
     private bool _isUnknownEnvironment;
 
     private ViewLayers(ViewKey key) => _key = key;
@@ -86,7 +86,7 @@ public sealed class ViewLayers
         foreach (var name in key.Names)
         {
             var isPublished = layers.Add(state, key.Application, name, LayerKind.Default);
-            layers._isUnknownEnvironment |= layers.IsServedByImports(name) && IsUnknownEnvironment(state, key);
+            layers._isUnknownEnvironment |= layers.IsServedByImports(name) && layers.IsUnknownEnvironment(state);
             layers.IsComplete &= isPublished || layers.IsServedByImports(name);
         }
 
@@ -97,9 +97,12 @@ public sealed class ViewLayers
     internal bool IsServedByImports(string name) =>
         name == ConfigNames.DefaultName && _imports.Count > 0 && !_hasOwnHeads && !_isUnknownEnvironment;
 
-    private static bool IsUnknownEnvironment(ConfigState state, ViewKey key) =>
-        state.Heads(key.Application, state.Spelled(key.Application, key.Environment)).All(static head => head.Removed)
-        && state.AllHeads(key.Application).Any(static head => head.Path.Name == ConfigNames.DefaultName);
+    private bool IsUnknownEnvironment(ConfigState state) =>
+        !_scopes.Any(one =>
+            one.Environment != ConfigNames.DefaultEnvironment && state.IsPublished(one.Application, one.Environment)
+        )
+        && !state.IsPublished(_key.Application, _key.Environment)
+        && state.AllHeads(_key.Application).Any(static head => head.Path.Name == ConfigNames.DefaultName);
 
     private void AddImports(ConfigState state)
     {
