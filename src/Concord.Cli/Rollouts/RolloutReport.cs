@@ -35,7 +35,8 @@ internal static class RolloutReport
         call.Screen.Line(
             Ink.Dim(
                 Visible.Of(
-                    $"{string.Join(' ', rollout.Configurations)}, by {Visible.Author(rollout.Author)}: {rollout.Message}"
+                    $"{string.Join(' ', rollout.Configurations)}, "
+                        + $"by {Visible.Author(rollout.Author)}: {rollout.Message}"
                 )
             )
         );

@@ -50,7 +50,9 @@ internal sealed class StepFacts
     public List<string> Said { get; } = [];
 }
 
-/// <summary>The rules of one step. They compare what services receive, and use none of the product's comparisons.</summary>
+/// <summary>
+/// The rules of one step. They compare what services receive, and use none of the product's comparisons.
+/// </summary>
 internal sealed class IncidentChecks(
     ConfigCentre centre,
     IncidentLedger ledger,

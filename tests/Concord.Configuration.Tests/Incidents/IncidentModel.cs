@@ -234,7 +234,9 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         }
     }
 
-    /// <summary>Lets the time of the oldest schedule come. The others are cancelled, so that a step has one release.</summary>
+    /// <summary>
+    /// Lets the time of the oldest schedule come. The others are cancelled, so that a step has one release.
+    /// </summary>
     private async Task TickAsync()
     {
         var due = ApprovalRecords.Scheduled(_centre.Store.State()).Select(static one => one.Number).ToList();

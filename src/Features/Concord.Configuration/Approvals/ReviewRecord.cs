@@ -25,8 +25,8 @@ internal sealed record ReviewRecord(
     public long? Release { get; init; }
 
     /// <summary>
-    /// The review has the keys that its number marks in the drafts (<see cref="DraftPart"/>). Otherwise it has the whole
-    /// drafts of its targets, as members before <see cref="Store.FeatureLevel.Fourth"/> expect.
+    /// The review has the keys that its number marks in the drafts (<see cref="DraftPart"/>). Otherwise it has the
+    /// whole drafts of its targets, as members before <see cref="Store.FeatureLevel.Fourth"/> expect.
     /// </summary>
     public bool HasKeys { get; init; }
 

@@ -6,7 +6,9 @@ using Concord.Documents.Model;
 
 namespace Concord.Configuration.Drafts;
 
-/// <summary>A draft starts from the stable values. So setting a key to its stable value does not stop a rollout.</summary>
+/// <summary>
+/// A draft starts from the stable values. So setting a key to its stable value does not stop a rollout.
+/// </summary>
 internal static class RolloutNote
 {
     /// <param name="keys">The keys that were set. Empty for a whole document.</param>
@@ -28,8 +30,9 @@ internal static class RolloutNote
         );
         return named.Count == 0
             ? null
-            : $"Rollout {rollout} is changing {Refusal.Some(named)}. When it completes, its value replaces a stable one in "
-                + $"this draft, and conflicts with any other. To have yours, abort it: 'concord rollout abort {rollout}'.";
+            : $"Rollout {rollout} is changing {Refusal.Some(named)}. When it completes, its value replaces a stable "
+                + "one in this draft, and conflicts with any other. "
+                + $"To have yours, abort it: 'concord rollout abort {rollout}'.";
 
         IEnumerable<string> Units(ConfigDocument? other) =>
             ChangeUnits.Of(path, other, staged).Select(static unit => unit.Key);

@@ -24,7 +24,9 @@ internal sealed class SecretMoves(
 
     private readonly HashSet<(string, string)> _known = [.. before.Select(InItsList)];
 
-    /// <summary>The secrets whose key is gone or has the value of another element, and whose mask was not sent.</summary>
+    /// <summary>
+    /// The secrets whose key is gone or has the value of another element, and whose mask was not sent.
+    /// </summary>
     private List<string> Displaced =>
         field ??= [
             .. before

@@ -13,7 +13,8 @@ namespace Concord.Configuration.Releases;
 public sealed class ApprovalPolicy : IChangePolicy
 {
     private const string DraftFirst =
-        "These settings have not run together before. Save the change with --draft and request a review of it, or use --emergency REASON.";
+        "These settings have not run together before. "
+        + "Save the change with --draft and request a review of it, or use --emergency REASON.";
 
     public void Apply(ChangeContext context)
     {

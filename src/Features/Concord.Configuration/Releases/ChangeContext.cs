@@ -97,7 +97,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     public IReadOnlyList<string> Warnings => _warnings;
 
-    /// <summary>Set if this is the change as the canaries of a rollout get it: the same change for all others.</summary>
+    /// <summary>
+    /// Set if this is the change as the canaries of a rollout get it: the same change for all others.
+    /// </summary>
     internal ChangeContext? Stable { get; init; }
 
     /// <summary>What a rollback brings back that people often do not mean to.</summary>

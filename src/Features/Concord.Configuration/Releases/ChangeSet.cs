@@ -59,7 +59,9 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     /// <summary>The rollout that it aborts; otherwise 0.</summary>
     public long Aborts { get; init; }
 
-    /// <summary>A rollback that does not simply return to <see cref="RollbackTo"/>, so no review describes it.</summary>
+    /// <summary>
+    /// A rollback that does not simply return to <see cref="RollbackTo"/>, so no review describes it.
+    /// </summary>
     public bool IsPartialUndo { get; init; }
 
     /// <summary>It does nothing but turn an existing flag off.</summary>

@@ -8,7 +8,9 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Releases;
 
 /// <summary>A drafted change that a release can take or leave.</summary>
-/// <param name="Unit">See <see cref="Documents.Merging.ChangeUnits"/>. Null for all of a draft that has one part.</param>
+/// <param name="Unit">
+/// See <see cref="Documents.Merging.ChangeUnits"/>. Null for all of a draft that has one part.
+/// </param>
 /// <param name="Holder">See <see cref="ReviewHolds"/>.</param>
 internal sealed record DraftedUnit(ConfigPath Path, string? Unit, DraftPart Part, ReviewRecord? Holder)
 {

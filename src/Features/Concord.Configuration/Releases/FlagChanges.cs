@@ -25,7 +25,9 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
 {
     private const int NameCharacters = 128;
 
-    /// <summary>Aborts a rollout for a reason. Without it, a rollout that changes a flag blocks turning it off.</summary>
+    /// <summary>
+    /// Aborts a rollout for a reason. Without it, a rollout that changes a flag blocks turning it off.
+    /// </summary>
     public Func<long, string, Task>? AbortRollout { get; init; }
 
     public async Task<FlagOutcome> ApplyAsync(

@@ -37,7 +37,8 @@ internal static class FlagEnvironment
                 ConfigErrorCode.UnknownEnvironment,
                 $"The application '{application}' has no environment '{environment}'."
                     + (nearest is null ? "" : $" Did you mean '{application}/{nearest}'?"),
-                $"Correct the name. To create the environment, use 'concord config put {application}/{environment} KEY=VALUE'.",
+                $"Correct the name. To create the environment, use "
+                    + $"'concord config put {application}/{environment} KEY=VALUE'.",
                 "id.environment"
             );
         }

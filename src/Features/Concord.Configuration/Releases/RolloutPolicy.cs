@@ -6,8 +6,8 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Releases;
 
 /// <summary>
-/// Starts the rollout that a request asks for, and lets other releases pass the active ones (<see cref="RolloutPass"/>).
-/// A view has one rollout at a time.
+/// Starts the rollout that a request asks for, and lets other releases pass the active ones
+/// (<see cref="RolloutPass"/>). A view has one rollout at a time.
 /// </summary>
 public sealed class RolloutPolicy : IChangePolicy
 {

@@ -149,7 +149,9 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
             ? this
             : new(store, caches, rights) { _release = release, Checkpoint = Checkpoint };
 
-    /// <summary>The states on both sides of a release. All that this state makes share their parsed documents.</summary>
+    /// <summary>
+    /// The states on both sides of a release. All that this state makes share their parsed documents.
+    /// </summary>
     internal (ConfigState Before, ConfigState After) Around(long release)
     {
         _earlier ??= new();

@@ -9,7 +9,9 @@ namespace Concord.Configuration.Storage;
 /// </summary>
 internal sealed class EarlierTrees
 {
-    /// <summary>About ten megabytes. Above it all trees are dropped, since a walk rarely returns to a version.</summary>
+    /// <summary>
+    /// About ten megabytes. Above it all trees are dropped, since a walk rarely returns to a version.
+    /// </summary>
     private const int NodesMax = 40_000;
 
     private readonly Dictionary<(ConfigPath Path, long Release), ConfigNode> _trees = [];

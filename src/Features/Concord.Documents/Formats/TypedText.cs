@@ -6,7 +6,9 @@ namespace Concord.Documents.Formats;
 /// <param name="Text">As clients without types get it. Empty for null.</param>
 public readonly record struct TypedText(string Text, ScalarKind Type)
 {
-    /// <summary>How JSON, YAML and TOML write a value that is no string. Null if the text is not of that type.</summary>
+    /// <summary>
+    /// How JSON, YAML and TOML write a value that is no string. Null if the text is not of that type.
+    /// </summary>
     public string? Literal =>
         Type switch
         {

@@ -47,7 +47,9 @@ internal static class RollbackPage
         }
     }
 
-    /// <summary>A rollback leaves secrets and flags out until the visitor asks for them, if it has more to do.</summary>
+    /// <summary>
+    /// A rollback leaves secrets and flags out until the visitor asks for them, if it has more to do.
+    /// </summary>
     private static async Task ShowAsync(Visit visit, bool isRevert)
     {
         var request = await RequestAsync(visit, isRevert, visit.Query);
