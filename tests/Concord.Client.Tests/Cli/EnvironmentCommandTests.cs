@@ -34,6 +34,19 @@ public sealed class EnvironmentCommandTests : TeamTest
     }
 
     [Fact]
+    public async Task A_type_is_promoted_only_from_a_format_that_has_types()
+    {
+        await ReleaseAsync("shop/default", "pool:=5");
+        await ReleaseAsync("shop/prod", "other:=1");
+        await ReleaseAsync("shop/dev", "pool=5 --format properties");
+        await ReleaseFileAsync("shop/test", "yaml", "pool: '5'\n");
+
+        Assert.Matches("pool +\"5\" +5\n", await RunAsync("config compare shop/dev shop/prod"));
+        Assert.DoesNotMatch("pool", await RunAsync(Promote));
+        Assert.Matches("pool", await RunAsync("config promote shop/test shop/prod"));
+    }
+
+    [Fact]
     public async Task A_flag_is_not_promoted_without_its_audience()
     {
         await ReleaseAsync("shop/dev", "a=1");

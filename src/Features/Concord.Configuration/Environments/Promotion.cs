@@ -82,15 +82,29 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
                 .Except(view.Settings.SelectMany(static one => KeyText.Upwards(one.Key).Skip(1)), KeyText.Identity);
     }
 
-    private static HashSet<(string, string, ScalarKind)> AsWritten(
-        ResolvedView view,
-        IEnumerable<ResolvedSetting> settings
-    ) =>
-        [
-            .. settings
-                .Where(static one => one.Raw.Kind != ScalarKind.EmptyObject)
-                .Select(one => (one.Key.ToUpperInvariant(), one.Raw.Text, view.TypeOf(one))),
-        ];
+    /// <summary>Types count only if both sides can write them. A copy could otherwise turn a number into a string.</summary>
+    private static bool AreEqual(
+        ResolvedView source,
+        IEnumerable<ResolvedSetting> wanted,
+        ResolvedView target,
+        IEnumerable<ResolvedSetting> present
+    )
+    {
+        var hasTypes = HasTypes(source, wanted) && HasTypes(target, present);
+        return AsWritten(wanted).SetEquals(AsWritten(present));
+
+        static bool HasTypes(ResolvedView view, IEnumerable<ResolvedSetting> settings) =>
+            settings.All(one => view.Layers.Layers[one.Raw.Layer].Head.Format.HasTypes());
+
+        HashSet<(string, string, bool, ScalarKind)> AsWritten(IEnumerable<ResolvedSetting> settings) =>
+            [
+                .. settings
+                    .Where(static one => one.Raw.Kind != ScalarKind.EmptyObject)
+                    .Select(one =>
+                        (one.Key.ToUpperInvariant(), one.Raw.Text, one.IsNull, hasTypes ? one.Raw.Kind : default)
+                    ),
+            ];
+    }
 
     private Scope Require(string environment, string field)
     {
@@ -121,10 +135,7 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
             var both = wanted[unit].Concat(present[unit]).ToList();
             _seen.UnionWith(both.Select(static one => one.Key));
             var isNamed = both.Exists(one => _named.Includes(one.Key));
-            if (
-                (request.Keys.Count > 0 && !isNamed)
-                || AsWritten(source, wanted[unit]).SetEquals(AsWritten(target, present[unit]))
-            )
+            if ((request.Keys.Count > 0 && !isNamed) || AreEqual(source, wanted[unit], target, present[unit]))
             {
                 continue;
             }
