@@ -37,8 +37,17 @@ internal static class DraftReport
             return ExitCode.Ok;
         }
 
-        call.Screen.Line("Draft saved; publishing it will change:");
-        ChangeList.Write(call.Screen, diff);
+        var isHeld = diff.Changes.Any(static one => one.Review is not null);
+        call.Screen.Line(isHeld ? "Draft saved; it has these changes:" : "Draft saved; publishing it will change:");
+        ChangeList.Write(
+            call.Screen,
+            isHeld || draft.Others is { Count: > 0 }
+                ? diff
+                : diff with
+                {
+                    Changes = [.. diff.Changes.Select(static one => one with { Authors = null })],
+                }
+        );
         call.Screen.Hint($"Publish it:  concord config publish {draft.Path} -m 'why'");
         return ExitCode.Ok;
     }

@@ -216,7 +216,21 @@ public sealed class ReviewTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_user_is_one_person_whatever_name_the_client_gives()
+    public async Task An_aborted_rollout_of_one_key_leaves_the_others_drafted()
+    {
+        await _team.OkAsync(
+            "pat",
+            "config put orders/dev a=1",
+            "config publish orders/dev -m m",
+            "config put orders/dev a=2 kept=1"
+        );
+        await _team.OkAsync("pat", "rollout start orders/dev --key a -m m", "rollout abort 5");
+
+        Assert.Matches("kept.*\n1 added\n$", await _team.OkAsync("pat", "config publish orders/dev -m m"));
+    }
+
+    [Fact]
+    public async Task A_user_is_one_person_with_and_without_a_name_from_the_client()
     {
         await _team.OkAsync(
             "pat",
@@ -224,7 +238,7 @@ public sealed class ReviewTests : IAsyncLifetime
             "config put orders/dev b=1 --author me@host"
         );
         await _team.ShowsAsync("pat", "config diff orders/dev", "by pat (me@host)");
-        await _team.OkAsync("pat", "config publish --all --own -m m --author other@laptop");
+        await _team.OkAsync("pat", "config publish --all --own -m m --author me@laptop");
     }
 
     [Fact]

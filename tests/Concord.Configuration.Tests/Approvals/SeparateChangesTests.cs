@@ -141,6 +141,24 @@ public sealed class SeparateChangesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_review_from_before_the_upgrade_holds_its_whole_draft()
+    {
+        _centre.Bare.Level = Concord.Store.FeatureLevel.Third;
+        await RequestAsync("eve");
+        Assert.Null(Draft!.Parts);
+        _centre.Bare.Level = Concord.Store.FeatureLevel.Fourth;
+        await SetAsync("sam", "password", "new");
+
+        Assert.Equal(ConfigErrorCode.Conflict, await RefusedAsync("sam"));
+        await PublishAsync("sam", "password");
+        Assert.Equal(("host=old password=new", "ready"), (Published, await StateAsync(1)));
+
+        await SetAsync("eve", "host", "other");
+        await PublishAsync("eve");
+        Assert.Equal("withdrawn", await StateAsync(1));
+    }
+
+    [Fact]
     public async Task A_withdrawn_review_holds_nothing()
     {
         await RequestAsync("eve");

@@ -55,7 +55,10 @@ internal static class DraftParts
         {
             var (part, old) = (partOf(unit.Key), before[unit.Key].Select(static one => (one.Key, one.New)).ToHashSet());
             var kept = unit.Count(one => old.Contains((one.Key, one.New)));
-            return old.Count == 0 ? fresh
+
+            // A deletion or another format changes the keys of a review, so it belongs to the same review.
+            var isOfAllKeys = unit.Key == ChangeUnits.Document && Only(previous) is not null && IsOwn(part.Authors);
+            return old.Count == 0 && !isOfAllKeys ? fresh
                 : kept == old.Count && kept == unit.Count() ? part
                 : IsOwn(part.Authors) ? (part.IsRejected ? fresh : fresh with { Review = part.Review })
                 : kept == 0 ? fresh

@@ -90,7 +90,9 @@ internal sealed class DraftDivider(ConfigState state, IReadOnlyList<ReleaseTarge
                 ?? throw Refusal.Of(
                     ConfigErrorCode.CannotEdit,
                     $"These changes of {change.Path} cannot be published without the others of its draft.",
-                    "Name all keys of the draft with --key, or revert the others first.",
+                    rule.Review is null
+                        ? "Name all keys of the draft with --key, or revert the others first."
+                        : "Request the review again.",
                     Field
                 ),
             Draft = draft with { Record = Record(taken, left) },

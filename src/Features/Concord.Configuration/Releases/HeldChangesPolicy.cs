@@ -44,7 +44,7 @@ public sealed class HeldChangesPolicy : IChangePolicy
                 ConfigErrorCode.NothingToPublish,
                 $"To publish it now: 'concord review publish {review.Number}'."
             ),
-            _ when holds.Count > 1 || first.Exists(one => IsJoined(context, one)) => (
+            _ when holds.Count > 1 || IsJoined(context, first) => (
                 ConfigErrorCode.Conflict,
                 $"To publish all of that review: 'concord review publish {review.Number}'."
             ),
@@ -61,12 +61,18 @@ public sealed class HeldChangesPolicy : IChangePolicy
         }
     }
 
-    /// <summary>The publisher has edited a list that has another person's unapproved change.</summary>
-    private static bool IsJoined(ChangeContext context, DraftedUnit unit) =>
-        context.Clearance is not { ApprovedBy.Count: > 0 }
-        && People.Others(context.Before.Rights, unit.Part.Authors, context.Change.Actor.Author) is { Count: > 0 }
-        && People.AreSame(context.Before.Rights, unit.Part.Authors[0], context.Change.Actor.Author)
-        && !People.AreSame(context.Before.Rights, unit.Holder!.Timeline[0].Actor.Author, context.Change.Actor.Author);
+    /// <summary>
+    /// The publisher has edited what somebody else's unapproved review holds: a list, or a draft that it holds whole.
+    /// </summary>
+    private static bool IsJoined(ChangeContext context, List<DraftedUnit> held)
+    {
+        return context.Clearance is not { ApprovedBy.Count: > 0 }
+            && !IsPublisher(held[0].Holder!.Timeline[0].Actor.Author)
+            && held.Exists(one => IsPublisher(one.Part.Authors[0]))
+            && !held.TrueForAll(one => one.Part.Authors.All(IsPublisher));
+
+        bool IsPublisher(string author) => People.AreSame(context.Before.Rights, author, context.Change.Actor.Author);
+    }
 
     private static string Describe(ChangeContext context, List<DraftedUnit> held)
     {
