@@ -311,7 +311,8 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         _step.IsUndo = true;
         _step.Keeps = order.Keeps;
         Note(
-            $"{string.Join(' ', order.Targets)} to {order.ToRelease}, revert {order.Revert} [{string.Join(' ', order.Keys)}], keeps {order.Keeps}"
+            $"{string.Join(' ', order.Targets)} to {order.ToRelease}, "
+                + $"revert {order.Revert} [{string.Join(' ', order.Keys)}], keeps {order.Keeps}"
         );
         var outcome = await new ConfigUndo(Releases).ApplyAsync(order, Request("oncall"), default);
         _step.Restores = outcome.Restores;

@@ -295,7 +295,7 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
     }
 
     [Fact]
-    public async Task An_undo_names_the_later_releases_that_it_takes_back_too()
+    public async Task An_undo_keeps_later_releases()
     {
         await server.ReleaseAsync("overtaken/dev", "yaml", "a: 1\n");
         await server.ReleaseAsync("overtaken/dev", "yaml", "a: 2\n");
@@ -308,9 +308,37 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
         await server.ReleaseAsync("overtaken/dev", "yaml", "a: 2\nb: 1\n");
         page = await _visitor.OpenAsync(undo);
 
-        Assert.StartsWith("Roll back to release", page.Title, StringComparison.Ordinal);
-        page = await _visitor.OpenAsync(Assert.Single(page.QuerySelectorAll("[role=alert] a")).GetAttribute("href")!);
-        Assert.Equal("b|not set|1", Cells(page));
+        Assert.Equal("a|2|1", Cells(page));
+        Assert.Equal("a|2|1", Cells(await _visitor.SubmitAsync(Publishing(page))));
+    }
+
+    [Fact]
+    public async Task A_rollback_leaves_a_killed_flag_off_until_it_is_asked_for()
+    {
+        const string Flag = "feature_management: { feature_flags: [{ id: pay, enabled: STATE }] }";
+        await server.ReleaseAsync("careful/dev/flags", "yaml", Flag.Replace("STATE", "true", StringComparison.Ordinal));
+        await server.ReleaseAsync("careful/dev", "yaml", "a: 1\n");
+        await server.ReleaseAsync(
+            "careful/dev/flags",
+            "yaml",
+            Flag.Replace("STATE", "false", StringComparison.Ordinal)
+        );
+        await server.ReleaseAsync("careful/dev", "yaml", "a: 2\n");
+
+        var page = await _visitor.OpenAsync("apps/careful/dev/history");
+
+        page = await _visitor.OpenAsync(
+            page.QuerySelectorAll("td.act a").OfType<IHtmlAnchorElement>().ElementAt(1).Href
+        );
+        Assert.Equal("a|2|1", Cells(page));
+
+        var whole = await _visitor.OpenAsync(page.QuerySelector(".note.good a")!.GetAttribute("href")!);
+        Assert.Contains(
+            "switches a flag on",
+            whole.QuerySelector("[role=alert]")!.TextContent,
+            StringComparison.Ordinal
+        );
+        Assert.Equal("a|2|1", Cells(await _visitor.SubmitAsync(Publishing(page))));
     }
 
     [Fact]

@@ -82,7 +82,9 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
                 .Except(view.Settings.SelectMany(static one => KeyText.Upwards(one.Key).Skip(1)), KeyText.Identity);
     }
 
-    /// <summary>Types count only if both sides can write them. A copy could otherwise turn a number into a string.</summary>
+    /// <summary>
+    /// Types count only if both sides can write them. A copy could otherwise turn a number into a string.
+    /// </summary>
     private static bool AreEqual(
         ResolvedView source,
         IEnumerable<ResolvedSetting> wanted,

@@ -84,6 +84,7 @@ public sealed class HeldChangesPolicy : IChangePolicy
             )
             .ToList();
         var review = held[0].Holder!;
-        return $"{(names.Count > 0 ? Refusal.Some(names) : "a draft")} (review {review.Number} is {ReviewHolds.StateOf(review)})";
+        var what = names.Count > 0 ? Refusal.Some(names) : "a draft";
+        return $"{what} (review {review.Number} is {ReviewHolds.StateOf(review)})";
     }
 }

@@ -65,8 +65,9 @@ internal static class UndoTarget
 
         var name = $"{scope.Application}/{scope.Environment}";
 
+        var source = ReleaseHistory.SourceOf(state, inherited, scope);
         throw Conflict(
-            $"The newest change of {name} is release {inherited.Number}, from {ReleaseHistory.SourceOf(state, inherited, scope)}."
+            $"The newest change of {name} is release {inherited.Number}, from {source}."
                 + (inherited.IsUndo ? " It is a rollback already." : ""),
             (inherited.IsUndo ? "" : $"Undo it with 'concord config revert {inherited.Number}'. ")
                 + $"To go back in {name} itself, take a release from 'concord config history {name}' for --to."
