@@ -3,6 +3,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Tests.Configs;
+using Concord.Tests.Incidents;
 using static Concord.Tests.Configs.ConfigCentre;
 
 namespace Concord.Tests.Approvals;
@@ -156,6 +157,21 @@ public sealed class SeparateChangesTests : IAsyncLifetime
         await SetAsync("eve", "host", "other");
         await PublishAsync("eve");
         Assert.Equal("withdrawn", await StateAsync(1));
+    }
+
+    [Theory]
+    [InlineData("# other\nhost: new\npassword: old\n", true)]
+    [InlineData("host: new\nPASSWORD: old\n", false)]
+    [InlineData("password: old\nhost: new\n", false)]
+    public async Task Another_spelling_or_order_of_keys_voids_an_approval(string text, bool staysValid)
+    {
+        await _centre.ProtectAsync(Prod);
+        await RequestAsync("eve");
+        await ActAsync("approve", "amy");
+
+        await _centre.PutAsync(Prod, ConfigFormat.Yaml, text, "eve");
+
+        Assert.Equal(staysValid, await StateAsync(1) == "ready");
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Concord.Configuration.Storage;
 using Concord.Documents.Merging;
-using Concord.Documents.Model;
 using Concord.Tests.Configs;
 
 namespace Concord.Tests.Incidents;

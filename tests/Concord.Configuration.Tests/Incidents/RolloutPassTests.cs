@@ -2,7 +2,6 @@ using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Rollouts;
-using Concord.Configuration.Storage;
 using Concord.Configuration.Undo;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -204,6 +203,30 @@ public sealed class RolloutPassTests : HistoryTest
 
         Assert.Equal([rollout], (await Centre.SwitchAsync(Prod, "pay", false)).AbortedRollouts);
         Assert.Equal((last, last), Sides);
+    }
+
+    [Theory]
+    [InlineData("shop/default", "shop/prod/flags")]
+    [InlineData(Prod, "shop/prod/flags@zone=a")]
+    public async Task Turning_a_flag_off_aborts_a_rollout_that_turns_it_on_above(string layer, string above)
+    {
+        await Centre.SwitchAsync(layer, "pay", false);
+        await Centre.PutAsync(above, ConfigFormat.Json, """{"pay":{"id":"pay","enabled":true}}""");
+        var rollout = await Centre.StartRolloutAsync(Prod);
+
+        Assert.Equal([rollout], (await Centre.SwitchAsync(layer, "pay", false)).AbortedRollouts);
+    }
+
+    [Fact]
+    public async Task A_key_of_a_staged_document_cannot_become_secret()
+    {
+        await Centre.ReleaseAsync(Prod, "pool=10\npassword=old\n");
+        await Centre.PutAsync(Prod, "pool=50\npassword=old\n");
+        await Centre.StartRolloutAsync(Prod);
+        await Centre.PutSecretAsync(Prod, "password", "old");
+
+        var error = await ConfigErrors.Of(() => Centre.PublishAsync(Prod), ConfigErrorCode.Conflict, "targets");
+        Assert.Contains("become secret", error.Message, StringComparison.Ordinal);
     }
 
     private async Task<long> StartAsync()

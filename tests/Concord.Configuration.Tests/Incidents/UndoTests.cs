@@ -1,12 +1,9 @@
-using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
-using Concord.Configuration.Rollouts;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Undo;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Store;
 using Concord.Tests.Configs;
 using Concord.Tests.Retention;
 
@@ -200,6 +197,21 @@ public sealed class UndoTests : HistoryTest
             ("a=2 b=1", "a=1"),
             (Centre.Line(Prod), Centre.Store.State().PresentDocument(ConfigCentre.Path("common/prod"))!.Content)
         );
+    }
+
+    [Fact]
+    public async Task A_wildcard_protects_the_environments_that_run_on_the_defaults()
+    {
+        await Centre.ReleaseAsync("shop/default", "limit=1");
+        await Centre.ReleaseAsync("shop/default", "limit=2");
+        await Centre.ReleaseAsync("shop/default", "limit=3");
+        await Centre.ReleaseAsync("shop/prod-eu", "limit=9");
+        await Centre.ProtectAsync("shop/prod-*");
+
+        var toFirst = new UndoOrder([ConfigCentre.Target("shop/default")]) { ToRelease = 1 };
+        await ConfigErrors.Of(() => Centre.UndoAsync(toFirst), ConfigErrorCode.ReviewRequired, "");
+        await Centre.UndoAsync(toFirst with { ToRelease = 2 });
+        Assert.Equal("limit=2", Centre.Line("shop/prod-us"));
     }
 
     [Theory]

@@ -315,14 +315,9 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
     [Fact]
     public async Task A_rollback_leaves_a_killed_flag_off_until_it_is_asked_for()
     {
-        const string Flag = "feature_management: { feature_flags: [{ id: pay, enabled: STATE }] }";
-        await server.ReleaseAsync("careful/dev/flags", "yaml", Flag.Replace("STATE", "true", StringComparison.Ordinal));
+        await server.ReleaseAsync("careful/dev/flags", "yaml", "pay: { id: pay, enabled: true }");
         await server.ReleaseAsync("careful/dev", "yaml", "a: 1\n");
-        await server.ReleaseAsync(
-            "careful/dev/flags",
-            "yaml",
-            Flag.Replace("STATE", "false", StringComparison.Ordinal)
-        );
+        await server.ReleaseAsync("careful/dev/flags", "yaml", "pay: { id: pay, enabled: false }");
         await server.ReleaseAsync("careful/dev", "yaml", "a: 2\n");
 
         var page = await _visitor.OpenAsync("apps/careful/dev/history");

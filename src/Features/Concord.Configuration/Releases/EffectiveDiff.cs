@@ -67,7 +67,8 @@ public static class EffectiveDiff
         foreach (var now in Changed(after, before))
         {
             var existed = remaining.Remove(now.Key, out var old);
-            if (!existed || old.Value != now.Value || before.TypeOf(old) != after.TypeOf(now))
+            // Python and Node get the spelling of a key, so that is a change too.
+            if (!existed || old.Key != now.Key || old.Value != now.Value || before.TypeOf(old) != after.TypeOf(now))
             {
                 var kind = existed ? KeyChangeKind.Changed : KeyChangeKind.Added;
                 yield return new(after.Layers.Layers[now.Raw.Layer].Head.Path, now.Key, kind, old.Value, now.Value)

@@ -148,36 +148,48 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
     /// <summary>Canaries may have the flag on or off although the published one needs no change.</summary>
     private static void RequireSameForCanaries(ConfigState state, ConfigPath path, ChangeFlagRequest request)
     {
-        var layers = ViewLayers.Of(state, FlagSet.KeyOf(path));
-        layers.Access.Require(state.Rights);
-        if (
-            layers.Scopes.Select(state.StagedIn).FirstOrDefault(static one => one is not null) is { } staged
-            && FlagIn(state.ForCanaries(staged.Release)) is var canaries
-            && FlagIn(state) is var stable
-            && (
-                TurnsOff(request)
-                    ? canaries is { IsEnabled: true } && stable is not { IsEnabled: true }
-                    : $"{canaries?.Node.ToJson()}" != $"{stable?.Node.ToJson()}"
-            )
-        )
+        var (own, name) = (FlagSet.KeyOf(path), request.Flag.Name);
+        ViewLayers.Of(state, own).Access.Require(state.Rights);
+        foreach (var rollout in state.ActiveRollouts())
         {
-            throw RolloutPolicy.Busy(staged.Release, ", and it changes this flag too");
+            var canaries = state.ForCanaries(rollout);
+            if (
+                TurnsOff(request)
+                    ? ViewsWithFlagOn(canaries, path, name).Any(key => FlagIn(state, key) is not { IsEnabled: true })
+                    : $"{FlagIn(canaries, own)?.Node.ToJson()}" != $"{FlagIn(state, own)?.Node.ToJson()}"
+            )
+            {
+                throw RolloutPolicy.Busy(rollout, ", and it changes this flag too");
+            }
         }
 
-        Flag? FlagIn(ConfigState side) =>
-            FlagSet.Of(ResolvedView.Of(side, FlagSet.KeyOf(path))).Find(request.Flag.Name);
+        Flag? FlagIn(ConfigState side, ViewKey key) => FlagSet.Of(ResolvedView.Of(side, key)).Find(name);
     }
 
     /// <summary>Names the overlays and environments that keep a flag on although this document turns it off.</summary>
     private static IEnumerable<string> Overrides(ConfigState state, ConfigPath path, string name) =>
+        ViewsWithFlagOn(state, path, name).Select(key => $"'{name}' stays on in {ReachedViews.NameOf(key)}.");
+
+    /// <summary>Among the views that have this document as a layer.</summary>
+    private static IEnumerable<ViewKey> ViewsWithFlagOn(ConfigState state, ConfigPath path, string name) =>
         from environment in path.Environment == ConfigNames.DefaultEnvironment
-            ? state.PublishedEnvironments(path.Application)
+            ? state
+                .PublishedEnvironments(path.Application)
+                .Append(path.Environment)
+                .Union(
+                    state
+                        .StagedPaths()
+                        .Where(one => one.Application == path.Application)
+                        .Select(static one => one.Environment)
+                )
             : [path.Environment]
         let plain = FlagSet.KeyOf(path with { Environment = environment })
-        from labels in ViewLayers.Of(state, plain).Selectors.Distinct().Prepend(Labels.Empty)
+        from labels in path.IsOverlay
+            ? [path.Selector]
+            : ViewLayers.Of(state, plain).Selectors.Distinct().Prepend(Labels.Empty)
         let view = ResolvedView.Of(state, plain.With(labels))
         where view.Access.IsGrantedTo(state.Rights) && FlagSet.Of(view).Find(name) is { IsEnabled: true }
-        select $"'{name}' stays on in {ReachedViews.NameOf(view.Key)}.";
+        select view.Key;
 
     private async Task<FlagOutcome> DraftAsync(
         ConfigPath path,

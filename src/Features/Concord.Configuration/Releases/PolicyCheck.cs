@@ -15,7 +15,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
     public IReadOnlyList<Protection> Protections =>
         field ??=
             Protection.Of(context.Before, context.Change.Paths) is var found
-            && found.TrueForAll(one => context.GoesBackIn(one.Scope))
+            && found.TrueForAll(one => one.Covered(context.Before).All(context.GoesBackIn))
                 ? []
                 : found.FindAll(one => !(context.Change.TurnsFlagOff && one.Policy.AllowsFlagOff));
 

@@ -3,7 +3,6 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
-using Concord.Documents.Merging;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;

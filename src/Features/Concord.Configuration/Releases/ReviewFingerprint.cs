@@ -35,12 +35,18 @@ internal static class ReviewFingerprint
             {
                 Add("value", document.Path.Text, key, old.Text, Form(old), now.Text, Form(now));
             }
+
+            Add([.. Rearranged(document)]);
         }
 
         foreach (var view in context.Effects())
         {
-            Add("view", view.Key.Text);
-            foreach (var change in view.Changes)
+            // The approvals of earlier versions know no changes of a type or a spelling alone. They cover the text.
+            var changes = view
+                .Changes.Where(one => review.HasKeys || (one.Old, one.OldIsNull) != (one.New, one.NewIsNull))
+                .ToList();
+            Add(changes.Count > 0 ? ["view", view.Key.Text] : []);
+            foreach (var change in changes)
             {
                 Add("key", change.Key, change.Old, change.New, $"{change.OldIsNull} {change.NewIsNull}");
             }
@@ -55,6 +61,17 @@ internal static class ReviewFingerprint
                 hash.AppendData(Encoding.UTF8.GetBytes($"{text?.Length}:{text}"));
             }
         }
+    }
+
+    /// <summary>The keys that a document keeps, if they get another spelling or order.</summary>
+    private static List<string> Rearranged(DocumentChange document)
+    {
+        var (before, after) = (
+            KeyDiff.Settings(document.Path, document.Before),
+            KeyDiff.Settings(document.Path, document.After)
+        );
+        var kept = after.Keys.Where(before.ContainsKey).ToList();
+        return kept.SequenceEqual(before.Keys.Where(after.ContainsKey)) ? [] : kept;
     }
 
     private static string Form(Written value) =>

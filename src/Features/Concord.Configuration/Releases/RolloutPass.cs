@@ -1,10 +1,9 @@
-using Concord.Configuration.Model;
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
-using Concord.Mvcc;
 
 namespace Concord.Configuration.Releases;
 
@@ -65,6 +64,16 @@ internal static class RolloutPass
         if (staged.Head(change.Path) is not { Rollout: > 0 } head)
         {
             return change;
+        }
+
+        // The earlier values of a key that becomes secret cannot be encrypted while its document is staged.
+        var masked = SecretSealer
+            .SecretsOf(change.Path, change.After)
+            .Select(static one => one.Key)
+            .ToHashSet(KeyText.Identity);
+        if (masked.Count > 0 && masked.Overlaps(SecretSealer.PlainKeys(change.Path, change.Before)))
+        {
+            throw RolloutPolicy.Busy(rollout, ", and until it ends, no key of its documents can become secret");
         }
 
         var before = staged.Document(head);

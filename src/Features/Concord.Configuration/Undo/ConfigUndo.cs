@@ -2,7 +2,6 @@ using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
-using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;

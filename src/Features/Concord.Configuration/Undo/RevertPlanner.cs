@@ -24,6 +24,11 @@ internal sealed class RevertPlanner(ConfigState state, IReadOnlyList<string> key
     /// <exception cref="ConfigException">The release cannot be reverted, or nothing of it is left.</exception>
     public ChangeSet Plan(long release, IReadOnlyList<ReleaseTarget> targets, Actor actor)
     {
+        if (targets.Count > 0)
+        {
+            TargetCheck.Require(targets, state);
+        }
+
         var record = Known.RequireRecord(state, release, "release");
         var items = record
             .Items.Where(item => targets.Count == 0 || targets.Any(one => one.Includes(item.ConfigPath)))
