@@ -98,7 +98,10 @@ internal sealed class ReleaseWait
         {
             screen.Line(new Ink($"Release {release} was rejected", Palette.Problem), $": {Counts(outcome)}.");
             RolloutReport.Reasons(screen, outcome.Rejections);
-            screen.Line($"It is still published. Correct it, or take it back with 'concord config revert {release}'.");
+            screen.Line(
+                "It is still published. "
+                    + $"Correct it, or take it back with 'concord config revert {release} -m REASON'."
+            );
         }
         else if (!IsSettled(outcome))
         {

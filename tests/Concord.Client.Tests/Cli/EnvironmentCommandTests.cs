@@ -168,7 +168,7 @@ public sealed class EnvironmentCommandTests : TeamTest
     }
 
     [Fact]
-    public async Task A_rollback_without_a_release_skips_other_targets_and_aborted_rollouts()
+    public async Task A_rollback_without_a_release_skips_other_targets_but_no_aborted_rollout()
     {
         await ReleaseAsync("shop/prod", "a=1");
         await RunAsync("config rollback shop/prod -m x", 4);
@@ -178,10 +178,15 @@ public sealed class EnvironmentCommandTests : TeamTest
         await RunAsync("rollout abort 3");
         await ReleaseAsync("shop/prod/other", "b=1");
 
-        await RunAsync("config rollback shop/prod/application -m x");
+        Assert.Contains(
+            "was aborted",
+            await RunAsync("config rollback shop/prod/application -m x", 3),
+            StringComparison.Ordinal
+        );
+        await RunAsync("config revert 2 -m x");
         var repeated = await RunAsync("config rollback shop/prod/application -m x", 3);
 
-        Assert.Matches("--to 2 to undo it", repeated);
+        Assert.Matches("revert 6", repeated);
         Assert.Equal("1", await ValueAsync("shop/prod", "a"));
     }
 }

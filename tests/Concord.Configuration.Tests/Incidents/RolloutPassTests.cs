@@ -2,7 +2,6 @@ using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Rollouts;
-using Concord.Configuration.Undo;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Store;
@@ -210,6 +209,7 @@ public sealed class RolloutPassTests : HistoryTest
     [InlineData(Prod, "shop/prod/flags@zone=a")]
     public async Task Turning_a_flag_off_aborts_a_rollout_that_turns_it_on_above(string layer, string above)
     {
+        await Centre.SwitchAsync(layer, "pay", true);
         await Centre.SwitchAsync(layer, "pay", false);
         await Centre.PutAsync(above, ConfigFormat.Json, """{"pay":{"id":"pay","enabled":true}}""");
         var rollout = await Centre.StartRolloutAsync(Prod);

@@ -1,6 +1,5 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
-using Concord.Configuration.Storage;
 using Concord.Configuration.Undo;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;

@@ -107,7 +107,8 @@ public sealed class RolloutRightsTests
         await team.RefusedAsync("eve", "rollout abort 7", "may not publish");
 
         await team.OkAsync("root", "role grant-config tom publish shop/dev");
-        await team.RefusedAsync("tom", "config rollback shop/dev --to 5 -m back", "concord rollout abort 7");
+        await team.OkAsync("root", "config put shop/dev a=3");
+        await team.RefusedAsync("tom", "config publish shop/dev -m own", "concord rollout abort 7");
         foreach (var command in (string[])["status", "pause", "resume", "promote", "promote --full"])
         {
             await team.RefusedAsync("tom", $"rollout {command} 7", "ermission");

@@ -1,6 +1,5 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
@@ -63,18 +62,6 @@ internal sealed record Protection(PublishPolicy Policy, Scope Scope, IReadOnlyLi
             }
         }
     }
-
-    /// <summary>A wildcard also covers the environments that run on the defaults or on an import alone.</summary>
-    public IEnumerable<Scope> Covered(ConfigState state) =>
-        ScopePattern.Parse(Policy.Pattern, "pattern") is var pattern
-        && pattern.Environment.Contains('*', StringComparison.Ordinal)
-        && Paths.Any(static path => path.Environment == ConfigNames.DefaultEnvironment)
-            ? AffectedScopes
-                .Environments(state, Scope.Application)
-                .Where(pattern.MatchesEnvironment)
-                .Union([Scope.Environment, ConfigNames.DefaultEnvironment])
-                .Select(environment => Scope with { Environment = environment })
-            : [Scope];
 
     /// <summary>The environment as an error or a review may name it.</summary>
     public string NameFor(ConfigRights viewer) =>

@@ -2,6 +2,7 @@ using Concord.Configuration.Approvals;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
+using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
 
@@ -15,7 +16,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
     public IReadOnlyList<Protection> Protections =>
         field ??=
             Protection.Of(context.Before, context.Change.Paths) is var found
-            && found.TrueForAll(one => one.Covered(context.Before).All(context.GoesBackIn))
+            && found.TrueForAll(one => Covered(one).All(context.GoesBackIn))
                 ? []
                 : found.FindAll(one => !(context.Change.TurnsFlagOff && one.Policy.AllowsFlagOff));
 
@@ -125,4 +126,19 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             .FirstOrDefault(static sentence => sentence is not null);
 
     public static string NameOf(Actor actor) => actor.User.Length > 0 ? actor.User : actor.Author;
+
+    /// <summary>A wildcard also covers the environments that run on the defaults or on an import alone.</summary>
+    private IEnumerable<Scope> Covered(Protection protection)
+    {
+        var (scope, pattern) = (protection.Scope, ScopePattern.Parse(protection.Policy.Pattern, "pattern"));
+        return
+            pattern.Environment.Contains('*', StringComparison.Ordinal)
+            && protection.Paths.Any(static path => path.Environment == ConfigNames.DefaultEnvironment)
+            ? AffectedScopes
+                .Environments(context.Before, scope.Application)
+                .Where(pattern.MatchesEnvironment)
+                .Union([scope.Environment, ConfigNames.DefaultEnvironment])
+                .Select(environment => scope with { Environment = environment })
+            : [scope];
+    }
 }

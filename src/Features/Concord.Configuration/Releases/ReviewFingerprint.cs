@@ -66,10 +66,8 @@ internal static class ReviewFingerprint
     /// <summary>The keys that a document keeps, if they get another spelling or order.</summary>
     private static List<string> Rearranged(DocumentChange document)
     {
-        var (before, after) = (
-            KeyDiff.Settings(document.Path, document.Before),
-            KeyDiff.Settings(document.Path, document.After)
-        );
+        var settings = new ComparedSettings(document.Path);
+        var (before, after) = (settings.Of(document.Before), settings.Of(document.After));
         var kept = after.Keys.Where(before.ContainsKey).ToList();
         return kept.SequenceEqual(before.Keys.Where(after.ContainsKey)) ? [] : kept;
     }

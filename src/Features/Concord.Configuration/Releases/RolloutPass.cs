@@ -1,5 +1,4 @@
 using Concord.Configuration.Drafts;
-using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;

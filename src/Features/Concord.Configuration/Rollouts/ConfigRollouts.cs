@@ -218,7 +218,7 @@ public sealed class ConfigRollouts(
             (_, RolloutState.Completed) => throw Ended(
                 rollout,
                 "completed",
-                $"To take it back, use 'concord config revert {rollout.Release}'."
+                $"To take it back, use 'concord config revert {rollout.Release} -m REASON'."
             ),
             (_, RolloutState.Aborted) => throw Ended(rollout, "aborted", "Edit the settings, and start a new rollout."),
             (RolloutCommand.Pause, _) => rollout with { State = RolloutState.Paused, Reason = $"Paused {by}" },

@@ -48,7 +48,7 @@ internal static class UndoTarget
     public static ConfigException Aborted(Rollout rollout) =>
         Conflict(
             $"Rollout {rollout.Release} was aborted, so release {rollout.RevertedBy} has undone it already.",
-            "To undo an earlier release, name it: 'concord config revert RELEASE'."
+            "To undo an earlier release, name it to 'concord config revert'."
         );
 
     /// <summary>A rollout of shared settings has not changed the stable instances yet, so it does not count.</summary>
@@ -69,7 +69,7 @@ internal static class UndoTarget
         throw Conflict(
             $"The newest change of {name} is release {inherited.Number}, from {source}."
                 + (inherited.IsUndo ? " It is a rollback already." : ""),
-            (inherited.IsUndo ? "" : $"Undo it with 'concord config revert {inherited.Number}'. ")
+            (inherited.IsUndo ? "" : $"Undo it with 'concord config revert {inherited.Number} -m REASON'. ")
                 + $"To go back in {name} itself, take a release from 'concord config history {name}' for --to."
         );
     }
@@ -91,7 +91,8 @@ internal static class UndoTarget
         {
             throw Conflict(
                 $"The newest release, {newest.Number}, is a rollback already.",
-                $"Use --to {newest.Number} to keep its state, 'concord config revert {newest.Number}' to undo it, "
+                $"Use --to {newest.Number} to keep its state, "
+                    + $"'concord config revert {newest.Number} -m REASON' to undo it, "
                     + "or --to with an earlier release from 'concord config history'."
             );
         }
