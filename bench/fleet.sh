@@ -2,12 +2,13 @@
 # Concord's main job beside etcd and Consul: a fleet starts at once, follows a change, and survives a restart.
 # Writes bench/results/fleet.md in about twenty minutes. Needs etcd, etcdctl, openssl, curl and Consul (conda-forge).
 #
-# Variables: SYSTEMS ("concord etcd consul"), INSTANCES ("1000 10000"), MODES ("plain secure"), LIMIT (60 seconds for
+# Variables: SYSTEMS ("concord nacos etcd consul"; nacos is Concord with Nacos clients, only plain),
+# INSTANCES ("1000 10000"), MODES ("plain secure"), LIMIT (60 seconds for
 # each step), SIGNAL (TERM or KILL), MEMBERS (1; more are restarted one by one, not for Consul), OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 build
-SYSTEMS="${SYSTEMS:-concord etcd consul}"
+SYSTEMS="${SYSTEMS:-concord nacos etcd consul}"
 OUT="${OUT:-$ROOT/bench/results/fleet}"
 export MEMBERS="${MEMBERS:-1}" PASSWORD=5b0e7c1a-8d43-4f69-9c27-0a1f3e6d8b54 CHECKPOINT_DISABLE=1 CONCORD WORK
 export SSL_CERT_FILE="$WORK/cert.pem" ETCDCTL_CACERT="$WORK/cert.pem" CURL_CA_BUNDLE="$WORK/cert.pem"
@@ -29,6 +30,7 @@ serve() {
   local line=("$CONCORD")
   # With its defaults, etcd would hash passwords for ten minutes, and forget its tokens in a restart.
   [ "$NAME" != etcd ] || line=(etcd --logger zap --bcrypt-cost 4 --auth-token "jwt,priv-key=$WORK/key.pem,sign-method=HS256,ttl=1h")
+  [ "$NAME" != nacos ] || line+=(--listen-nacos-urls "$(url $(($1 + 20)))")
   [ "$SCHEME" = http ] || line+=(--cert-file "$WORK/cert.pem" --key-file "$WORK/key.pem")
   exec "${line[@]}" --name "m$1" --data-dir "$WORK/run/$1" --log-level error \
     --listen-client-urls "$(url "$1")" --advertise-client-urls "$(url "$1")" \
@@ -73,6 +75,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyou
   -days 2 -subj /CN=bench -addext subjectAltName=IP:127.0.0.1 2>/dev/null
 status=0
 for instances in ${INSTANCES:-1000 10000}; do for mode in ${MODES:-plain secure}; do for NAME in $SYSTEMS; do
+  [ "$NAME $mode" != "nacos secure" ] || continue
   say "$NAME, $instances instances, $mode"
   rm -rf "$WORK/run" && mkdir "$WORK/run"
   export NAME PORT="$(free_port)" SCHEME=http
@@ -97,7 +100,7 @@ Each instance has its own connection, reads and follows 500 keys, and stays regi
 A row ends at the first step that took over ${LIMIT:-60} s.
 
 Only Concord's instances have timeouts and report each change as applied. Consul's instances do not register and share one
-token, so its idle cost is not comparable. etcd hashes passwords at its lowest cost, and this version is slow with TLS.
+token, so its idle cost is not comparable. *nacos* is Concord with the calls of Nacos' Java client, without registration. etcd hashes passwords at its lowest cost, and this version is slow with TLS.
 
 *Idle* is the share of one processor, from 5 s after the start. *Memory* is the growth of the resident size for each
 instance. *Change* lasts until the last instance has one new value (median of up to five). *Restart* lasts from

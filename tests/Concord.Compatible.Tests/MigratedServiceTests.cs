@@ -16,7 +16,7 @@ public sealed class MigratedServiceTests
 
         (await host.SendAsync("spring", "GET /gateway/docker")).Is(
             200,
-            """{"db.host":"docker","routes[0]":"a","server.port":"${PORT:80}"}"""
+            """{"db.host":"docker"}},{"name":"gateway.yml","source":{"server.port":"${PORT:80}","routes[0]":"a"}"""
         );
         (await host.SendAsync("spring", "GET /new/docker")).Is(200, """{"db.host":"docker"}""");
     }
@@ -102,7 +102,70 @@ public sealed class MigratedServiceTests
         );
     }
 
+    [Fact]
+    public async Task A_shared_answer_needs_its_rights_and_names_need_an_owner()
+    {
+        await using var host = await AdapterHost.StartAsync(secure: true, configure: Scenarios.WithSecrets);
+        await MigrateAsync(
+            host,
+            "spring",
+            ("orders.yml", "a: 1"),
+            ("orders-prod.yml", "password: hunter2"),
+            ("orders-dev.yml", "b: 1")
+        );
+        await host.AllowAsync("read");
+
+        (await host.SendAsync("spring", "GET /orders/prod", user: "root:root")).Is(200, "hunter2");
+        (await host.SendAsync("spring", "GET /orders/prod", user: "alice:alice")).Is(403, "read-secrets");
+        (await host.SendAsync("spring", "GET /orders/dev", user: "alice:alice")).Is(403);
+        await host.AllowAsync("read-secrets");
+        (await host.SendAsync("spring", "GET /orders/prod", user: "alice:alice")).Is(200, "hunter2");
+
+        await host.CliAsync("role", "grant-config", "r", "publish", "*");
+        await host.CliAsync("config", "put", "foreign-names/spring/orders.default", "names:0:document=orders/dev");
+        var publish = """{"targets": [{"application": "foreign-names", "environment": "spring"}], "message": "m"}""";
+        (await host.SendAsync("concord", "POST /v1/releases", publish, "alice:alice")).Is(403, "owner");
+    }
+
+    [Fact]
+    public async Task A_consul_client_notices_an_abort_after_a_release_has_passed_its_rollout()
+    {
+        const string Query = "GET /v1/kv/settings/orders,prod/data?raw";
+        var json = """[{"key": "settings/orders,prod/data", "value": "YTogMQpiOiAxCg=="}]""";
+        await using var host = await AdapterHost.StartAsync();
+        await MigrateAsync(host, "consul", ("kv.json", json));
+        var reply = (await host.SendAsync("consul", Query)).Is(200, "a: 1\nb: 1\n");
+
+        await NextAsync("a: 2\nb: 1\n", async () =>
+        {
+            await host.UntilPrintsAsync("config instances orders/prod", "delivered");
+            await host.StartRolloutAsync("a=2");
+        });
+        await NextAsync("a: 2\nb: 2\n", async () =>
+        {
+            await host.CliAsync("config", "put", "orders/prod", "b=2");
+            await host.CliAsync("config", "publish", "orders/prod", "-m", "test");
+        });
+        await NextAsync("a: 1\nb: 2\n", () => host.CliAsync("rollout", "abort", "2"));
+
+        async Task NextAsync(string expected, Func<Task> change)
+        {
+            var index = reply.Header("X-Consul-Index");
+            var next = host.SendAsync("consul", $"{Query}&index={index}");
+            await change();
+            reply = (await next).Is(200, expected);
+            Assert.NotEqual(index, reply.Header("X-Consul-Index"));
+        }
+    }
+
     private static async Task<AdapterHost> MigrateAsync(string system, params (string Name, string Text)[] files)
+    {
+        var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+        await MigrateAsync(host, system, files);
+        return host;
+    }
+
+    private static async Task MigrateAsync(AdapterHost host, string system, params (string Name, string Text)[] files)
     {
         using var export = new TemporaryDirectory();
         foreach (var (name, text) in files)
@@ -111,9 +174,14 @@ public sealed class MigratedServiceTests
             export.Write(name, text);
         }
 
-        var host = await AdapterHost.StartAsync();
-        await host.CliAsync("migrate", "--from", system, export.Path);
+        await host.CliAsync([
+            "migrate",
+            "--from",
+            system,
+            export.Path,
+            "--secrets",
+            .. system == "consul" ? (string[])["--prefix", "settings"] : [],
+        ]);
         await host.CliAsync("config", "publish", "--all", "-m", "test");
-        return host;
     }
 }

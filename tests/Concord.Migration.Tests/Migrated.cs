@@ -27,7 +27,7 @@ internal sealed class Migrated
 
     public MigrationPlan Plan { get; }
 
-    public TargetState State { get; } = new();
+    public TargetState State { get; } = new() { AcceptsForeignNames = true };
 
     public string Differences => string.Join(", ", Plan.Differences.Select(static one => $"{one.Path} {one.Key}"));
 

@@ -89,7 +89,7 @@ public sealed class SourceTests
         );
 
         Assert.Equal("host=eu pool=9", migrated["orders/prod/t.db@cluster=EU"]);
-        Assert.Equal("# why\npool: \"9\"\n", migrated.At("orders/prod/t.db").Document.Content);
+        Assert.Equal("# why\npool=9\n", migrated.At("orders/prod/t.db").Document.Content);
         Assert.Equal("orders/prod/application@cluster=EU b", migrated.Differences);
     }
 
@@ -168,6 +168,44 @@ public sealed class SourceTests
     }
 
     [Fact]
+    public void A_variable_overrides_the_key_of_a_spring_file()
+    {
+        const string Pod = """
+            {apiVersion: v1, kind: ConfigMap, metadata: {name: files}, data: {application.yml: 'db.max-size: 1'}}
+            ---
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: orders}
+            spec:
+              volumes: [{name: v, configMap: {name: files}}]
+              containers: [{volumeMounts: [{name: v}], env: [{name: DB_MAXSIZE, value: '2'}]}]
+            """;
+
+        Assert.Equal("DB_MAXSIZE=2 db:max-size=2", new Migrated("kubernetes", ("all.yaml", Pod))["orders/prod"]);
+    }
+
+    [Theory]
+    [InlineData("a=2", "orders-dev.yml")]
+    [InlineData("b=1", "orders-dev.yml", "orders.yml")]
+    public void The_profiles_of_a_nacos_namespace_stay_in_it(string expected, params string[] files)
+    {
+        var migrated = new Migrated(
+            "nacos",
+            new MigrationOptions { Environment = "test" },
+            [.. files.Zip(["a: 2", "b: 1"])]
+        );
+
+        Assert.Equal((expected, ""), (migrated["orders/test"], migrated["orders/dev"]));
+    }
+
+    [Fact]
+    public void A_data_id_can_name_a_credential() =>
+        Assert.Equal(
+            ["application"],
+            new Migrated("nacos", ("SEATA_GROUP/db.password", "x")).At("db.password/default").Credentials
+        );
+
+    [Fact]
     public void A_solution_gives_only_its_settings_files()
     {
         var migrated = new Migrated(
@@ -178,7 +216,7 @@ public sealed class SourceTests
             ("src/api/bundleconfig.json", "[]")
         );
 
-        Assert.Equal("A.B=1", migrated["shop.api/prod"]);
+        Assert.Equal("A.B=1", migrated["shop-api/prod"]);
         Assert.Single(migrated.Plan.Documents);
     }
 
@@ -190,7 +228,7 @@ public sealed class SourceTests
             new MigrationOptions { Environment = "prod" },
             ("orders.yml", "a: 1")
         ).Source;
-        var state = new TargetState();
+        var state = new TargetState { AcceptsForeignNames = true };
         state.Put(Migrated.PathOf("orders/default"), new(ConfigFormat.Yaml, "a: 0\ndebug: true"));
 
         var difference = Assert.Single(Planner.Plan(source, state).Differences);

@@ -1,6 +1,7 @@
 using System.Text;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
+using Concord.Migration.Planning;
 using Concord.Migration.Sources;
 
 namespace Concord.Tests;
@@ -92,6 +93,47 @@ public sealed class SpringTests
     }
 
     [Fact]
+    public void A_name_that_may_be_a_profile_is_a_difference() =>
+        Assert.Equal(
+            "orders-st ",
+            new Migrated("spring", ("orders.yml", "k: 1"), ("orders-st.yml", "k: 2")).Differences
+        );
+
+    [Fact]
+    public void A_file_that_a_setting_names_is_kept() =>
+        Assert.Equal(
+            "README.md",
+            new Migrated("spring", ("orders.yml", "rules: ${URL}/a.mvel"), ("a.mvel", "1"), ("README.md", "")).LeftOut
+        );
+
+    [Fact]
+    public void A_suffix_that_most_applications_have_is_a_profile()
+    {
+        var migrated = new Migrated(
+            "spring",
+            ("a-dev.yml", "k: 1"),
+            ("a-st.yml", "k: 2"),
+            ("b.yml", "k: 3"),
+            ("b-st.yml", "k: 4")
+        );
+
+        Assert.Equal(("k=2", "k=4", ""), (migrated["a/st"], migrated["b/st"], migrated.Differences));
+    }
+
+    [Theory]
+    [InlineData("a: ENC[AES256_GCM,data:AA==,type:str]", "orders/default/application a")]
+    [InlineData("a: 1", "")]
+    public void A_value_that_sops_has_encrypted_is_a_difference(string text, string expected) =>
+        Assert.Equal(expected, new Migrated("spring", ("orders.yml", text)).Differences);
+
+    [Fact]
+    public void A_repeated_property_keeps_its_first_position_and_its_last_value() =>
+        Assert.Equal(
+            "a=3\nb=2\n\n",
+            new Migrated("spring", ("orders.properties", "a=1\nb=2\na=3\n")).At("orders/default").Document.Content
+        );
+
+    [Fact]
     public void The_default_of_a_placeholder_can_be_a_credential() =>
         Assert.Equal(
             ["token"],
@@ -159,10 +201,13 @@ public sealed class SpringTests
     }
 
     [Fact]
-    public void Comments_move_with_their_keys_if_no_edit_is_possible() =>
+    public void Without_foreign_names_comments_move_with_their_keys() =>
         Assert.Equal(
             "# one\na: 1\n# two\n\"a:b\": 2\n",
-            new Migrated("spring", ("orders.yml", "# one\na: 1\na.b: 2 # two")).At("orders/default").Document.Content
+            Planner
+                .Plan(new Migrated("spring", ("orders.yml", "# one\na: 1\na.b: 2 # two")).Source, new())
+                .Documents[0]
+                .Document.Content
         );
 
     [Fact]
@@ -175,6 +220,7 @@ public sealed class SpringTests
             ("(secret)", "(secret)"),
             (migrated.Plan.Differences[1].Before, migrated.Plan.Differences[1].After)
         );
-        Assert.Equal(["password"], migrated.At("orders/default").Credentials);
+        Assert.Equal(["password"], migrated.At("orders/default/application@concord.section=copies").Credentials);
+        Assert.Equal(["application"], migrated.At("orders/default/application@concord.section=1+").Credentials);
     }
 }

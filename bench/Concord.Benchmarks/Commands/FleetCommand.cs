@@ -10,7 +10,8 @@ internal static class FleetCommand
         var system = new Option<string>("--system") { Required = true }.AcceptOnlyFromAmong(
             "concord",
             "etcd",
-            "consul"
+            "consul",
+            "nacos"
         );
         var members = new Option<string>("--endpoints") { Description = "The members, with commas.", Required = true };
         var instances = new Option<int>("--instances") { DefaultValueFactory = _ => 1000 };
@@ -85,6 +86,7 @@ internal static class FleetCommand
         {
             "etcd" => new EtcdInstance(target),
             "consul" => new ConsulInstance(target),
+            "nacos" => new NacosInstance(target),
             _ => new ConcordInstance(target),
         };
 }

@@ -6,7 +6,7 @@ using Concord.Protocol.V1;
 namespace Concord.Benchmarks.Fleet;
 
 /// <summary>Subscribes, reports each release as applied, and registers, with the timeouts of the .NET client.</summary>
-internal sealed class ConcordInstance(FleetTarget target) : GrpcInstance(target)
+internal class ConcordInstance(FleetTarget target) : GrpcInstance(target)
 {
     private const string Configs = "/concord.v1.Configs/";
 

@@ -24,6 +24,8 @@ internal abstract class FleetInstance(FleetTarget target)
     /// <summary>How often the server removed the registration although the instance was alive.</summary>
     public int Removals { get; protected set; }
 
+    public int Disconnections { get; private set; }
+
     public string LastError { get; private set; } = "";
 
     protected FleetTarget Target => target;
@@ -54,6 +56,7 @@ internal abstract class FleetInstance(FleetTarget target)
                     : throw error;
             }
 
+            Disconnections++;
             (failures, IsUp) = (IsUp ? 0 : failures, false);
             Member = Random.Shared.Next(target.Members.Length);
 

@@ -36,7 +36,10 @@ internal sealed class FleetRun(FleetInstance[] fleet, FleetServer[] servers, Tim
         await Task.Delay(Idle, cancellation);
         report($"{(ProcessorSeconds - used) / Idle.TotalSeconds:p0}");
         report($"{(Mebibytes - empty) * 1024 / fleet.Length:f0} KiB");
-        report($"{(await ChangeAsync(cancellation)).TotalMilliseconds:f0} ms");
+        var lost = fleet.Sum(static instance => instance.Disconnections);
+        var change = await ChangeAsync(cancellation);
+        lost = fleet.Sum(static instance => instance.Disconnections) - lost;
+        report($"{change.TotalMilliseconds:f0} ms{(lost == 0 ? "" : $", {lost} connections lost")}");
 
         var longest = TimeSpan.Zero;
         foreach (var (index, server) in servers.Index())

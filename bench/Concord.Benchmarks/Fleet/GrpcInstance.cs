@@ -49,11 +49,13 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
 
     protected sealed override async Task ServeAsync(DnsEndPoint member, CancellationToken cancellation)
     {
-        await using var connection = await ConnectAsync(member);
+        await using var connection = await ConnectAsync(ListenerOf(member));
         _token = await SignInAsync(connection, "service", _token);
         var watch = await SubscribeAsync(connection);
         await StayRegisteredAsync(connection, watch.End).WaitAsync(cancellation);
     }
+
+    protected virtual DnsEndPoint ListenerOf(DnsEndPoint member) => member;
 
     protected abstract Task<StreamCall> SubscribeAsync(Http2Connection connection);
 

@@ -24,6 +24,7 @@ public static class CompatibleSlice
         if (services.AddAdapter<ConsulApi>("consul", options, ConsulApi.Policy))
         {
             ConsulApi.AddServices(services);
+            services.AddHostedService(static all => all.GetRequiredService<NamedViews>());
         }
 
         if (services.AddAdapter<EurekaApi>("eureka", options, EurekaApi.Policy))
@@ -40,6 +41,9 @@ public static class CompatibleSlice
         services.AddSingleton<AdapterRegistry>();
 
         services.AddSingleton<NamedViews>();
+        services.AddSingleton(static all => new SharedAnswers(
+            all.GetRequiredService<AdmissionControl>().Budget(MemoryPool.SharedAnswers)
+        ));
         services.AddAdapter<SpringApi>("spring", options, SpringApi.Policy);
         if (services.AddAdapter<NacosApi>("nacos", options, NacosApi.Policy))
         {

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 
@@ -6,7 +5,7 @@ namespace Concord.Api.Compatible;
 
 /// <summary>A name such as <c>orders.yaml</c>, whose extension chooses the format of a view.</summary>
 /// <param name="Extension">Empty if the name ends in no known one, as <c>team.limits</c> does.</param>
-internal sealed partial record DocumentName(string Stem, string Extension)
+internal sealed record DocumentName(string Stem, string Extension)
 {
     /// <summary>Null if settings cannot be written in this format.</summary>
     public ConfigFormat? Format =>
@@ -33,11 +32,10 @@ internal sealed partial record DocumentName(string Stem, string Extension)
     public static bool IsText(ViewLayers layers) => layers.Layers is [.., { Head.Format: ConfigFormat.Text }];
 
     /// <summary>The same bytes on every member, because clients compare hashes.</summary>
-    /// <param name="part">A part of the view's tree. Null is the whole view.</param>
-    /// <param name="hasNativeKeys">Whether the client reads the names of .NET instead of Java's.</param>
-    public string Render(ResolvedView view, ConfigNode? part = null, bool hasNativeKeys = false)
+    public string Render(FoundView found, KeyStyle style)
     {
-        if (IsText(view.Layers))
+        var view = found.View;
+        if (IsText(view.Layers) && found.Part?.TryGet(view.Layers.Layers[^1].Head.Path.Name, out _) != false)
         {
             return view.Settings.Find(view.Layers.Layers[^1].Head.Path.Name)?.Value ?? "";
         }
@@ -48,11 +46,6 @@ internal sealed partial record DocumentName(string Stem, string Extension)
                 "name",
                 "End the name with .properties, .yaml or .json, or publish a document in the format text."
             );
-        var text = JavaDocument.Render(view, format, part, hasNativeKeys);
-        return EscapedPlaceholder().Replace(text, "$1$$");
+        return JavaDocument.Render(view, format, found.Part, style);
     }
-
-    /// <summary>Concord escapes <c>${</c> for its own reader. Simple readers of properties know no escapes.</summary>
-    [GeneratedRegex(@"(?<!\\)((?:\\\\)*)\\u0024(?=\{)")]
-    private static partial Regex EscapedPlaceholder();
 }

@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.RegularExpressions;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;
@@ -6,19 +6,45 @@ using Concord.Documents.Formats;
 namespace Concord.Api.Compatible;
 
 /// <summary>Writes YAML and properties from which Java reads the names of <see cref="JavaKeys"/>.</summary>
-internal static class JavaDocument
+internal static partial class JavaDocument
 {
     /// <param name="part">A part of the view's tree. Null is the whole view.</param>
-    /// <param name="hasNativeKeys">The client is written in .NET, and reads Concord's own names.</param>
-    public static string Render(ResolvedView view, ConfigFormat format, ConfigNode? part, bool hasNativeKeys = false)
+    public static string Render(ResolvedView view, ConfigFormat format, ConfigNode? part, KeyStyle style)
     {
         // Concord's own document is right for most views, and rendering it refuses those that are too large.
-        var text = part is null ? ViewRenderer.Render(view, format) : ViewRenderer.Render(part, view.Settings, format);
-        var tree = part ?? view.Tree;
-        return hasNativeKeys || format == ConfigFormat.Json || !tree.Children.Any(HasOtherNames) ? text
-            : format == ConfigFormat.Yaml ? Yaml(view, tree)
-            : Properties(view, tree);
+        var text = part is null ? ViewRenderer.Render(view, format, keepsOrder: true) : null;
+        return Render(part ?? view.Tree, view.Settings, format, style, text);
     }
+
+    /// <param name="native">Concord's own document for the tree, if the caller has it.</param>
+    public static string Render(
+        ConfigNode tree,
+        IEnumerable<ResolvedSetting> settings,
+        ConfigFormat format,
+        KeyStyle style,
+        string? native = null
+    )
+    {
+        var hasJavaKeys =
+            format == ConfigFormat.Properties
+                ? style != KeyStyle.DotNet
+                : format == ConfigFormat.Yaml && style == KeyStyle.Java;
+        var text =
+            !hasJavaKeys || !tree.Children.Any(HasOtherNames)
+                ? native ?? ViewRenderer.Render(tree, settings, format, keepsOrder: true)
+            : format == ConfigFormat.Yaml ? Yaml(settings.ToDictionary(static one => one.Key, KeyText.Identity), tree)
+            : Properties(
+                JavaKeys.Of(settings, tree).Select(static one => KeyValuePair.Create(one.Name, one.Setting.Value))
+            );
+        return EscapedPlaceholder().Replace(text, "$1$$");
+    }
+
+    public static string Properties(IEnumerable<KeyValuePair<string, string>> values) =>
+        string.Concat(
+            values.Select(static one =>
+                $"{PropertiesEditor.EscapeKey(one.Key)}={PropertiesEditor.EscapeValue(one.Value)}\n"
+            )
+        );
 
     private static bool HasOtherNames(ConfigNode node) =>
         CannotNest(node) || node.Children.Any(static one => JavaKeys.NameOf(one).StartsWith('[') || HasOtherNames(one));
@@ -27,30 +53,11 @@ internal static class JavaDocument
     private static bool CannotNest(ConfigNode node) =>
         node is { Value: not null, Children.Count: > 0 } || (node.IsList && node.Children.Any(CannotNest));
 
-    private static string Properties(ResolvedView view, ConfigNode tree)
-    {
-        var text = new StringBuilder();
-        foreach (var (name, setting) in JavaKeys.Of(view, tree: tree))
-        {
-            foreach (var character in name)
-            {
-                if (character is '.' or '[' or ']')
-                {
-                    text.Append(character);
-                }
-                else
-                {
-                    PropertiesEditor.EscapePart(char.ToString(character), text);
-                }
-            }
+    /// <summary>Concord escapes <c>${</c> for its own reader. Simple readers of properties know no escapes.</summary>
+    [GeneratedRegex(@"(?<!\\)((?:\\\\)*)\\u0024(?=\{)")]
+    private static partial Regex EscapedPlaceholder();
 
-            text.Append('=').Append(PropertiesEditor.EscapeValue(setting.Value)).Append('\n');
-        }
-
-        return text.ToString();
-    }
-
-    private static string Yaml(ResolvedView view, ConfigNode tree)
+    private static string Yaml(Dictionary<string, ResolvedSetting> all, ConfigNode tree)
     {
         var renamed = new ConfigNode("");
         var settings = new Dictionary<string, ResolvedSetting>(KeyText.Identity);
@@ -59,7 +66,7 @@ internal static class JavaDocument
             Copy(root, root.Name, renamed, null, root.Name, false);
         }
 
-        return ViewRenderer.Render(renamed, settings.Values, ConfigFormat.Yaml);
+        return ViewRenderer.Render(renamed, settings.Values, ConfigFormat.Yaml, keepsOrder: true);
 
         void Copy(ConfigNode node, string key, ConfigNode parent, string? parentKey, string name, bool isFlat)
         {
@@ -67,7 +74,7 @@ internal static class JavaDocument
             var newKey = KeyText.Join(parentKey, name);
             if (
                 node.Value is not null
-                && view.Settings.Find(key) is { } setting
+                && all.TryGetValue(key, out var setting)
                 && (!settings.TryGetValue(newKey, out var other) || other.Raw.Layer <= setting.Raw.Layer)
             )
             {

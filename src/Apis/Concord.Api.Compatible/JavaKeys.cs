@@ -6,19 +6,21 @@ namespace Concord.Api.Compatible;
 /// <summary>The keys of a view as Java writes them: <c>a.b[0]</c> for <c>a:b:0</c> in a list.</summary>
 internal static class JavaKeys
 {
-    /// <summary>In byte order. If two keys get the same name, that of the higher layer wins.</summary>
-    /// <param name="tree">A part of the view's tree. Null is all of it.</param>
+    /// <summary>In the order of the documents. If two keys get the same name, that of the higher layer wins.</summary>
+    /// <param name="tree">The view's tree, or a part of it.</param>
+    /// <param name="style">Only .NET's providers need other names: <c>a/b/0</c>, or <c>a.b\.c[0]</c> with dots.</param>
     public static IEnumerable<(string Name, ResolvedSetting Setting)> Of(
-        ResolvedView view,
+        IEnumerable<ResolvedSetting> all,
+        ConfigNode tree,
         char separator = '.',
-        ConfigNode? tree = null
+        KeyStyle style = KeyStyle.Java
     )
     {
-        var settings = view.Settings.ToDictionary(static one => one.Key, KeyText.Identity);
-        var named = new SortedDictionary<string, ResolvedSetting>(KeyText.ByteOrder);
-        foreach (var root in (tree ?? view.Tree).Children)
+        var settings = all.ToDictionary(static one => one.Key, KeyText.Identity);
+        var named = new OrderedDictionary<string, ResolvedSetting>();
+        foreach (var root in tree.Children)
         {
-            Add(root, root.Name, root.Name);
+            Add(root, root.Name, style == KeyStyle.DotNet ? Escaped(root) : root.Name);
         }
 
         return named.Select(static one => (one.Key, one.Value));
@@ -26,7 +28,8 @@ internal static class JavaKeys
         void Add(ConfigNode node, string key, string name)
         {
             if (
-                settings.TryGetValue(key, out var setting)
+                node.Value is not null
+                && settings.TryGetValue(key, out var setting)
                 && (!named.TryGetValue(name, out var other) || other.Raw.Layer <= setting.Raw.Layer)
             )
             {
@@ -35,9 +38,19 @@ internal static class JavaKeys
 
             foreach (var child in node.Children)
             {
-                Add(child, $"{key}:{child.Name}", name + Suffix(node, child, separator));
+                var isJava = style != KeyStyle.DotNet || (node.IsList && separator == '.');
+                Add(
+                    child,
+                    $"{key}:{child.Name}",
+                    name + (isJava ? Suffix(node, child, separator) : separator + Escaped(child))
+                );
             }
         }
+
+        string Escaped(ConfigNode node) =>
+            separator == '.'
+                ? node.Name.Replace(@"\", @"\\", StringComparison.Ordinal).Replace(".", @"\.", StringComparison.Ordinal)
+                : node.Name;
     }
 
     /// <summary>What a child adds to the name of its parent.</summary>

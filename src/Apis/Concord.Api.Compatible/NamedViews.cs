@@ -2,37 +2,46 @@ using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
-using Concord.Documents.Formats;
-using Concord.Documents.Model;
+using Concord.Documents.Foreign;
 using Concord.Store;
 
 namespace Concord.Api.Compatible;
 
-/// <summary>A name of another system. The view that it means depends on what is published.</summary>
-internal interface IViewName
+/// <summary>A name of another system. What it means depends on what is published.</summary>
+internal interface IForeignName<out T>
 {
-    /// <summary>Null if nothing has this name.</summary>
-    /// <param name="published">Has the server's rights, so that a name means the same for every caller.</param>
-    ConfigQuery? Locate(ConfigSnapshot published);
+    T Read(Reading reading);
 
-    /// <summary>Whether a release of this application can create the view.</summary>
+    /// <summary>Whether a release of this application can give the name a meaning.</summary>
     bool DependsOn(string application);
 }
 
-/// <summary>The result of a read, and the point from which to wait for a change. It keeps no view alive.</summary>
-/// <param name="Query">Null if nothing has the name.</param>
-internal sealed record ViewPosition(IViewName Name, ConfigQuery? Query, ResumePoint Point)
-{
-    /// <summary>The last change of the view, or of an overlay that other labels would add to it.</summary>
-    public long RevisionForAnyLabels { get; init; }
-}
+/// <summary>The point from which to wait for a change of an answer. It keeps no view alive.</summary>
+/// <param name="Revision">That of the store at the read.</param>
+internal sealed record ViewPosition(
+    long Revision,
+    IReadOnlyList<(ConfigQuery Query, ResumePoint Point)> Views,
+    Func<ConfigChange, bool> IsTouchedBy
+);
 
-/// <summary>Reads and follows views by foreign names. Clients also wait for names that do not exist yet.</summary>
-internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader, ILogger<NamedViews> logger)
-    : BackgroundService
+/// <summary>Reads and follows by foreign names. Clients also wait for names that do not exist yet.</summary>
+internal sealed partial class NamedViews(
+    ConfigStore store,
+    ConfigReader reader,
+    SharedAnswers answers,
+    ILogger<NamedViews> logger
+) : BackgroundService
 {
+    /// <summary>An answer of more views is a listing, whose reader is no instance of them.</summary>
+    private const int FollowedViewsMax = 16;
+
+    private static readonly TimeSpan RightsCheckInterval = TimeSpan.FromSeconds(1);
+
     private readonly Lock _lock = new();
-    private readonly Dictionary<TaskCompletionSource, IViewName> _awaited = [];
+    private readonly Dictionary<TaskCompletionSource, ViewPosition> _awaited = [];
+
+    /// <summary>The revision of the last change that the feed has reported.</summary>
+    private long _changedAt;
 
     /// <summary>For a missing view on a member that may be behind. Clients delete their copy on "not found".</summary>
     public static StoreException Uncertain() =>
@@ -42,91 +51,71 @@ internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader,
     public async ValueTask<bool> TryCatchUpAsync(CancellationToken cancellation) =>
         store.HasLeader() && await store.TryCatchUpAsync(cancellation);
 
-    /// <summary>Locates, authorizes and encodes a view under one permit.</summary>
-    public Task<(ViewPosition Position, T? Encoded)> ReadAsync<T>(
+    /// <summary>Locates, authorizes and encodes under one permit.</summary>
+    /// <param name="isDelivered">The client gets the settings, so its instance is listed for a while.</param>
+    public Task<(ViewPosition Position, T Answer)> ReadAsync<T>(
         RequestContext request,
-        IViewName name,
-        Func<ConfigQuery, ResolvedView, T?> encode
+        IForeignName<T> name,
+        bool isDelivered = false
     )
     {
         return store.For(request).RunAsync(WorkClass.ConfigRead, Read, request.Cancellation);
 
-        (ViewPosition, T?) Read(ConfigState state)
+        (ViewPosition, T) Read(ConfigState state)
         {
-            if (name.Locate(reader.At(state.Store, request.Deadline)) is not { } query)
+            var own = reader.For(request);
+            var reading = new Reading(
+                reader.At(state.Store, request.Deadline),
+                own.At(state.Store, request.Deadline),
+                answers
+            );
+            var answer = name.Read(reading);
+            var followed = reading
+                .Views.Where(static one => one.View.Layers is { IsComplete: true, Layers.Count: > 0 })
+                .ToList();
+            followed = followed.Count <= FollowedViewsMax ? followed : [];
+            if (isDelivered)
             {
-                return (new(name, null, ResumePoint.Nothing), default);
+                followed.ForEach(one => own.NoteRead(one.Query, one.View));
             }
 
-            if (query.Key.Release > 0 && query.Key.Release > state.LastRelease().Number)
-            {
-                throw AdapterErrors.NotFound(
-                    $"There is no release {query.Key.Release}.",
-                    "See 'concord config history'."
-                );
-            }
-
-            var visible = reader.For(request).At(state.Store, request.Deadline);
-            var view = visible.Get(visible.Select(query));
-            var overlays =
-                from scope in view.Layers.Scopes
-                from head in state.Heads(scope.Application, scope.Environment)
-                where head.Path.IsOverlay
-                select head.Revision;
-            var position = new ViewPosition(name, query, new(view.Revision, query.VersionOf(view)))
-            {
-                RevisionForAnyLabels = overlays.Append(view.Revision).Max(),
-            };
-            return (position, encode(query, view));
+            var points = followed.ConvertAll(static one =>
+                (one.Query, new ResumePoint(one.View.Revision, one.Query.VersionOf(one.View)))
+            );
+            return (new(state.Store.Revision, points, Touches(name, reading)), answer);
         }
     }
 
-    public async Task<ViewPosition> FindAsync(RequestContext request, IViewName name) =>
-        (await ReadAsync(request, name, static (_, _) => true)).Position;
-
-    /// <summary>Returns when the view may have changed. Meanwhile its instance is listed and can be a canary.</summary>
-    /// <remarks>A release that leaves the view as it is can still change a profile's layer, or an overlay.</remarks>
-    public async Task WaitAsync(RequestContext request, ViewPosition position, CancellationToken cancellation)
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var released = WaitForReleaseAsync(request, position, ending.Token);
-        var changed = position.Query is { } query
-            ? reader.For(request).WaitForChangeAsync(query, position.Point, ending.Token)
-            : released;
-        var first = await Task.WhenAny(released, changed);
-        await ending.CancelAsync();
-        await Task.WhenAll(released, changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first;
-    }
-
-    /// <summary>The <see cref="ProfileLayer"/> of a view. The defaults are only compared with it.</summary>
-    public ConfigNode LayerOf(RequestContext request, ResolvedView view, InstanceIdentity instance)
-    {
-        var (published, key) = (reader.At(store.View(), request.Deadline), view.Key);
-        var defaults = new ViewKey(key.Application, ConfigNames.DefaultEnvironment, key.Names, key.Labels, key.Release);
-        return ProfileLayer.Of(view, published.Get(published.Select(new(defaults, instance))));
-    }
-
-    /// <summary>Returns after any release of an application that the name depends on.</summary>
-    private async Task WaitForReleaseAsync(
+    /// <summary>
+    /// Returns when the answer may have changed. Meanwhile its instance is listed and can be a canary.
+    /// </summary>
+    /// <remarks>A release that leaves the views as they are can still change a text, or an overlay.</remarks>
+    public async Task WaitAsync(
         RequestContext request,
         ViewPosition position,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        TimeSpan? linger = null
     )
     {
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
         {
-            _awaited.Add(released, position.Name);
+            if (_changedAt > position.Revision && store.View().Revision > position.Revision)
+            {
+                return;
+            }
+
+            _awaited.Add(released, position);
         }
 
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
-            // It may have been published since the caller's read.
-            if ((await FindAsync(request, position.Name)).RevisionForAnyLabels == position.RevisionForAnyLabels)
-            {
-                await released.Task.WaitAsync(cancellation);
-            }
+            Task[] waits = [released.Task.WaitAsync(ending.Token), .. position.Views.Select(PollAsync)];
+            var first = await Task.WhenAny(waits);
+            await ending.CancelAsync();
+            await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await first;
         }
         finally
         {
@@ -135,21 +124,64 @@ internal sealed partial class NamedViews(ConfigStore store, ConfigReader reader,
                 _awaited.Remove(released);
             }
         }
+
+        Task PollAsync((ConfigQuery Query, ResumePoint Point) view)
+        {
+            var poll = new Poll(view.Point, Timeout.InfiniteTimeSpan);
+            return reader
+                .For(request)
+                .PollAsync(view.Query, poll with { Linger = linger ?? poll.Linger }, ending.Token);
+        }
+    }
+
+    /// <summary>Returns when a refused read may succeed: after a change of rights, or after a release.</summary>
+    public async Task WaitForAccessAsync(CancellationToken cancellation)
+    {
+        var before = State();
+        do
+        {
+            await Task.Delay(RightsCheckInterval, store.Time, cancellation);
+        } while (State() == before);
+
+        (long, long) State() => (store.View().Auth.Changes, Volatile.Read(ref _changedAt));
     }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         reader.Feed.FollowAsync(WakeAsync, error => LogFollowFailed(logger, error), stoppingToken);
 
-    [LoggerMessage(10700, LogLevel.Error, "Following releases for Nacos and Apollo clients failed")]
+    [LoggerMessage(10700, LogLevel.Error, "Following releases for the clients of other systems failed")]
     private static partial void LogFollowFailed(ILogger logger, Exception error);
+
+    private static Func<ConfigChange, bool> Touches<T>(IForeignName<T> name, Reading reading)
+    {
+        var hasHiddenParts = reading.HasHiddenParts;
+        string[] applications =
+        [
+            .. reading
+                .Views.SelectMany(static one => one.View.Layers.Scopes)
+                .Select(static one => one.Application)
+                .Append(NameList.Application)
+                .Distinct(),
+        ];
+        return change =>
+            change.IsReset
+            || (change.MovesRollout && hasHiddenParts)
+            || change.Applications.Any(one => applications.Contains(one) || name.DependsOn(one));
+    }
 
     private Task WakeAsync(ConfigChange change)
     {
+        if (change is { IsReset: false, MovesRollout: false, Applications.Count: 0 })
+        {
+            return Task.CompletedTask;
+        }
+
         lock (_lock)
         {
-            foreach (var (released, name) in _awaited)
+            _changedAt = change.Revision;
+            foreach (var (released, position) in _awaited)
             {
-                if (change.IsReset || change.Applications.Any(name.DependsOn))
+                if (position.IsTouchedBy(change) && (change.IsReset || change.Revision > position.Revision))
                 {
                     released.TrySetResult();
                 }

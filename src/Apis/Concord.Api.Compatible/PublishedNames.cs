@@ -4,7 +4,7 @@ using Concord.Documents.Model;
 
 namespace Concord.Api.Compatible;
 
-/// <summary>What an <see cref="IViewName"/> asks about the published configurations.</summary>
+/// <summary>What a name of another system asks about the published configurations.</summary>
 internal static class PublishedNames
 {
     public static bool HasApplication(this ConfigSnapshot published, string application) =>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -11,6 +12,8 @@ namespace Concord.Api.Compatible;
 /// <summary>Responses of Spring Cloud Config, Nacos and Apollo, whose servers are Spring Boot applications.</summary>
 internal static class SpringBootJson
 {
+    public const string ContentType = "application/json; charset=utf-8";
+
     public static ErrorFormat Errors { get; } = new ErrorBody();
 
     /// <summary>For routes that show no data, or whose handler identifies the caller.</summary>
@@ -27,8 +30,12 @@ internal static class SpringBootJson
         return buffer.WrittenMemory;
     }
 
+    /// <summary>An object that is not empty, with one more member whose value is JSON already.</summary>
+    public static byte[] ToUtf8(this JsonObject others, string name, ReadOnlySpan<byte> json) =>
+        [.. others.ToUtf8().Span[..^1], .. Encoding.UTF8.GetBytes($",\"{name}\":"), .. json, (byte)'}'];
+
     public static Task RespondAsync(this HttpContext http, JsonNode body) =>
-        http.RespondAsync(body.ToUtf8(), "application/json; charset=utf-8");
+        http.RespondAsync(body.ToUtf8(), ContentType);
 
     private sealed class ErrorBody : ErrorFormat
     {

@@ -63,7 +63,7 @@ internal sealed class UndoArguments
                 : throw new CommandException(
                     ExitCode.Failure,
                     "This server is older than the command, and can only roll back to a numbered release.",
-                    "Use 'concord config rollback APP/ENV --to RELEASE' without further options."
+                    "Use 'concord config rollback APP/ENV --to RELEASE -m REASON' without further options."
                 );
         }
     }

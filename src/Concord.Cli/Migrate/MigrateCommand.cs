@@ -57,6 +57,11 @@ internal sealed class MigrateCommand : CliCommand
         Description = "The folder of Consul that holds the applications. Default: config, or the top",
     };
 
+    private readonly Option<string?> _namespace = new("--namespace")
+    {
+        HelpName = "ID",
+        Description = "The namespace id that Nacos clients send. Default: the environment, or public",
+    };
     private readonly Option<string?> _encoding = DocumentFiles.EncodingOption();
     private readonly Option<bool> _secrets = new("--secrets")
     {
@@ -83,6 +88,7 @@ internal sealed class MigrateCommand : CliCommand
         Add(_profiles);
         Add(_shared);
         Add(_prefix);
+        Add(_namespace);
         Add(_exclude);
         Add(_encoding);
         Add(_force);
@@ -90,6 +96,7 @@ internal sealed class MigrateCommand : CliCommand
         Add(Question.YesOption("Do not ask about credentials"));
         Add(OutputOption.TableOrJson());
         OnlyFor(_prefix, "consul");
+        OnlyFor(_namespace, "nacos");
         OnlyFor(_shared, "spring", "nacos", "consul");
     }
 
@@ -167,6 +174,7 @@ internal sealed class MigrateCommand : CliCommand
             Shared = call.Get(_shared) ?? [],
             Environment = call.Get(_environment),
             Prefix = call.Get(_prefix),
+            Namespace = call.Get(_namespace),
         };
         using var progress = new Progress(call.Host, "Reading");
         return SourceSystems.Read(call.Get(_from)!, export, options, done =>
@@ -180,7 +188,7 @@ internal sealed class MigrateCommand : CliCommand
     private static async Task<MigrationPlan> PlanAsync(Invocation call, SourceSet source, CancellationToken stop)
     {
         var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
-        var state = new TargetState();
+        var state = new TargetState { AcceptsForeignNames = present.AcceptsForeignNames };
 
         // The publish command leaves out the drafts of others.
         var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);

@@ -1,4 +1,5 @@
 using Concord.Cli.Output;
+using Concord.Documents.Foreign;
 using Concord.Documents.Model;
 using Concord.Migration.Model;
 
@@ -13,6 +14,7 @@ internal static class MigrationPrinter
     public static void Print(Screen screen, MigrationReport report)
     {
         PrintApplications(screen, report);
+        PrintNames(screen, report.Names);
         PrintRemarks(screen, "Left out", report.LeftOut);
         PrintRemarks(screen, "Notes", report.Notes);
         PrintRemarks(
@@ -59,19 +61,41 @@ internal static class MigrationPrinter
             new("CONFIGURATIONS"),
             new("SECRETS", Right: true)
         );
-        var applications = report.Documents.GroupBy(static one => one.Path.Application).ToList();
+        var applications = report
+            .Documents.Where(static one => one.Path.Application != NameList.Application)
+            .GroupBy(static one => one.Path.Application)
+            .ToList();
         foreach (var documents in applications.Take(ApplicationsShown))
         {
             table.Row(
                 new(documents.Key, Palette.Name),
                 string.Join(", ", documents.Select(static one => one.Path.Environment).Distinct()),
-                string.Join(", ", documents.Select(static one => one.Path.LocalName).Distinct()),
+                string.Join(
+                    ", ",
+                    documents.Select(static one => one.Path.LocalName.Split($"@{Sections.Label}")[0]).Distinct()
+                ),
                 $"{documents.Sum(static one => one.Secrets.Count)}"
             );
         }
 
         screen.Table(table);
         PrintRest(screen, "", applications.Count - ApplicationsShown);
+    }
+
+    private static void PrintNames(Screen screen, IReadOnlyList<MigratedName> names)
+    {
+        if (names.Count > 0)
+        {
+            var table = new TableView(new("FOREIGN NAME", KeepWidth: true), new("DOCUMENTS"));
+            foreach (var name in names.Take(ApplicationsShown))
+            {
+                table.Row(Visible.Of(name.Name), string.Join(", ", name.Documents));
+            }
+
+            screen.Line();
+            screen.Table(table);
+            PrintRest(screen, "", names.Count - ApplicationsShown);
+        }
     }
 
     private static void PrintRemarks(Screen screen, string heading, IEnumerable<Remark> remarks)

@@ -16,6 +16,8 @@ internal sealed record MigratedDocument(
     IReadOnlyList<string> Credentials
 );
 
+internal sealed record MigratedName(string Name, IReadOnlyList<string> Documents);
+
 /// <summary>The result of a migration, and its JSON form.</summary>
 internal sealed record MigrationReport(
     IReadOnlyList<MigratedDocument> Documents,
@@ -26,6 +28,9 @@ internal sealed record MigrationReport(
 )
 {
     public bool DryRun { get; init; }
+
+    /// <summary>What the clients of the old system ask for, and the documents that they get.</summary>
+    public IReadOnlyList<MigratedName> Names { get; init; } = [];
 
     /// <summary>Null if there is nothing to publish.</summary>
     public string? PublishCommand { get; init; }
@@ -66,7 +71,16 @@ internal sealed record MigrationReport(
                     static (one, note) => new Remark(one.Path.ToString(), note)
                 ),
             ]
-        );
+        )
+        {
+            Names =
+            [
+                .. plan.Names.Select(static one => new MigratedName(
+                    one.Name,
+                    [.. one.Parts.Select(static part => part.Path.Text)]
+                )),
+            ],
+        };
     }
 
     /// <summary>'publish --all' takes the author's own drafts, which may differ from the migrated ones.</summary>

@@ -25,7 +25,10 @@ public sealed class BulkClient
             [.. response.Applications.Select(Files)],
             [.. response.Drafts.Select(ConfigsMapping.ToRecord)],
             [.. response.Deleted.Select(ConfigsMapping.ToRecord)]
-        );
+        )
+        {
+            AcceptsForeignNames = response.AcceptsForeignNames,
+        };
     }
 
     /// <summary>Writes all drafts or none. <see cref="DraftEffect.Changed"/> is a conflict unless forced.</summary>

@@ -41,7 +41,11 @@ public sealed record ConfigurationExport(
     IReadOnlyList<ApplicationFiles> Applications,
     IReadOnlyList<ConfigurationDraft> Drafts,
     IReadOnlyList<ConfigurationPath> Deleted
-);
+)
+{
+    /// <summary>The caller may publish foreign names, and all members know them.</summary>
+    public bool AcceptsForeignNames { get; init; }
+}
 
 public sealed record ApplyOptions
 {

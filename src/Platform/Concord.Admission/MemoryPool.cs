@@ -41,6 +41,9 @@ public sealed record MemoryPool(string Name, long Limit)
     public static MemoryPool ConfigViews { get; } =
         new("config_views", Math.Clamp(ProcessLimits.MemoryBytes / 32, 4 << 20, 64 << 20));
 
+    /// <summary>Encoded answers that the clients of other systems share. When it is full, the oldest go.</summary>
+    public static MemoryPool SharedAnswers { get; } = ConfigViews with { Name = "shared_answers" };
+
     /// <summary>Large write batches only save time, so no request is refused for them.</summary>
     public static MemoryPool Batches { get; } = new("batches", Requests.Limit / 4);
 

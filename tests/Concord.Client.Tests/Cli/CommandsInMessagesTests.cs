@@ -77,7 +77,7 @@ public sealed partial class CommandsInMessagesTests
     [GeneratedRegex("'concord (?<words>[a-z]([^'{}\n]|[{]([^{}]|[{][^{}]*[}])*[}])*)'")]
     private static partial Regex Quoted();
 
-    [GeneratedRegex("([{]([^{}]|[{][^{}]*[}])*[}])+")]
+    [GeneratedRegex("([{]([^{}]|[{][^{}]*[}])*[}])+|RELEASE|NUMBER")]
     private static partial Regex Hole();
 
     /// <summary>The place where a long message continues on the next line.</summary>

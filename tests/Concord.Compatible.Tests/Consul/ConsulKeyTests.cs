@@ -41,7 +41,10 @@ public sealed class ConsulKeyTests(SecuredCluster cluster) : SecuredClusterTests
         Assert.Equal("host=local pool=1 url=at-local", await ListAsync("orders"));
         Assert.Equal("host=db url=at-db", await ListAsync("orders,prod"));
         Assert.Equal("host=db url=at-db", await ListAsync("orders,default"));
-        Assert.Equal("flags[0]=a flags[1]=b pool=1", await ListAsync("orders,mysql"));
+        Assert.Equal(
+            format == "keys" ? "flags[0]=a flags[1]=b pool=1" : "pool=1 flags[0]=a flags[1]=b",
+            await ListAsync("orders,mysql")
+        );
         var key = format == "keys" ? "host" : "data";
         (await host.SendAsync("consul", $"GET /v1/kv/config/orders,mysql/{key}?raw")).Is(200, "local");
 

@@ -3,7 +3,6 @@ using Concord.Admission;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Redis;
-using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Compatible;
@@ -160,10 +159,11 @@ public sealed class NacosTests
         await client.UntilPushedAsync("orders-prod.yaml");
 
         await host.CliAsync("role", "revoke-config", "r", "orders/prod");
-        var end = await Assert.ThrowsAsync<RpcException>(() => client.UntilPushedAsync("yaml"));
+        await host.PublishAsync("orders/prod", """{"v":2}""");
+        await client.CallAsync("ConfigQueryRequest", own, 403);
 
-        // The server also closes the connection, which can overtake the status. Cancelled is the test's own timeout.
-        Assert.NotEqual(StatusCode.Cancelled, end.StatusCode);
+        await host.AllowAsync("read");
+        await client.UntilPushedAsync("orders-prod.yaml");
     }
 
     [Fact]

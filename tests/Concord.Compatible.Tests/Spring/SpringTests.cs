@@ -38,9 +38,9 @@ public sealed class SpringTests
         (string Request, int Status, string Part)[] cases =
         [
             ("GET /dotted/prod", 200, "spring.cloud.nacos.x"),
-            ("GET /orders/default", 200, """{"map[/a]":1,"n":"1.10","p":"${PORT:1}","v":"default"}"""),
+            ("GET /orders/default", 200, """{"v":"default","n":"1.10","map[/a]":1,"p":"${PORT:1}"}"""),
             ("GET /ORDERS/production,mysql/main", 200, "\"v\":\"prod\""),
-            ("GET /orders/prod,kafka", 200, """{"k":1}},{"name":"orders-prod,kafka (prod)","source":{"map"""),
+            ("GET /orders/prod,kafka", 200, """{"k":1}},{"name":"orders-prod,kafka (prod)","source":{"v"""),
             ("GET /orders-prod,kafka.yml", 400, "Several profiles"),
             ("GET /orders/prod/2", 200, "\"v\":\"old\""),
             ("GET /orders/prod/zone=eu", 200, "\"v\":\"eu\""),
@@ -49,7 +49,7 @@ public sealed class SpringTests
             ("GET /gateway/dev", 200, "edge"),
             ("GET /gateway/default", 200, "\"propertySources\":[]"),
             ("GET /other/prod", 200, "\"propertySources\":[]"),
-            ("GET /orders-prod.properties", 200, "p=${PORT:1}\nv=prod"),
+            ("GET /orders-prod.properties", 200, "v=prod\nn=1.10\nmap[/a]=1\np=${PORT:1}"),
             ("GET /2/orders-prod.json", 200, "\"old\""),
             ("GET /orders/prod/main/limits.yml", 200, "max: 5"),
             ("GET /orders/prod/other.yml?useDefaultLabel", 404, "Nothing is published"),
@@ -61,6 +61,23 @@ public sealed class SpringTests
             var accept = ("Accept", "application/vnd.spring-cloud.config-server.v2+json");
             (await host.SendAsync("spring", request, headers: accept)).Is(status, part);
         }
+    }
+
+    [Fact]
+    public async Task Clients_for_dotnet_get_keys_that_they_can_bind()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await host.PublishAsync("orders/default", """{"Log":{"A.B":"x","c d":1},"Hosts":["a"]}""");
+
+        (await host.SendAsync("spring", "GET /orders/prod", headers: ("User-Agent", "Steeltoe/4.0.0"))).Is(
+            200,
+            """{"Log.A\\.B":"x","Log.c d":1,"Hosts[0]":"a"}"""
+        );
+        (await host.SendAsync("consul", "GET /v1/kv/config/orders/?keys", headers: ("Keep-Alive", "true"))).Is(
+            200,
+            """["config/orders/Hosts/0","config/orders/Log/A.B","config/orders/Log/c d"]"""
+        );
+        (await host.SendAsync("consul", "GET /v1/kv/config/orders/appsettings.json?raw")).Is(200, "\"A.B\": \"x\"");
     }
 
     [Fact]

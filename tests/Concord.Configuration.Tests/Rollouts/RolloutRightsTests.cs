@@ -115,7 +115,7 @@ public sealed class RolloutRightsTests
         }
 
         Assert.DoesNotMatch("shared|private|root", await team.OkAsync("tom", "rollout abort 7 -o json"));
-        await team.ShowsAsync("root", "rollout status 7", "by tom (");
+        await team.ShowsAsync("root", "rollout status 7", "(as tom)");
         await team.OkAsync("tom", "config rollback shop/dev --to 5 -m back");
     }
 

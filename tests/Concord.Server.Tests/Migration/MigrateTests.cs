@@ -20,12 +20,12 @@ public sealed class MigrateTests : SecretServers
     public async Task Services_get_their_values_and_a_second_run_changes_nothing()
     {
         await using var server = await StartAsync();
-        Assert.Contains("Dry run: 6 drafts", await RunAsync(server, Migrate + " --dry-run"), StringComparison.Ordinal);
-        Assert.Contains("6 drafts made", await RunAsync(server, Migrate), StringComparison.Ordinal);
+        Assert.Contains("Dry run: 8 drafts", await RunAsync(server, Migrate + " --dry-run"), StringComparison.Ordinal);
+        Assert.Contains("8 drafts made", await RunAsync(server, Migrate), StringComparison.Ordinal);
         Assert.Contains("publish --all", await RunAsync(server, Migrate), StringComparison.Ordinal);
         await RunAsync(server, "config publish --all -m moved");
 
-        Assert.EndsWith("0 drafts made, 6 unchanged.\n", await RunAsync(server, Migrate), StringComparison.Ordinal);
+        Assert.EndsWith("0 drafts made, 8 unchanged.\n", await RunAsync(server, Migrate), StringComparison.Ordinal);
         Assert.Equal(
             "db:password=hunter host=${DB_HOST:db} limit=2 token=hunter",
             await SettingsAsync(server, "orders")
@@ -41,6 +41,8 @@ public sealed class MigrateTests : SecretServers
         await using var server = await StartAsync();
         await RunAsync(server, "config put orders/prod limit=7");
         await RunAsync(server, "config import ~/in orders/default --spring-cloud", (int)ExitCode.Conflict);
+        await RunAsync(server, "config discard orders/prod");
+        await RunAsync(server, "config put orders/default limit=7");
         await RunAsync(server, Migrate, (int)ExitCode.Conflict);
         Files.Write("in/zoo.yml", "a: [");
         await RunAsync(server, Migrate + " --force", (int)ExitCode.Usage);

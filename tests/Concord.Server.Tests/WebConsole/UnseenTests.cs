@@ -271,8 +271,9 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
 
         var page = await _visitor.SubmitAsync(old.Form(Place), null, HttpStatusCode.UnprocessableEntity);
 
-        Assert.Empty(page.QuerySelectorAll("main form"));
-        Assert.Empty((await _visitor.OpenAsync(Place)).QuerySelectorAll("main form"));
+        const string Removal = $"main form[action='{Place}']";
+        Assert.Empty(page.QuerySelectorAll(Removal));
+        Assert.Empty((await _visitor.OpenAsync(Place)).QuerySelectorAll(Removal));
         Assert.Equal("b|not set|2", await ChangesAsync("shared/dev"));
     }
 
@@ -334,6 +335,33 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
             StringComparison.Ordinal
         );
         Assert.Equal("a|2|1", Cells(await _visitor.SubmitAsync(Publishing(page))));
+    }
+
+    [Fact]
+    public async Task A_document_gets_a_foreign_name_and_shows_it()
+    {
+        const string Place = "apps/named/dev/documents/application";
+        await server.ReleaseAsync("named/dev", "yaml", "a: 1\n");
+        var form = (await _visitor.OpenAsync(Place)).Form($"{Place}/foreign-name");
+
+        var page = await _visitor.SubmitAsync(
+            form,
+            null,
+            HttpStatusCode.UnprocessableEntity,
+            ("foreign", "named.yaml")
+        );
+        Assert.Contains(
+            "NAMESPACE/GROUP/DATA-ID",
+            page.QuerySelector("[role=alert]")!.TextContent,
+            StringComparison.Ordinal
+        );
+        page = await _visitor.SubmitAsync(form, null, HttpStatusCode.OK, ("foreign", "dev/G/named.yaml"));
+        await _visitor.SubmitAsync(Publishing(page), null, HttpStatusCode.OK, ("message", "Name"));
+
+        Assert.Equal(
+            "nacos:dev/G/named.yaml",
+            (await _visitor.OpenAsync(Place)).QuerySelector("#foreign-names code")!.TextContent
+        );
     }
 
     [Fact]

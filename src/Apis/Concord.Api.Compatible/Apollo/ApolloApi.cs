@@ -1,9 +1,7 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Concord.Admission;
-using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Concord.Http;
@@ -15,7 +13,6 @@ namespace Concord.Api.Compatible.Apollo;
 /// <summary>The client API of Apollo's config service. Each route also exists below <c>/env/ENV</c>.</summary>
 internal sealed class ApolloApi(
     NamedViews views,
-    ConfigReader reader,
     CompatibleOptions options,
     LeaderMonitor leader,
     IHostApplicationLifetime lifetime,
@@ -106,43 +103,36 @@ internal sealed class ApolloApi(
 
     private async Task ConfigAsync(HttpContext http)
     {
-        var (name, view, version) = await ReadAsync(http);
-        if (version == Parameter(http, "releaseKey"))
+        var keys = await ReadAsync(http, NamespaceOf(http));
+        if (keys.Md5 == Parameter(http, "releaseKey"))
         {
             http.Response.StatusCode = StatusCodes.Status304NotModified;
             return;
         }
 
-        await http.RespondAsync(
-            new JsonObject
-            {
-                ["appId"] = http.PathPart("appId"),
-                ["cluster"] = http.PathPart("cluster"),
-                ["namespaceName"] = http.PathPart("namespace"),
-                ["configurations"] = name.Configurations(view),
-                ["releaseKey"] = version,
-            }
-        );
+        var names = new JsonObject
+        {
+            ["appId"] = http.PathPart("appId"),
+            ["cluster"] = http.PathPart("cluster"),
+            ["namespaceName"] = http.PathPart("namespace"),
+            ["releaseKey"] = keys.Md5,
+        };
+        await http.RespondAsync(names.ToUtf8("configurations", keys.Utf8), SpringBootJson.ContentType);
     }
 
-    private async Task JsonFileAsync(HttpContext http)
-    {
-        var (name, view, _) = await ReadAsync(http);
-        await http.RespondAsync(name.Configurations(view));
-    }
+    private async Task JsonFileAsync(HttpContext http) =>
+        await http.RespondAsync((await ReadAsync(http, NamespaceOf(http))).Utf8, SpringBootJson.ContentType);
 
     private async Task FileAsync(HttpContext http)
     {
-        var (name, view, _) = await ReadAsync(http);
-        await http.RespondAsync(Encoding.UTF8.GetBytes(name.Render(view)), name.Document.ContentType);
+        var name = NamespaceOf(http) with { IsFile = true };
+        await http.RespondAsync((await ReadAsync(http, name)).Utf8, name.Document.ContentType);
     }
 
-    private async Task<(ApolloNamespace Name, ResolvedView View, string Version)> ReadAsync(HttpContext http)
+    private async Task<Answer> ReadAsync(HttpContext http, ApolloNamespace name)
     {
-        var (request, name) = (http.Context(), NamespaceOf(http, http.PathPart("namespace")));
-        var isNewest = await views.TryCatchUpAsync(request.Cancellation);
-        var (position, view) = await views.ReadAsync(request, name, static (_, view) => view);
-        if (position.Query is not { } query || view is null)
+        var isNewest = await views.TryCatchUpAsync(http.Context().Cancellation);
+        if ((await views.ReadAsync(http.Context(), name, isDelivered: true)).Answer is not var (text, _))
         {
             throw isNewest
                 ? AdapterErrors.NotFound(
@@ -152,17 +142,9 @@ internal sealed class ApolloApi(
                 : NamedViews.Uncertain();
         }
 
-        if (
-            !isNewest
-            && Parameter(http, "releaseKey") is not (null or "-1") and var held
-            && held != position.Point.Version
-        )
-        {
-            throw StoreFailures.BehindClient();
-        }
-
-        reader.For(request).NoteRead(query, view);
-        return (name, view, position.Point.Version);
+        return !isNewest && Parameter(http, "releaseKey") is not (null or "-1") and var held && held != text.Md5
+            ? throw StoreFailures.BehindClient()
+            : text;
     }
 
     private async Task PollAsync(HttpContext http)
@@ -172,9 +154,9 @@ internal sealed class ApolloApi(
         var isNewest = await views.TryCatchUpAsync(request.Cancellation);
         var positions = new ViewPosition[known.Length];
         var changes = await FindChangesAsync();
-        if (changes.Count == 0)
+        using var timeout = new CancellationTokenSource(PollTime, time);
+        while (changes.Count == 0 && await WaitAsync(request, positions, timeout.Token))
         {
-            await WaitAsync(request, positions);
             changes = await FindChangesAsync();
         }
 
@@ -186,13 +168,10 @@ internal sealed class ApolloApi(
             var found = new JsonArray();
             foreach (var (index, (name, heldId)) in known.Index())
             {
-                positions[index] = await views.FindAsync(request, NamespaceOf(http, name));
-
-                // Clients send fewer labels with a poll than with a read.
-                var id = positions[index].RevisionForAnyLabels;
+                (positions[index], var content) = await views.ReadAsync(request, NamespaceOf(http, name));
 
                 // A client that is ahead of the leader has its id from Apollo itself, or from before a restore.
-                if (positions[index].Query is not null && (isNewest ? id != heldId : id > heldId))
+                if (content is { Revision: var id } && (isNewest ? id != heldId : id > heldId))
                 {
                     var key = $"{Parameter(http, "appId")}+{Parameter(http, "cluster")}+{name}";
                     JsonNode change = new JsonObject
@@ -209,22 +188,27 @@ internal sealed class ApolloApi(
         }
     }
 
-    private async Task WaitAsync(RequestContext request, ViewPosition[] positions)
+    /// <returns>False if the poll must end.</returns>
+    private async Task<bool> WaitAsync(RequestContext request, ViewPosition[] positions, CancellationToken timeout)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(
             request.Cancellation,
             leader.Lost,
-            lifetime.ApplicationStopping
+            lifetime.ApplicationStopping,
+            timeout
         );
         var waits = Array.ConvertAll(positions, one => views.WaitAsync(request, one, ending.Token));
-        var first = await Task.WhenAny([.. waits, Task.Delay(PollTime, time, ending.Token)]);
+        var first = await Task.WhenAny(waits);
+        var hasEnded = ending.IsCancellationRequested;
         await ending.CancelAsync();
         await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (first.IsCanceled ? Task.CompletedTask : first);
+        return !hasEnded;
     }
 
-    private ApolloNamespace NamespaceOf(HttpContext http, string name)
+    private ApolloNamespace NamespaceOf(HttpContext http, string? name = null)
     {
+        name ??= http.PathPart("namespace");
         var (document, dataCenter) = (DocumentName.Parse(name), Parameter(http, "dataCenter"));
         (string Name, string? Value)[] labels =
         [
@@ -238,17 +222,16 @@ internal sealed class ApolloApi(
             [ForeignNames.Configuration(document.Stem)],
             from label in labels
             where label.Value is not null
-            select KeyValuePair.Create(label.Name, label.Value),
+            select KeyValuePair.Create(label.Name, ForeignNames.Label(label.Value)),
             "request"
         );
-        return new(
-            key,
-            document.Extension.Length > 0 ? document : document with { Extension = "properties" },
-            InstanceIdentity.At(Parameter(http, "ip") ?? http.CallerAddress(), "apollo")
-        )
+        var isDotNet = http.Request.Path.StartsWithSegments(DotNet, StringComparison.OrdinalIgnoreCase);
+        var instance = InstanceIdentity.At(Parameter(http, "ip") ?? http.CallerAddress(), "apollo");
+        var asker = new Asker(instance, key.Labels, isDotNet ? KeyStyle.DotNet : http.Style())
         {
-            HasNativeKeys = http.Request.Path.StartsWithSegments(DotNet, StringComparison.OrdinalIgnoreCase),
+            Environment = key.Environment,
         };
+        return new(Parameter(http, "appId") ?? "", [Parameter(http, "cluster"), dataCenter], name, key, asker);
     }
 }
 

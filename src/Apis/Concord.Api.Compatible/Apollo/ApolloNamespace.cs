@@ -1,18 +1,111 @@
 using System.Text.Json.Nodes;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
+using Concord.Migration.Serving;
 
 namespace Concord.Api.Compatible.Apollo;
 
-/// <summary>A configuration of the application, or one that it imports as a public namespace.</summary>
-internal sealed record ApolloNamespace(ViewKey Key, DocumentName Document, InstanceIdentity Instance) : IViewName
+/// <param name="Revision">The notification id. Clients send fewer labels with a poll than with a read.</param>
+internal sealed record ApolloContent(Answer Text, long Revision);
+
+/// <summary>
+/// The namespace that has this name, over a public one. Otherwise it is a configuration of the application, or one that
+/// it imports.
+/// </summary>
+/// <param name="Clusters">The client's cluster and its data centre.</param>
+internal sealed record ApolloNamespace(string AppId, string?[] Clusters, string Name, ViewKey Key, Asker Asker)
+    : IForeignName<ApolloContent?>
 {
-    public required bool HasNativeKeys { get; init; }
+    public DocumentName Document { get; } =
+        DocumentName.Parse(Name) is { Extension.Length: > 0 } typed ? typed : new(Name, "properties");
+
+    /// <summary>The answer is the document, instead of a JSON object with its keys.</summary>
+    public bool IsFile { get; init; }
 
     public bool DependsOn(string application) => application == Key.Application;
 
-    public ConfigQuery? Locate(ConfigSnapshot published)
+    public ApolloContent? Read(Reading reading)
+    {
+        var (own, shared) = ApolloNames.Find(reading.Names, Key.Environment, AppId, Clusters, Name);
+        var named = ((ForeignDocument?[])[shared, own]).OfType<ForeignDocument>().ToList();
+        var find =
+            own is null
+            && Locate(reading.Published) is { } query
+            && (shared is null || query.Key.Application == Key.Application)
+                ? reading.Find(ForeignSystems.Apollo, query, isProfile: false)
+                : null;
+        var texts = named.Select(name => reading.Whole(name, Asker)).OfType<Answer>().ToList();
+        if (texts.Count == 0 && find is null)
+        {
+            return null;
+        }
+
+        var hasKeys = Document.Format == ConfigFormat.Properties;
+        var values = hasKeys
+            ? named.SelectMany(name => name.Parts.Select(part => reading.Values(name, part, Asker) ?? [])).ToList()
+            : [];
+        return new(
+            reading.Share((own?.Name, shared?.Name, Document.Extension, IsFile, Asker.Style), Render),
+            reading.Revision
+        );
+
+        Answer Render()
+        {
+            var found = find is null ? null : Shown(find());
+            if (!hasKeys || (IsFile && texts.Count == 0))
+            {
+                var text = found is null ? texts[^1].Text : Document.Render(found, Asker.Style);
+                return IsFile ? new(text) : Answer.Of(new JsonObject { ["content"] = text });
+            }
+
+            var keys = new OrderedDictionary<string, string>();
+            foreach (var (key, text) in values.SelectMany(static one => one).Select(NamedKey).Concat(KeysOf(found)))
+            {
+                keys[key] = text;
+            }
+
+            return IsFile
+                ? new(JavaDocument.Properties(keys))
+                : Answer.Of(
+                    new JsonObject(
+                        keys.Select(static one => KeyValuePair.Create<string, JsonNode?>(one.Key, one.Value))
+                    )
+                );
+        }
+    }
+
+    private (string, string) NamedKey(ForeignValue value) =>
+        (
+            Asker.Style == KeyStyle.DotNet
+                ? string.Join(
+                    KeyText.Separator,
+                    SpringKeys.WithBrackets(SpringKeys.Split(value.Key)).Select(static one => one.Name)
+                )
+                : value.Key,
+            value.Text
+        );
+
+    private IEnumerable<(string, string)> KeysOf(FoundView? found) =>
+        found is null
+            ? []
+            : JavaKeys
+                .Of(found.View.Settings, found.Part ?? found.View.Tree)
+                .Select(one => (Asker.Style == KeyStyle.DotNet ? one.Setting.Key : one.Name, one.Setting.Value));
+
+    /// <summary>
+    /// Clients stack namespaces themselves. If each had all imports, these would hide the application's overrides.
+    /// </summary>
+    private FoundView Shown(FoundView found) =>
+        found.View.Layers.Layers.All(layer => layer.Head.Path.Name == Key.Names[0])
+            ? found
+            : found with
+            {
+                Part = ViewParts.Only(found.View, path => path.Name == Key.Names[0], found.Part),
+            };
+
+    private ConfigQuery? Locate(ConfigSnapshot published)
     {
         var owner = published.HasView(Key)
             ? Key.Application
@@ -23,42 +116,6 @@ internal sealed record ApolloNamespace(ViewKey Key, DocumentName Document, Insta
                 .LastOrDefault();
         return owner is null
             ? null
-            : new(new(owner, Key.Environment, Key.Names, Key.Labels), Instance) { IsTyped = Document.IsTyped };
-    }
-
-    /// <summary>The keys of a namespace of properties. Any other has its document in the one key "content".</summary>
-    public JsonObject Configurations(ResolvedView view) =>
-        Document.Format == ConfigFormat.Properties
-            ? new(
-                from one in JavaKeys.Of(view)
-                where Shows(view.Layers.Layers[one.Setting.Raw.Layer])
-                select KeyValuePair.Create<string, JsonNode?>(
-                    HasNativeKeys ? one.Setting.Key : one.Name,
-                    one.Setting.Value
-                )
-            )
-            : new() { ["content"] = Render(view) };
-
-    public string Render(ResolvedView view) =>
-        Document.Render(view, view.Layers.Layers.All(Shows) ? null : Shown(view, view.Tree, null), HasNativeKeys);
-
-    /// <summary>
-    /// Clients stack namespaces themselves. If each had all imports, these would hide the application's overrides.
-    /// </summary>
-    private bool Shows(Layer layer) => layer.Head.Path.Name == Key.Names[0];
-
-    private ConfigNode Shown(ResolvedView view, ConfigNode node, string? key)
-    {
-        var isShown = key is not null && view.Settings.Find(key) is { } own && Shows(view.Layers.Layers[own.Raw.Layer]);
-        var copy = new ConfigNode(node.Name) { IsList = node.IsList, Value = isShown ? node.Value : null };
-        foreach (var child in node.Children.Select(one => Shown(view, one, KeyText.Join(key, one.Name))))
-        {
-            if (!child.IsEmpty)
-            {
-                copy.Replace(child);
-            }
-        }
-
-        return copy;
+            : new(new(owner, Key.Environment, Key.Names, Key.Labels), Asker.Instance) { IsTyped = Document.IsTyped };
     }
 }

@@ -7,6 +7,7 @@ namespace Concord.Api.Compatible.Consul;
 
 /// <summary>The routes of Consul's HTTP API that services, proxies and monitoring use.</summary>
 internal sealed class ConsulApi(
+    ConsulDocuments documents,
     ConsulSettings settings,
     ConsulKeys keys,
     ConsulAgent agent,
@@ -38,6 +39,7 @@ internal sealed class ConsulApi(
 
     public static void AddServices(IServiceCollection services) =>
         services
+            .AddSingleton<ConsulDocuments>()
             .AddSingleton<ConsulSettings>()
             .AddSingleton<ConsulKeys>()
             .AddSingleton<ConsulAgent>()
@@ -93,8 +95,8 @@ internal sealed class ConsulApi(
     private Task ReadKeysAsync(HttpContext http)
     {
         var read = new KeyRead(new(http));
-        return read.Key.StartsWith(ConsulSettings.Root, StringComparison.Ordinal)
-            ? settings.ReadAsync(read)
+        return documents.Has(read) ? documents.ReadAsync(read)
+            : read.Key.StartsWith(ConsulSettings.Root, StringComparison.Ordinal) ? settings.ReadAsync(read)
             : keys.ReadAsync(read);
     }
 

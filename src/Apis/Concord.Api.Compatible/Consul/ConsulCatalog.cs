@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Concord.Http;
 using Concord.Registry;
 using Concord.Registry.Model;
@@ -7,8 +8,16 @@ using Concord.Registry.Views;
 namespace Concord.Api.Compatible.Consul;
 
 /// <summary>The blocking queries about services and their health.</summary>
-internal sealed class ConsulCatalog(AdapterRegistry registry, RegistryStore server, RegistryHub hub)
+internal sealed class ConsulCatalog(
+    AdapterRegistry registry,
+    RegistryStore server,
+    RegistryHub hub,
+    SharedAnswers answers
+)
 {
+    /// <summary>Stands for a view in a shared answer, which must not keep it alive.</summary>
+    private static readonly ConditionalWeakTable<ResolvedInstances, object> Versions = [];
+
     public Task ServicesAsync(HttpContext http) =>
         AnswerAsync(http, static (instances, _) =>
             ConsulJson.Of(
@@ -72,7 +81,12 @@ internal sealed class ConsulCatalog(AdapterRegistry registry, RegistryStore serv
                 .AllOf(view.Instances.Where(one => query.Service.Length > 0 || state.Rights.MaySee(one)))
                 .Where(one => tags.All(one.HasTag) && (!onlyPassing || one.Instance.State == InstanceState.Passing));
             var question = (http.Request.Path.Value, asked.Datacenter, tags, onlyPassing, viewer);
-            return SharedAnswers.Get(view, question, () => encode(instances, asked.Datacenter));
+            return answers.Get(
+                question,
+                Versions.GetOrAdd(view, static _ => new()),
+                () => encode(instances, asked.Datacenter),
+                static body => body.Length
+            );
         }
     }
 

@@ -9,7 +9,7 @@ using Concord.Store;
 namespace Concord.Api.Compatible.Consul;
 
 /// <summary>Serves the keys of the store under their own names, except those that Concord itself uses.</summary>
-internal sealed class ConsulKeys(IStore store, IHostApplicationLifetime lifetime)
+internal sealed class ConsulKeys(IStore store, SharedAnswers answers, IHostApplicationLifetime lifetime)
 {
     /// <summary>The objects and the JSON of an entry, without its key and value.</summary>
     private const long EntryBytes = 256;
@@ -49,7 +49,12 @@ internal sealed class ConsulKeys(IStore store, IHostApplicationLifetime lifetime
         {
             var rights = RightsIn(view, range, request);
             var body = isShort
-                ? SharedAnswers.Get(view, (read.Question, rights), () => read.Encode([.. Entries(view, range, rights)]))
+                ? answers.Get(
+                    (read.Question, rights),
+                    view.Revision,
+                    () => read.Encode([.. Entries(view, range, rights)]),
+                    static body => body?.Length ?? 0
+                )
                 : read.Encode([.. request.Retain(Entries(view, range, rights), BytesOf)]);
             return (ExistingKey(view, range)?.ModRevision ?? (isUnchanged ? query.Index : view.Revision), body);
         }

@@ -14,6 +14,10 @@ internal sealed class ConsulQuery
     private static readonly TimeSpan WaitDefault = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
 
+    /// <summary>Spring waits this long for one folder after another, so a change would take minutes.</summary>
+    private static readonly TimeSpan SpringWait = TimeSpan.FromSeconds(55);
+    private static readonly TimeSpan ShortenedWait = TimeSpan.FromSeconds(5);
+
     public ConsulQuery(HttpContext http)
     {
         Http = http;
@@ -32,6 +36,11 @@ internal sealed class ConsulQuery
     public long Index { get; }
 
     public TimeSpan Wait { get; }
+
+    public TimeSpan SettingsWait => Wait == SpringWait ? ShortenedWait : Wait;
+
+    /// <summary>A subscriber stays listed while Spring waits for the other folders of three profiles.</summary>
+    public TimeSpan? Linger => Wait == SpringWait ? 8 * ShortenedWait : null;
 
     /// <summary>Empty for the server's environment.</summary>
     public string Environment => this["dc"] == ConsulApi.Datacenter ? "" : this["dc"];

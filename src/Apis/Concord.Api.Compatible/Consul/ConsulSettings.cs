@@ -1,6 +1,7 @@
 using System.Text;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Http;
@@ -13,11 +14,12 @@ namespace Concord.Api.Compatible.Consul;
 /// <summary>
 /// Serves published settings in the layout of Spring Cloud Consul: <c>config/APP,ENV/a/b[0]</c>. The index is the
 /// revision of the release that last changed the view, because Spring refreshes the application for each new index.
-/// A single key has its effective value. Lists are layers: the defaults, and a <see cref="ProfileLayer"/> for each ENV.
+/// A single key has its effective value. Lists are layers: the defaults, and what each ENV adds to them.
 /// </summary>
 internal sealed class ConsulSettings(
     ConfigReader configs,
-    NamedViews views,
+    ConsulDocuments documents,
+    SharedAnswers answers,
     IStore store,
     CompatibleOptions options,
     IHostApplicationLifetime lifetime
@@ -28,13 +30,8 @@ internal sealed class ConsulSettings(
     /// <summary>Spring's folder for all applications. Its settings are imports, which each view has already.</summary>
     private const string SharedFolder = "application";
 
-    /// <summary>Spring waits this long for one folder after another, so a change would take minutes.</summary>
-    private static readonly TimeSpan SpringWait = TimeSpan.FromSeconds(55);
-
-    private static readonly TimeSpan ShortenedWait = TimeSpan.FromSeconds(5);
-
-    /// <summary>A subscriber stays listed while Spring waits for the other folders of three profiles.</summary>
-    private static readonly TimeSpan SpringLinger = 8 * ShortenedWait;
+    /// <summary>The key of a folder that has the whole view, as .NET reads it.</summary>
+    private const string DotNetKey = "appsettings.json";
 
     /// <summary>Nobody can subscribe to a view that does not exist, so it is looked up this often.</summary>
     private static readonly TimeSpan MissingInterval = TimeSpan.FromSeconds(1);
@@ -45,32 +42,89 @@ internal sealed class ConsulSettings(
     public async Task ReadAsync(KeyRead read)
     {
         var folder = read.Key[Root.Length..].Split('/', 2)[0];
-        var view = await WaitAsync(read.Query, folder, read.IsPrefix);
-        await read.RespondAsync(
-            view?.Revision ?? ConsulQuery.FirstIndex,
-            view is null ? null : SharedAnswers.Get(view, read.Question, () => Encode(view, folder, read))
-        );
+        var view = await WaitAsync(read.Query, folder, read.IsPrefix && read.Key != $"{Root}{folder}/{DotNetKey}");
+        var published = configs.At(store.View, read.Query.Http.Context().Deadline);
+        if (documents.Has(read))
+        {
+            // The names were published during the wait.
+            await documents.ReadAsync(read);
+        }
+        else if (view is null)
+        {
+            await read.RespondAsync(ConsulQuery.FirstIndex, null);
+        }
+        else
+        {
+            var question = (view.Key, read.Question, read.Query.Environment, read.Query.Http.Style());
+            var body = answers.Get(
+                question,
+                (view.Token, published.ForeignNames.Revision),
+                () => Encode(published, view, folder, read),
+                static body => body?.Length ?? 0
+            );
+            await read.RespondAsync(view.Revision, body);
+        }
     }
 
     private static InstanceIdentity Subscriber(HttpContext http) => InstanceIdentity.At(http.CallerAddress(), "consul");
 
-    private (string Name, string Value)[] SettingsOf(ResolvedView view, ConfigNode? part = null) =>
-        _document is not { } format
-            ? [.. JavaKeys.Of(view, '/', tree: part).Select(static one => (one.Name, one.Setting.Value))]
-            : [("data", JavaDocument.Render(view, format, part))];
-
-    private byte[]? Encode(ResolvedView view, string folder, KeyRead read)
+    private (string Name, string Value)[] SettingsOf(
+        ConfigSnapshot published,
+        ResolvedView view,
+        string folder,
+        KeyRead read
+    )
     {
+        var (names, style) = (published.ForeignNames, read.Query.Http.Style());
+        if (read.Key == $"{Root}{folder}/{DotNetKey}")
+        {
+            return [(DotNetKey, JavaDocument.Render(view, ConfigFormat.Json, null, KeyStyle.DotNet))];
+        }
+
+        var isProfile = read.IsPrefix && folder.Contains(',', StringComparison.Ordinal);
+        var isNamed = names.HasApplication(ForeignSystems.Consul, view.Key.Application);
+        style = style == KeyStyle.DotNet && !read.IsPrefix && _document is null ? KeyStyle.Plain : style;
+
         // Clients that read single keys ask too many questions to share answers, but they share the names.
-        var settings =
-            read.IsPrefix && folder.Contains(',', StringComparison.Ordinal)
-                ? SettingsOf(view, views.LayerOf(read.Query.Http.Context(), view, Subscriber(read.Query.Http)))
-                : SharedAnswers.Get(view.Settings, Root, () => SettingsOf(view));
+        return answers.Get((view.Key, isProfile, style), (view.Token, names.Revision), Render, static all =>
+            all.Sum(static one => 64L + (sizeof(char) * (one.Name.Length + one.Value.Length)))
+        );
+
+        (string Name, string Value)[] Render()
+        {
+            var part =
+                isNamed ? ViewParts.Only(view, ViewParts.IsUnnamed(names, ForeignSystems.Consul, isProfile))
+                : isProfile ? ViewParts.Profile(published, view, Subscriber(read.Query.Http))
+                : null;
+
+            // What is added to a migrated application gets the form of its other folders.
+            var format = view.Layers.Layers.SelectMany(layer => isNamed ? names.Of(layer.Head.Path) : [])
+                .FirstOrDefault(static name =>
+                    name.Name.EndsWith("/data", StringComparison.Ordinal)
+                    && name.Format is ConfigFormat.Yaml or ConfigFormat.Json or ConfigFormat.Properties
+                )
+                ?.Format
+                ?? _document;
+            return isNamed && part!.IsEmpty ? []
+                : format is { } document ? [("data", JavaDocument.Render(view, document, part, style))]
+                :
+                [
+                    .. JavaKeys
+                        .Of(view.Settings, part ?? view.Tree, '/', style)
+                        .Select(static one => (one.Name, one.Setting.Value)),
+                ];
+        }
+    }
+
+    private byte[]? Encode(ConfigSnapshot published, ResolvedView view, string folder, KeyRead read)
+    {
+        var settings = SettingsOf(published, view, folder, read);
         return read.Encode([
-            .. from setting in settings
-            let key = $"{Root}{folder}/{setting.Name}"
-            where read.Selects(key)
-            select new KeyBody(key, Encoding.UTF8.GetBytes(setting.Value), view.Revision, view.Revision),
+            .. settings
+                .Select(one => (Key: $"{Root}{folder}/{one.Name}", one.Value))
+                .Where(one => read.Selects(one.Key))
+                .OrderBy(static one => one.Key, KeyText.ByteOrder)
+                .Select(one => new KeyBody(one.Key, Encoding.UTF8.GetBytes(one.Value), view.Revision, view.Revision)),
         ]);
     }
 
@@ -83,11 +137,12 @@ internal sealed class ConsulSettings(
         var application = ForeignNames.Application(names[0]);
         var environment =
             hasProfile ? ForeignNames.Fold(names[1])
+            : asked.Environment.Length > 0 ? ForeignNames.Fold(asked.Environment)
             : isList && names.Length == 1 ? ConfigNames.DefaultEnvironment
             : options.Environment;
         var query = QueryOf(application);
         var reader = configs.For(request);
-        var wait = asked.Wait == SpringWait ? ShortenedWait : asked.Wait;
+        var wait = asked.SettingsWait;
         var (began, seen) = (store.Time.GetTimestamp(), store.View.Revision);
         var view = await FindAsync(application);
         while (view is null && asked.Index == ConsulQuery.FirstIndex && Left() is { Ticks: > 0 } left)
@@ -113,11 +168,7 @@ internal sealed class ConsulSettings(
 
         // A client with another index gets the view at once, unless this member is behind it.
         var poll = new Poll(new(asked.Index, asked.Index == view.Revision ? query.VersionOf(view) : ""), wait);
-        return await reader.PollAsync(
-            query,
-            asked.Wait == SpringWait ? poll with { Linger = SpringLinger } : poll,
-            request.Cancellation
-        );
+        return await reader.PollAsync(query, poll with { Linger = asked.Linger ?? poll.Linger }, request.Cancellation);
 
         TimeSpan Left() =>
             lifetime.ApplicationStopping.IsCancellationRequested ? default : wait - store.Time.GetElapsedTime(began);
@@ -140,7 +191,10 @@ internal sealed class ConsulSettings(
             {
                 // A service without settings of its own still gets those that Spring has for all applications.
                 var published = configs.At(store.View, request.Deadline);
-                return !published.HasApplication(name) && published.HasApplication(ForeignNames.Shared)
+                return
+                    !published.HasApplication(name)
+                    && published.HasApplication(ForeignNames.Shared)
+                    && !published.ForeignNames.HasApplication(ForeignSystems.Consul, ForeignNames.Shared)
                     ? await FindAsync(ForeignNames.Shared)
                     : null;
             }

@@ -18,7 +18,11 @@ internal sealed record NacosCall(
     RequestContext Context,
     NacosRequest Body,
     JsonObject Answer
-);
+)
+{
+    /// <summary>The field "content" as JSON. Many calls share it.</summary>
+    public byte[]? Content { get; set; }
+}
 
 /// <summary>Authenticates and dispatches calls. Errors are in the body, and the gRPC status is always OK.</summary>
 internal sealed class NacosCalls(
@@ -61,7 +65,9 @@ internal sealed class NacosCalls(
                 using var caller = await IdentifyAsync(http, request.Head!);
                 connection.Anonymous?.Dispose();
                 var body = JsonSerializer.Deserialize(request.Json(), NacosJson.Default.NacosRequest);
-                await handle(new(connection, caller, body ?? throw new JsonException(), answer));
+                var call = new NacosCall(connection, caller, body ?? throw new JsonException(), answer);
+                await handle(call);
+                return NacosPayloads.Of(answerType, answer, call.Content);
             }
 
             return NacosPayloads.Of(answerType, answer);

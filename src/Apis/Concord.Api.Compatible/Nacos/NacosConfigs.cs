@@ -1,9 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json.Nodes;
-using Concord.Configuration.Delivery;
-using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Kernel;
 using Concord.Settings;
@@ -12,7 +7,7 @@ using Concord.Store;
 namespace Concord.Api.Compatible.Nacos;
 
 /// <summary>Reads configurations, and tells listeners to read again.</summary>
-internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, CompatibleOptions options, TimeProvider time)
+internal sealed class NacosConfigs(NamedViews views, CompatibleOptions options, TimeProvider time)
 {
     /// <summary>Nacos' own limits for a data id, a group and a namespace together.</summary>
     private const int NameCharactersMax = 512;
@@ -23,11 +18,7 @@ internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, Compat
     {
         var name = NameOf(call, new(call.Body.Tenant, call.Body.Group, call.Body.DataId, null));
         var isNewest = await views.TryCatchUpAsync(call.Context.Cancellation);
-        var (_, content) = await views.ReadAsync(call.Context, name, (query, view) =>
-        {
-            reader.For(call.Context).NoteRead(query, view);
-            return Render(call, name, view);
-        });
+        var (_, content) = await views.ReadAsync(call.Context, name, isDelivered: true);
         if (content is null)
         {
             throw isNewest
@@ -35,63 +26,115 @@ internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, Compat
                 : NamedViews.Uncertain();
         }
 
-        call.Answer["content"] = content;
-        call.Answer["md5"] = Md5(content);
-        call.Answer["contentType"] = name.Document.Format?.Word() ?? "text";
+        call.Content = content.Text.AsJsonString;
+        call.Answer["md5"] = content.Text.Md5;
+        call.Answer["contentType"] = content.Format.Word();
     }
 
     public async Task ListenAsync(NacosCall call)
     {
-        var (connection, changed) = (call.Connection, new JsonArray());
-        var isNewest = await views.TryCatchUpAsync(call.Context.Cancellation);
+        var (connection, changed, isNewest) = (call.Connection, new JsonArray(), default(bool?));
         foreach (var held in call.Body.ConfigListenContexts?.OfType<NacosListenContext>() ?? [])
         {
             var key = held with { Md5 = null };
             if (call.Body.Listen == false)
             {
+                connection.Listeners.TryRemove(key, out _);
                 connection.Unsubscribe(key);
-                continue;
             }
-
-            try
+            else if (
+                connection.Listeners.GetValueOrDefault(key)?.HasChanged(call.Context.Caller, held.Md5 ?? "")
+                ?? await SubscribeAsync(
+                    call,
+                    key,
+                    held.Md5 ?? "",
+                    isNewest ??= await views.TryCatchUpAsync(call.Context.Cancellation)
+                )
+            )
             {
-                var name = NameOf(call, key);
-                var (position, md5) = await views.ReadAsync(call.Context, name, (_, view) =>
-                    Md5(Render(call, name, view))
-                );
-                var differs = (md5 ?? "") != (held.Md5 ?? "");
-                connection.Subscribe(key, call.Context, (context, end) =>
-                    FollowAsync(connection, key, position, differs && !isNewest, context, end)
-                );
-                if (differs && isNewest)
-                {
-                    changed.Add((JsonNode)Echo(key));
-                }
-            }
-            catch (RequestException e) when (e.Error.Kind is ErrorKind.PermissionDenied or ErrorKind.Invalid)
-            {
-                // One refused name must not end the updates of the others. A query for it gets the reason.
-                connection.Unsubscribe(key);
+                changed.Add((JsonNode)Echo(key));
             }
         }
 
         call.Answer["changedConfigs"] = changed;
     }
 
-    [SuppressMessage("Security", "CA5351", Justification = "Nacos' clients detect changes by MD5.")]
-    private static string Md5(string content) =>
-        Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(content)));
-
-    /// <summary>Clients read a data id without an extension as properties.</summary>
-    private string Render(NacosCall call, NacosDataId name, ResolvedView view)
+    /// <returns>True if the client must read again.</returns>
+    private async Task<bool> SubscribeAsync(NacosCall call, NacosListenContext key, string held, bool isNewest)
     {
-        var document =
-            name.Document.Extension.Length > 0 ? name.Document : name.Document with { Extension = "properties" };
-        return document.Render(
-            view,
-            name.IsProfileOf(view.Key) ? views.LayerOf(call.Context, view, name.Instance) : null
-        );
+        var (name, position, md5) = (default(NacosDataId), default(ViewPosition), held);
+        try
+        {
+            (position, var content) = await views.ReadAsync(call.Context, name = NameOf(call, key));
+            md5 = isNewest ? Md5Of(content) : held;
+
+            // The client's content may be newer than this member's.
+            position = Md5Of(content) == md5 ? position : null;
+        }
+        catch (RequestException e) when (ConcernsOneName(e))
+        {
+            // One refused name must not end the updates of the others. A query for it gets the reason.
+            if (name is null)
+            {
+                return false;
+            }
+        }
+
+        var (connection, listener) = (call.Connection, new NacosListener(call.Context.Caller));
+        connection.Subscribe(key, call.Context, async (context, end) =>
+        {
+            connection.Listeners[key] = listener;
+            try
+            {
+                await FollowAsync(context, end);
+            }
+            finally
+            {
+                connection.Listeners.TryRemove(KeyValuePair.Create(key, listener));
+            }
+        });
+        return md5 != held;
+
+        // A client that hears of no change rests for minutes, so a refused name is tried again here.
+        async Task FollowAsync(RequestContext context, CancellationToken end)
+        {
+            for (var (known, replaced) = (md5, held); ; end.ThrowIfCancellationRequested())
+            {
+                try
+                {
+                    if (position is not null)
+                    {
+                        listener.Know(known, replaced);
+                        await views.WaitAsync(context, position, end);
+                    }
+
+                    while (position is null && !await views.TryCatchUpAsync(end))
+                    {
+                        await Task.Delay(LeaderCheckInterval, time, end);
+                    }
+
+                    (position, var content) = await views.ReadAsync(context, name);
+                    if (Md5Of(content) != known)
+                    {
+                        (known, replaced) = (Md5Of(content), known);
+                        listener.Know(known, replaced);
+                        await connection.PushAsync("ConfigChangeNotifyRequest", () => Echo(key));
+                    }
+                }
+                catch (RequestException e) when (ConcernsOneName(e))
+                {
+                    position = null;
+                    listener.Forget();
+                    await views.WaitForAccessAsync(end);
+                }
+            }
+        }
     }
+
+    private static bool ConcernsOneName(RequestException e) =>
+        e.Error.Kind is ErrorKind.PermissionDenied or ErrorKind.Invalid or ErrorKind.Unprocessable;
+
+    private static string Md5Of(NacosContent? content) => content?.Text.Md5 ?? "";
 
     /// <summary>The names exactly as the client has sent them, because they are the keys of its cache.</summary>
     private static JsonObject Echo(NacosListenContext key) =>
@@ -102,44 +145,16 @@ internal sealed class NacosConfigs(NamedViews views, ConfigReader reader, Compat
             ["tenant"] = key.Tenant,
         };
 
-    /// <param name="isUndecided">The client has other content, which may be newer than this member's.</param>
-    private async Task FollowAsync(
-        NacosConnection connection,
-        NacosListenContext key,
-        ViewPosition position,
-        bool isUndecided,
-        RequestContext context,
-        CancellationToken end
-    )
-    {
-        while (isUndecided && !await views.TryCatchUpAsync(end))
-        {
-            await Task.Delay(LeaderCheckInterval, time, end);
-        }
-
-        await (isUndecided ? NotifyAsync() : Task.CompletedTask);
-        while (true)
-        {
-            await views.WaitAsync(context, position, end);
-            var before = position.Point;
-            position = await views.FindAsync(context, position.Name);
-            await (position.Point != before ? NotifyAsync() : Task.CompletedTask);
-        }
-
-        Task NotifyAsync() => connection.PushAsync("ConfigChangeNotifyRequest", () => Echo(key));
-    }
-
     private NacosDataId NameOf(NacosCall call, NacosListenContext key) =>
         string.IsNullOrEmpty(key.DataId) || $"{key.Tenant}{key.Group}{key.DataId}".Length > NameCharactersMax
             ? throw AdapterErrors.Invalid("The data id is missing or too long.", "dataId", "Use APPLICATION.yaml.")
             : new(
-                options.NacosEnvironment(key.Tenant),
-                options.NacosGroup(key.Group),
-                DocumentName.Parse(key.DataId),
-                call.Connection.Labels,
-                call.Connection.Instance
-            )
-            {
-                NamesNamespace = key.Tenant is not (null or "" or "public"),
-            };
+                key,
+                options,
+                new(
+                    call.Connection.Instance,
+                    call.Connection.Labels,
+                    KeyStyles.OfAgent(call.Connection.Instance.Client)
+                )
+            );
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
@@ -44,6 +45,9 @@ internal sealed class NacosConnection(
     public required Labels Labels { get; init; }
 
     public required NacosInstances Instances { get; init; }
+
+    /// <summary>The data ids that it follows. Each removes itself when its subscription ends.</summary>
+    public ConcurrentDictionary<NacosListenContext, NacosListener> Listeners { get; } = [];
 
     /// <summary>Pending until the first call of an identified user. Null without access control.</summary>
     public required AnonymousStreams.Entry? Anonymous { get; init; }

@@ -61,11 +61,17 @@ internal static class NacosPayloads
 {
     public static ReadOnlySpan<byte> Json(this Payload payload) => payload.Body is { } body ? body.Json.Span : "{}"u8;
 
-    public static Payload Of(string type, JsonObject body) =>
+    /// <param name="content">One more field of the body, as JSON.</param>
+    public static Payload Of(string type, JsonObject body, byte[]? content = null) =>
         new()
         {
             Head = new() { Type = type },
-            Body = new() { Json = UnsafeByteOperations.UnsafeWrap(body.ToUtf8()) },
+            Body = new()
+            {
+                Json = UnsafeByteOperations.UnsafeWrap(
+                    content is null ? body.ToUtf8() : body.ToUtf8("content", content)
+                ),
+            },
         };
 
     /// <summary>Only the id of a request, for callers that are not identified.</summary>

@@ -1,5 +1,7 @@
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
+using Concord.Documents.Foreign;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Settings;
 
@@ -21,41 +23,85 @@ internal static class NacosNames
             : null;
 }
 
-/// <summary>In the default group, a data id names an application. In another, the group does.</summary>
-internal sealed record NacosDataId(
-    string Environment,
-    string? Group,
-    DocumentName Document,
-    Labels Labels,
-    InstanceIdentity Instance
-) : IViewName
+internal sealed record NacosContent(Answer Text, ConfigFormat Format);
+
+/// <summary>
+/// A data id gives the document that has its name. Otherwise it names an application in the default group, and in
+/// another group the group does.
+/// </summary>
+internal sealed class NacosDataId(NacosListenContext key, CompatibleOptions options, Asker asker)
+    : IForeignName<NacosContent?>
 {
-    private readonly string _stem = ForeignNames.Fold(Document.Stem);
+    private readonly string _stem = ForeignNames.Fold(DocumentName.Parse(key.DataId!).Stem);
+
+    private string Environment { get; } = options.NacosEnvironment(key.Tenant);
+
+    private string? Group { get; } = options.NacosGroup(key.Group);
+
+    private DocumentName Document { get; } = DocumentName.Parse(key.DataId!);
 
     /// <summary>The client has chosen a namespace other than the public one.</summary>
-    public required bool NamesNamespace { get; init; }
+    private bool NamesNamespace => key.Tenant is not (null or "" or "public");
+
+    public NacosContent? Read(Reading reading)
+    {
+        if (Named(reading.Names) is { } name)
+        {
+            return reading.Whole(name, asker) is { } text ? new(text, name.Format) : null;
+        }
+
+        // Clients read a data id without an extension as properties.
+        var document = Document.Extension.Length > 0 ? Document : Document with { Extension = "properties" };
+        return
+            Locate(reading.Published) is { } query
+            && reading.Find(ForeignSystems.Nacos, query, IsProfileOf(query.Key)) is { } find
+            ? new(
+                reading.Share((document.Format, IsProfileOf(query.Key), asker.Style), () =>
+                    new(document.Render(find(), asker.Style))
+                ),
+                Document.Format ?? ConfigFormat.Text
+            )
+            : null;
+    }
 
     public bool DependsOn(string application) =>
         application == ForeignNames.Shared
         || (Group ?? _stem).StartsWith(application.Split('-')[0], StringComparison.Ordinal);
 
+    /// <summary>By the names that the client has sent, or else by those that the operator has mapped them to.</summary>
+    private ForeignDocument? Named(ForeignIndex names)
+    {
+        var group = string.IsNullOrEmpty(key.Group) ? NacosNames.DefaultGroup : key.Group;
+        return Find(NamesNamespace ? key.Tenant! : "public") ?? Find(Environment);
+
+        ForeignDocument? Find(string space) =>
+            names.Find(ForeignSystems.Nacos, $"{space}/{group}/{key.DataId}")
+            ?? (
+                options.NacosNames.GetValueOrDefault(group) is { } mapped
+                    ? names.Find(ForeignSystems.Nacos, $"{space}/{mapped}/{key.DataId}")
+                    : null
+            );
+    }
+
     /// <summary>Spring also asks for each name without its extension, and must not get the settings twice.</summary>
-    public ConfigQuery? Locate(ConfigSnapshot published) =>
+    private ConfigQuery? Locate(ConfigSnapshot published) =>
         (
             Group is null
                 ? FindApplication(published)
                 : KeyOf(ForeignNames.Application(Group), Environment, ForeignNames.Configuration(_stem))
         )
-            is { } key
-        && published.HasView(key)
+            is { } view
+        && published.HasView(view)
         && (
-            Group is not null || Document.Extension.Length > 0 || DocumentName.IsText(published.Select(new(key)).Layers)
+            Group is not null
+            || Document.Extension.Length > 0
+            || DocumentName.IsText(published.Select(new(view)).Layers)
         )
-            ? new(key, Instance) { IsTyped = Document.IsTyped }
+            ? new(view, asker.Instance) { IsTyped = Document.IsTyped }
             : null;
 
     /// <summary>True if the profile has chosen the located view. Spring lays such a document over others.</summary>
-    public bool IsProfileOf(ViewKey located) =>
+    private bool IsProfileOf(ViewKey located) =>
         Group is null
         && ForeignNames.Application(_stem) != located.Application
         && _stem != "application"
@@ -96,5 +142,5 @@ internal sealed record NacosDataId(
     }
 
     private ViewKey KeyOf(string application, string environment, string name) =>
-        ViewKey.From(application, environment, [name], Labels.Items, "dataId");
+        ViewKey.From(application, environment, [name], asker.Labels.Items, "dataId");
 }

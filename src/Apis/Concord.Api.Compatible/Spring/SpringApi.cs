@@ -1,10 +1,7 @@
 using System.Globalization;
-using System.Text;
 using System.Text.Json.Nodes;
 using Concord.Admission;
-using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
-using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Http;
 using Concord.Kernel;
@@ -13,7 +10,7 @@ using Concord.Settings;
 namespace Concord.Api.Compatible.Spring;
 
 /// <summary>The read API of a Spring Cloud Config server.</summary>
-internal sealed class SpringApi(NamedViews views, ConfigReader reader, CompatibleOptions options) : IAdapter
+internal sealed class SpringApi(NamedViews views, CompatibleOptions options) : IAdapter
 {
     /// <summary>Each name of a request is one more view or look-up.</summary>
     private const int NamesMax = 32;
@@ -39,24 +36,6 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
             ? names
             : throw AdapterErrors.Invalid($"A list has more than {NamesMax} names.", "path", "Leave some out.");
 
-    /// <summary>A number stays a text if a client would change it, as it turns 1.10 into 1.1.</summary>
-    private static JsonNode ValueOf(ResolvedSetting setting) =>
-        ViewRenderer.KindOf(setting) switch
-        {
-            ScalarKind.Boolean => bool.Parse(setting.Value),
-            ScalarKind.Number
-                when double.TryParse(setting.Value, CultureInfo.InvariantCulture, out var number)
-                    && number.ToString(CultureInfo.InvariantCulture) == setting.Value => number,
-            _ => setting.Value,
-        };
-
-    private static JsonObject SourceOf(ResolvedView view, ConfigNode? part) =>
-        new(
-            JavaKeys
-                .Of(view, tree: part)
-                .Select(static one => KeyValuePair.Create<string, JsonNode?>(one.Name, ValueOf(one.Setting)))
-        );
-
     private static bool IsFlat(string file) =>
         DocumentName.Parse(file).Format is not null && file.Contains('-', StringComparison.Ordinal);
 
@@ -67,13 +46,17 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
             [var file] when IsFlat(file) => FlatAsync(http, file, ""),
             [var label, var file] when IsFlat(file) => FlatAsync(http, file, label),
             [not ("encrypt" or "actuator") and var name, var profiles] => EnvironmentAsync(http, name, profiles, null),
-            [var name, var profiles, var file] when http.Request.Query.ContainsKey("useDefaultLabel") => FileAsync(
+            [var name, var profiles, _, ..] path when http.Request.Query.ContainsKey("useDefaultLabel") => FileAsync(
                 http,
-                NameOf(http, name, profiles, ""),
-                file
+                RequestOf(http, name, profiles, ""),
+                path[2..]
             ),
             [var name, var profiles, var label] => EnvironmentAsync(http, name, profiles, label),
-            [var name, var profiles, var label, var file] => FileAsync(http, NameOf(http, name, profiles, label), file),
+            [var name, var profiles, var label, _, ..] path => FileAsync(
+                http,
+                RequestOf(http, name, profiles, label),
+                path[3..]
+            ),
             _ => throw AdapterErrors.Unsupported(
                 http,
                 "Read GET /APPLICATION/PROFILE. Change settings and store secrets with 'concord config put'."
@@ -82,105 +65,82 @@ internal sealed class SpringApi(NamedViews views, ConfigReader reader, Compatibl
 
     private async Task EnvironmentAsync(HttpContext http, string applications, string profiles, string? label)
     {
-        var (sources, release) = (new JsonArray(), 0L);
-        foreach (var application in ListOf(applications))
-        {
-            // The first source wins, so the shared settings of an unknown name must not come before real ones.
-            var name = NameOf(http, application, profiles, label ?? "");
-            var below = sources.Count;
-            foreach (var (rank, found) in (await ReadAsync(http, name)).Index())
-            {
-                // Spring Boot finds the precedence of a source by the profile in its name.
-                var source = new JsonObject
-                {
-                    ["name"] = $"{application}-{profiles} ({found.Key.Environment})",
-                    ["source"] = SourceOf(
-                        found,
-                        rank == 0 ? null : views.LayerOf(http.Context(), found, name.Instance)
-                    ),
-                };
-                sources.Insert(found.Key.Application == name.Application ? 0 : below, source);
-                release = Math.Max(release, found.Release);
-            }
-        }
-
-        await http.RespondAsync(
-            new JsonObject
-            {
-                ["name"] = applications,
-                ["profiles"] = new JsonArray([.. ListOf(profiles).Select(static one => (JsonNode)one)]),
-                ["label"] = label,
-                ["version"] = release == 0 ? null : release.ToString(CultureInfo.InvariantCulture),
-                ["state"] = null,
-                ["propertySources"] = sources,
-            }
+        var (sources, release) = await ReadAsync(
+            http,
+            RequestOf(http, applications, profiles, label ?? ""),
+            static (request, reading) => request.Environment(reading)
         );
+        var names = new JsonObject
+        {
+            ["name"] = applications,
+            ["profiles"] = new JsonArray([.. ListOf(profiles).Select(static one => (JsonNode)one)]),
+            ["label"] = label,
+            ["version"] = release == 0 ? null : release.ToString(CultureInfo.InvariantCulture),
+            ["state"] = null,
+        };
+        await http.RespondAsync(names.ToUtf8("propertySources", sources.Utf8), SpringBootJson.ContentType);
     }
 
     private Task FlatAsync(HttpContext http, string file, string label)
     {
         var document = DocumentName.Parse(file);
         var dash = document.Stem.LastIndexOf('-');
-        return DocumentAsync(http, NameOf(http, document.Stem[..dash], document.Stem[(dash + 1)..], label), document);
+        return DocumentAsync(
+            http,
+            RequestOf(http, document.Stem[..dash], document.Stem[(dash + 1)..], label),
+            document,
+            null
+        );
     }
 
-    private Task FileAsync(HttpContext http, SpringName name, string file)
+    private Task FileAsync(HttpContext http, SpringRequest request, string[] path) =>
+        DocumentAsync(http, request, DocumentName.Parse(string.Join('/', path)), string.Join('/', path));
+
+    private async Task DocumentAsync(HttpContext http, SpringRequest asked, DocumentName document, string? path)
     {
-        var document = DocumentName.Parse(file);
-        return DocumentAsync(http, name with { Configuration = ForeignNames.Fold(document.Stem) }, document);
+        var fills = http.Request.Query["resolvePlaceholders"] != "false";
+        var text = await ReadAsync(http, asked, (request, reading) => request.Document(reading, document, path, fills));
+        await http.RespondAsync(text.Utf8, document.ContentType);
     }
 
-    private async Task DocumentAsync(HttpContext http, SpringName name, DocumentName document)
+    private async Task<T> ReadAsync<T>(HttpContext http, SpringRequest request, Func<SpringRequest, Reading, T> read)
     {
-        var view = await ReadAsync(http, name) switch
-        {
-            [] => throw AdapterErrors.NotFound("Nothing is published under this name.", "See 'concord config list'."),
-            [var only] => only,
-            _ => throw AdapterErrors.Invalid("Several profiles are environments.", "path", "Name one of them."),
-        };
-        await http.RespondAsync(Encoding.UTF8.GetBytes(document.Render(view)), document.ContentType);
-    }
-
-    /// <summary>The view of each profile that is an environment, lowest first.</summary>
-    private async Task<List<ResolvedView>> ReadAsync(HttpContext http, SpringName name)
-    {
-        var (request, stack) = (http.Context(), new List<ResolvedView>());
-        request.ReleasePermit();
-        var isNewest = await views.TryCatchUpAsync(request.Cancellation);
+        var context = http.Context();
+        context.ReleasePermit();
+        request = request with { IsNewest = await views.TryCatchUpAsync(context.Cancellation) };
         try
         {
-            while ((await views.ReadAsync(request, name with { Rank = stack.Count }, Note)).Encoded is { } view)
-            {
-                stack.Add(view);
-            }
+            return (
+                await views.ReadAsync(context, new Once<T>(reading => read(request, reading)), isDelivered: true)
+            ).Answer;
         }
-        catch (RequestException e) when (e.Error.Kind == ErrorKind.PermissionDenied && name.Profiles is ["default"])
+        catch (RequestException e) when (e.Error.Kind == ErrorKind.PermissionDenied && request.Profiles is ["default"])
         {
             // Spring Boot asks for this profile first, also with rights that cover only its real one.
-            return await ReadAsync(http, name with { Profiles = [] });
-        }
-
-        return isNewest || stack.FirstOrDefault()?.Key.Application == name.Application
-            ? stack.FindAll(static view => view.Layers.Layers.Count > 0)
-            : throw NamedViews.Uncertain();
-
-        ResolvedView Note(ConfigQuery query, ResolvedView view)
-        {
-            if (view.Layers.Layers.Count > 0)
-            {
-                reader.For(request).NoteRead(query, view);
-            }
-
-            return view;
+            return await ReadAsync(http, request with { Profiles = [] }, read);
         }
     }
 
-    private SpringName NameOf(HttpContext http, string application, string profiles, string label) =>
-        new(
-            ForeignNames.Application(application),
-            Array.ConvertAll(ListOf(profiles), ForeignNames.Fold),
-            SpringLabel.Parse(label),
-            options.Environment,
-            InstanceIdentity.At(http.CallerAddress(), "spring")
-        );
+    private SpringRequest RequestOf(HttpContext http, string applications, string profiles, string labelText)
+    {
+        var label = SpringLabel.Parse(labelText);
+        var style = http.Style() == KeyStyle.DotNet ? KeyStyle.DotNet : KeyStyle.Java;
+        var asker = new Asker(
+            InstanceIdentity.At(http.CallerAddress(), "spring"),
+            Labels.From(label.Overlays, "path.labels"),
+            style
+        )
+        {
+            Release = label.Release,
+        };
+        return new(ListOf(applications), ListOf(profiles), label, options.Environment, asker);
+    }
+
+    /// <summary>These clients never wait for a change.</summary>
+    private sealed class Once<T>(Func<Reading, T> read) : IForeignName<T>
+    {
+        public T Read(Reading reading) => read(reading);
+
+        public bool DependsOn(string application) => false;
+    }
 }

@@ -1,11 +1,12 @@
 using System.Globalization;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
+using Concord.Documents.Foreign;
 using Concord.Documents.Model;
 
 namespace Concord.Api.Compatible.Spring;
 
-/// <summary>An application with its active profiles, and a label.</summary>
+/// <summary>An application that is found by convention, with its active profiles and a label.</summary>
 /// <param name="Fallback">The environment if no profile is one.</param>
 internal sealed record SpringName(
     string Application,
@@ -13,23 +14,23 @@ internal sealed record SpringName(
     SpringLabel Label,
     string Fallback,
     InstanceIdentity Instance
-) : IViewName
+)
 {
     /// <summary>A migration puts the documents of Spring's profile "default" into this environment.</summary>
     private const string NoProfile = "no-profile";
 
     public string Configuration { get; init; } = ConfigNames.DefaultName;
 
-    /// <summary>Which of the profiles that are environments is meant, from the lowest.</summary>
-    public int Rank { get; init; }
-
-    public bool DependsOn(string application) => application == Application;
-
-    public ConfigQuery? Locate(ConfigSnapshot published)
+    /// <summary>The view of each profile that is an environment, lowest first.</summary>
+    public IEnumerable<ConfigQuery> Locate(ConfigSnapshot published)
     {
-        if (Array.Find([Application, ForeignNames.Shared], published.HasApplication) is not { } application)
+        // The files of a migrated repository are found by their names, so 'shared' may be a service there.
+        string[] names = published.ForeignNames.HasApplication(ForeignSystems.Spring, ForeignNames.Shared)
+            ? [Application]
+            : [Application, ForeignNames.Shared];
+        if (Array.Find(names, published.HasApplication) is not { } application)
         {
-            return null;
+            return [];
         }
 
         // A migration stores a combination of profiles as an environment such as prod.mysql.
@@ -38,13 +39,12 @@ internal sealed record SpringName(
             .Select(static profile => profile == "default" ? NoProfile : profile)
             .Where(name => published.HasEnvironment(application, name))
             .DefaultIfEmpty(Fallback);
-        if (environments.ElementAtOrDefault(Rank) is not { } environment)
-        {
-            return null;
-        }
-
-        var key = ViewKey.From(application, environment, [Configuration], Label.Overlays, "path", Label.Release);
-        return Configuration == ConfigNames.DefaultName || published.HasView(key) ? new(key, Instance) : null;
+        return environments
+            .Select(environment =>
+                ViewKey.From(application, environment, [Configuration], Label.Overlays, "path", Label.Release)
+            )
+            .TakeWhile(key => Configuration == ConfigNames.DefaultName || published.HasView(key))
+            .Select(key => new ConfigQuery(key, Instance));
     }
 }
 

@@ -206,7 +206,7 @@ internal sealed class ApplyPlan
         }
 
         var secrets = new DraftSecrets(_state, path, SecretMarks.None);
-        file = DraftReferences.Decide(_state, path, file);
+        file = DraftReferences.Decide(_state, path, DraftDialect.Keep(_state, path, file));
         ConfigDrafts.Check(_state, path, file, secrets, isNew: true);
         if (secrets.FirstClearSecret(file) is { } key)
         {

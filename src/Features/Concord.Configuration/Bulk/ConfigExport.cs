@@ -1,5 +1,7 @@
+using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
+using Concord.Store;
 
 namespace Concord.Configuration.Bulk;
 
@@ -13,6 +15,9 @@ public sealed record ConfigExport(
     /// <summary>A character is in memory as text, and again in the encoded answer.</summary>
     private const long BytesPerCharacter = 3;
 
+    /// <summary>The caller may publish foreign names, and all members know them.</summary>
+    public bool AcceptsForeignNames { get; private init; }
+
     /// <param name="names">Empty means all applications.</param>
     public static Task<ConfigExport> ReadAsync(
         ConfigStore store,
@@ -23,7 +28,14 @@ public sealed record ConfigExport(
 
     private static ConfigExport Read(ConfigStore store, ConfigState state, IReadOnlyList<string> names, bool withDrafts)
     {
-        var (export, bytes) = (new ConfigExport([], [], []), 0L);
+        var (export, bytes) = (
+            new ConfigExport([], [], [])
+            {
+                AcceptsForeignNames =
+                    store.HasNewFeatures(FeatureLevel.Fourth) && ForeignNamePolicy.MayName(state.Rights),
+            },
+            0L
+        );
         var applications =
             names.Count == 0
                 ? state.VisibleApplications()

@@ -49,7 +49,7 @@ public sealed class ConfigChange
     public bool IsDeletion { get; }
 
     /// <summary>The canaries of some rollout have changed. Readers without an identity are not affected.</summary>
-    internal bool MovesRollout { get; }
+    public bool MovesRollout { get; }
 
     /// <summary>False if the settings of the view have certainly not changed.</summary>
     public bool Touches(ViewSelection view) => IsReset || view.Layers.Scopes.Overlaps(_scopes);

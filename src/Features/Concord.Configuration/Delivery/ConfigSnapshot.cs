@@ -1,5 +1,6 @@
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
+using Concord.Documents.Foreign;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Delivery;
@@ -15,6 +16,13 @@ public sealed class ConfigSnapshot
 
     internal ConfigSnapshot(ConfigState state, ViewResolver resolver) => (_state, _resolver) = (state, resolver);
 
+    public long Revision => _state.Store.Revision;
+
+    public long LastRelease => _state.LastRelease().Number;
+
+    /// <summary>All published foreign names. It is not filtered by rights.</summary>
+    public ForeignIndex ForeignNames => _state.ForeignNames;
+
     /// <summary>The first stage alone. A protocol that caches its encoding of a view may need nothing more.</summary>
     /// <exception cref="InvalidDataException">A stored record of the view cannot be read.</exception>
     public ViewSelection Select(ConfigQuery query) => new(_state, query);
@@ -23,6 +31,29 @@ public sealed class ConfigSnapshot
     /// <param name="selection">A selection from this snapshot.</param>
     /// <exception cref="ConfigException">The view is too large, or the caller may not read it.</exception>
     public ResolvedView Get(ViewSelection selection) => _resolver.Resolve(_state, selection).Delivered;
+
+    /// <summary>
+    /// A document by itself. The caller may keep it, and <see cref="Require"/> its rights for each reader.
+    /// </summary>
+    /// <inheritdoc cref="WrittenText.Of"/>
+    public WrittenText? Written(ResolvedView view, ConfigPath path, IReadOnlyList<ConfigPath> above)
+    {
+        var text = WrittenText.Of(_state, view, path, above);
+        text?.Access.Require(_state.Rights);
+        return text;
+    }
+
+    /// <exception cref="ConfigException">The caller lacks one of these rights.</exception>
+    public void Require(ViewAccess access) => access.Require(_state.Rights);
+
+    /// <summary>The last change of any document in the scopes of a view that its own revision may leave out.</summary>
+    public long RevisionForAnyLabels(ResolvedView view) =>
+        view
+            .Layers.Scopes.SelectMany(scope => _state.Heads(scope.Application, scope.Environment))
+            .Where(static head => head.Path.IsOverlay)
+            .Select(static head => head.Revision)
+            .Append(view.Revision)
+            .Max();
 
     /// <summary>The applications in which the caller may see something, in order.</summary>
     public IEnumerable<string> Applications() => _state.VisibleApplications();

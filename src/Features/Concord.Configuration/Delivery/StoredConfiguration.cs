@@ -9,9 +9,17 @@ namespace Concord.Configuration.Delivery;
 /// <param name="Release">The release that wrote <paramref name="Document"/>.</param>
 public sealed record StoredConfiguration(long Release, ConfigDocument? Document, StoredDraft? Draft, ConfigETag Mark)
 {
-    internal static StoredConfiguration Of(ConfigState state, ConfigPath path, long release)
+    /// <summary>As SYSTEM:NAME.</summary>
+    public IReadOnlyList<string> ForeignNames { get; private init; } = [];
+
+    internal static StoredConfiguration Of(ConfigState state, ConfigPath path, long release) =>
+        Read(state, state.Spelled(path), release) with
+        {
+            ForeignNames = [.. state.ForeignNames.Of(state.Spelled(path)).Select(static one => one.ToString())],
+        };
+
+    private static StoredConfiguration Read(ConfigState state, ConfigPath path, long release)
     {
-        path = state.Spelled(path);
         var mayRead = state.Rights.MayRead(path);
         if (!mayRead && (release != 0 || !state.Rights.MayReadDraft(path)))
         {

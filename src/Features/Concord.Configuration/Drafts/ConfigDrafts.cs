@@ -2,6 +2,7 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
@@ -34,18 +35,18 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         SecretMarks? marks = null
     )
     {
-        var asked = document;
         return WriteAsync(
             path,
             author,
-            asked?.KeepsReferences is not null,
+            document?.KeepsReferences is not null,
             marks,
             (state, writer, secrets) =>
             {
                 // Parsing takes memory. So it is done under the request's permit, and only for callers who may edit.
-                if (document is not null)
+                var asked = document is null ? null : DraftDialect.Keep(state, writer.Path, document);
+                if (asked is not null)
                 {
-                    Check(state, writer.Path, document, secrets, isNew: true);
+                    Check(state, writer.Path, asked, secrets, isNew: true);
                 }
 
                 path = writer.Path;
@@ -265,6 +266,11 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         else
         {
             var tree = document.Parse(path.Name, isNew);
+            if (NameList.IsList(path))
+            {
+                NameList.Parse(path, tree);
+            }
+
             CheckReferences(tree);
             secrets.RequireOwnMasks(document, tree);
             TrafficCheck.Layer(path, tree);

@@ -31,9 +31,15 @@ internal static class LowerLayers
                 state
                     .Heads(plain.Application, plain.Environment)
                     .Select(static head => head.Path)
-                    .Where(one => one.Name == plain.Name && one.IsOverlay && path.Selector.Match(one.Selector))
+                    .Where(one => one.Name == plain.Name && one.IsOverlay && Applies(one))
                     .Prepend(plain)
+                    .OrderBy(static one => (!one.Audience.IsEmpty, one.IsConditional, one.Rank))
             );
+
+        bool Applies(ConfigPath overlay) =>
+            overlay.IsConditional
+                ? overlay.AppliesIn(path.Environment)
+                : path.Audience.Match(overlay.Audience) && (overlay.Main != path.Main || overlay.Rank <= path.Rank);
     }
 
     /// <summary>
@@ -42,7 +48,7 @@ internal static class LowerLayers
     /// </summary>
     public static IEnumerable<ConfigPath> ForAnyService(ConfigState state, ConfigPath path)
     {
-        if (!path.IsOverlay)
+        if (path.Audience.IsEmpty)
         {
             return Of(state, path);
         }

@@ -39,6 +39,7 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
             [
                 new SeenPlanPolicy(),
                 new OwnDraftsPolicy(),
+                new ForeignNamePolicy(),
                 new SecretsPolicy(),
                 new ApprovalPolicy(),
                 new HeldChangesPolicy(),

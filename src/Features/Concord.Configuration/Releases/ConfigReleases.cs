@@ -119,6 +119,11 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 throw Refusal.Invalid("Only drafts can be published by keys.", "keys", "Leave the keys out.");
             }
 
+            if (context.Change.Documents.Any(ForeignNamePolicy.IsNewFormat))
+            {
+                store.RequireNewFeatures("Foreign names", FeatureLevel.Fourth);
+            }
+
             var transaction = Pipeline.Run(context, spelled);
             (warnings, withSecrets) = (context.Warnings, context.ReachesSecrets ? context.Change : null);
             if (!request.DryRun && store.HasNewFeatures())

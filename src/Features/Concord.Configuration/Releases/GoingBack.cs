@@ -1,5 +1,6 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
@@ -16,6 +17,10 @@ internal static class GoingBack
         try
         {
             return context.Change.Kind != ChangeKind.Publish
+                && context.Change.Documents.All(one =>
+                    !context.Before.ForeignNames.HasApplication(one.Path.Application)
+                    || IsPreviousText(context.Before, one)
+                )
                 && (
                     ReachedViews.Of(context, scope).All(key => context.EffectOn(key).Changes.Count == 0)
                     || (HasSettings(context, scope) && IsPrevious(context, scope))
@@ -26,6 +31,10 @@ internal static class GoingBack
             return false;
         }
     }
+
+    /// <summary>Clients of other systems stack documents themselves, so no view shows what they get.</summary>
+    private static bool IsPreviousText(ConfigState state, DocumentChange change) =>
+        change.After == state.At(change.Path, change.PreviousRelease - 1).Document;
 
     private static bool HasSettings(ChangeContext context, Scope scope) =>
         ReachedViews.In(scope, context.After).Any(key => ViewLayers.Of(context.After, key).Layers.Count > 0);

@@ -4,6 +4,7 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Releases;
 
@@ -45,7 +46,12 @@ public sealed class RestorePolicy : IChangePolicy
         {
             var isVisible = effect.IsVisibleTo(context.Visibility);
             secrets.UnionWith(
-                effect.Changes.Where(static one => one.IsSecret && one.Old is not null).Select(one => Name(one.Key))
+                effect
+                    .Changes.Where(static one =>
+                        one is { IsSecret: true, Old: { } old }
+                        && !SecretMask.AllIn(old).SequenceEqual(SecretMask.AllIn(one.New ?? ""))
+                    )
+                    .Select(one => Name(one.Key))
             );
             flags.UnionWith(SwitchedOn(context, effect).Select(Name));
 

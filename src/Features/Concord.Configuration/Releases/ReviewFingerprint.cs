@@ -66,7 +66,7 @@ internal static class ReviewFingerprint
     /// <summary>The keys that a document keeps, if they get another spelling or order.</summary>
     private static List<string> Rearranged(DocumentChange document)
     {
-        var settings = new ComparedSettings(document.Path);
+        var settings = new ComparedSettings(document.Path, document.Before, document.After);
         var (before, after) = (settings.Of(document.Before), settings.Of(document.After));
         var kept = after.Keys.Where(before.ContainsKey).ToList();
         return kept.SequenceEqual(before.Keys.Where(after.ContainsKey)) ? [] : kept;

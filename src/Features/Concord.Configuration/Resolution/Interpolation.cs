@@ -327,7 +327,15 @@ public sealed class Interpolation
     }
 
     internal static string[] Spellings(string reference) =>
-        [reference, reference.Replace('.', KeyText.Separator), reference.Replace("__", ":", StringComparison.Ordinal)];
+        [
+            reference,
+            reference.Replace('.', KeyText.Separator),
+            reference.Replace("__", ":", StringComparison.Ordinal),
+            .. reference.Contains('[', StringComparison.Ordinal) && reference.Length <= ConfigLimits.KeyCharacters
+                ? (string[])
+                    [string.Join(KeyText.Separator, SpringKeys.Split(reference).Select(static part => part.Name))]
+                : [],
+        ];
 
     private bool MayReferTo(int from, int to)
     {

@@ -21,7 +21,7 @@ public sealed record Layer(PublishedHead Head, LayerKind Kind);
 /// Which documents make up a view, lowest first: the imports in their order, then for each name in order the defaults
 /// of the application, its environment, and the overlays that match the labels. Overlays of the defaults are below
 /// those of the environment, and overlays with few labels below those with many. Equal ones are in the order of their
-/// texts. Each import is layered in the same way.
+/// texts. Each import is layered in the same way. Each layer may have <see cref="Sections"/> below it.
 /// </summary>
 public sealed class ViewLayers
 {
@@ -174,8 +174,18 @@ public sealed class ViewLayers
             _key.Environment == ConfigNames.DefaultEnvironment ? [] : Named(state, application, _key.Environment, name);
         _hasOwnHeads |=
             lowest == LayerKind.Default && name == ConfigNames.DefaultName && defaults.Count + environment.Count > 0;
-        AddPlain(defaults, lowest);
-        AddPlain(environment, lowest + 1);
+        if (defaults is [] or [{ Path.IsOverlay: false }] && environment is [] or [{ Path.IsOverlay: false }])
+        {
+            // A release of shared settings lists the layers of each importer several times, and most have no overlays.
+            var count = _layers.Count;
+            defaults.ForEach(head => AddLayer(head, lowest));
+            environment.ForEach(head => AddLayer(head, lowest + 1));
+            return _layers.Count > count;
+        }
+
+        AddPlain(defaults, static path => path.Audience.IsEmpty && !path.IsConditional, lowest);
+        AddPlain(defaults, IsForThisEnvironment, lowest + 1);
+        AddPlain(environment, static path => path.Audience.IsEmpty && !path.IsConditional, lowest + 1);
         AddOverlays(defaults, lowest + 2);
         AddOverlays(environment, lowest + 2);
         return defaults.Concat(environment).Any(static head => !head.Removed);
@@ -198,9 +208,17 @@ public sealed class ViewLayers
         return state.Heads(application, state.Spelled(application, environment));
     }
 
-    private void AddPlain(List<PublishedHead> heads, LayerKind kind)
+    private bool IsForThisEnvironment(ConfigPath path) =>
+        path.IsConditional
+        && (
+            path.AppliesIn(_key.Environment)
+            || (EnvironmentNames.Twin(_key.Environment) is { } twin && path.AppliesIn(twin))
+        );
+
+    private void AddPlain(List<PublishedHead> heads, Func<ConfigPath, bool> applies, LayerKind kind)
     {
-        foreach (var head in heads.Where(static head => !head.Path.IsOverlay))
+        var ordered = heads.Count > 1 ? heads.OrderBy(static head => head.Path.Rank) : heads.AsEnumerable();
+        foreach (var head in ordered.Where(head => applies(head.Path)))
         {
             AddLayer(head, kind);
         }
@@ -208,17 +226,17 @@ public sealed class ViewLayers
 
     private void AddOverlays(List<PublishedHead> heads, LayerKind kind)
     {
-        var overlays = heads.Where(static head => head.Path.IsOverlay).ToList();
+        var overlays = heads.Where(static head => !head.Path.Audience.IsEmpty && !head.Path.IsConditional).ToList();
         foreach (var overlay in overlays.Where(static overlay => !overlay.Removed))
         {
-            _selectors.Add(overlay.Path.Selector);
-            _askedLabels.UnionWith(overlay.Path.Selector.Items.Select(static label => (label.Key, label.Value)));
+            _selectors.Add(overlay.Path.Audience);
+            _askedLabels.UnionWith(overlay.Path.Audience.Items.Select(static label => (label.Key, label.Value)));
         }
 
         foreach (var unreadable in overlays.Where(static overlay => overlay.IsUnreadable))
         {
             // Its instances must keep what they have, so they cannot share the view of the others.
-            _askedLabels.UnionWith(unreadable.Path.Selector.Items.Select(static label => (label.Key, label.Value)));
+            _askedLabels.UnionWith(unreadable.Path.Audience.Items.Select(static label => (label.Key, label.Value)));
         }
 
         foreach (var withdrawn in overlays.Where(static overlay => overlay is { Removed: true, IsUnreadable: false }))
@@ -229,9 +247,10 @@ public sealed class ViewLayers
         }
 
         var matching = overlays
-            .Where(overlay => _key.Labels.Match(overlay.Path.Selector))
-            .OrderBy(static overlay => overlay.Path.Selector.Count)
-            .ThenBy(static overlay => overlay.Path.Selector.Text, StringComparer.Ordinal);
+            .Where(overlay => _key.Labels.Match(overlay.Path.Audience))
+            .OrderBy(static overlay => overlay.Path.Audience.Count)
+            .ThenBy(static overlay => overlay.Path.Audience.Text, StringComparer.Ordinal)
+            .ThenBy(static overlay => overlay.Path.Rank);
         foreach (var overlay in matching)
         {
             AddLayer(overlay, kind);

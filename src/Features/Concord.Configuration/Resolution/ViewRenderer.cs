@@ -19,13 +19,15 @@ public sealed class ViewRenderer
 {
     private readonly Dictionary<string, ResolvedSetting> _settings;
 
+    private bool KeepsOrder { get; init; }
+
     private ViewRenderer(IEnumerable<ResolvedSetting> settings) =>
         _settings = settings.ToDictionary(static setting => setting.Key, KeyText.Identity);
 
     /// <exception cref="ConfigException">The format cannot be rendered.</exception>
-    public static string Render(ResolvedView view, ConfigFormat format) =>
+    public static string Render(ResolvedView view, ConfigFormat format, bool keepsOrder = false) =>
         view.Tree is var tree && Characters(tree, view.Settings, format) <= ConfigLimits.DifferenceCharacters
-            ? Render(tree, view.Settings, format)
+            ? Render(tree, view.Settings, format, keepsOrder)
             : throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.TooLarge,
@@ -36,9 +38,15 @@ public sealed class ViewRenderer
             );
 
     /// <param name="tree">The structure of the document. It shows which settings are in lists.</param>
-    public static string Render(ConfigNode tree, IEnumerable<ResolvedSetting> settings, ConfigFormat format)
+    /// <param name="keepsOrder">Names are in the order of the tree, for clients to which that matters.</param>
+    public static string Render(
+        ConfigNode tree,
+        IEnumerable<ResolvedSetting> settings,
+        ConfigFormat format,
+        bool keepsOrder = false
+    )
     {
-        var renderer = new ViewRenderer(settings);
+        var renderer = new ViewRenderer(settings) { KeepsOrder = keepsOrder };
         return ReferenceText.EscapeRendered(
             format switch
             {
@@ -336,7 +344,7 @@ public sealed class ViewRenderer
         node.IsList && !node.Children.Any(static child => child.Value is not null && child.Children.Count > 0);
 
     /// <summary>The members to write. Keys below a value are written beside it.</summary>
-    private static IEnumerable<(string Name, ConfigNode Node, string Key)> Members(ConfigNode node, string? key)
+    private IEnumerable<(string Name, ConfigNode Node, string Key)> Members(ConfigNode node, string? key)
     {
         foreach (var (name, child) in Elements(node))
         {
@@ -351,14 +359,15 @@ public sealed class ViewRenderer
         }
     }
 
-    private static IEnumerable<(string Name, ConfigNode Node)> Elements(ConfigNode node) =>
+    private IEnumerable<(string Name, ConfigNode Node)> Elements(ConfigNode node) =>
         node.IsList
             ? node
                 .Children.OrderBy(static child => int.Parse(child.Name, CultureInfo.InvariantCulture))
                 .Select(static child => (child.Name, child))
-            : node
-                .Children.OrderBy(static child => child.Name, KeyText.ByteOrder)
-                .Select(static child => (child.Name, child));
+        : KeepsOrder ? node.Children.Select(static child => (child.Name, child))
+        : node
+            .Children.OrderBy(static child => child.Name, KeyText.ByteOrder)
+            .Select(static child => (child.Name, child));
 
     /// <summary>A value with a reference is always a text.</summary>
     public static ScalarKind KindOf(ResolvedSetting setting)

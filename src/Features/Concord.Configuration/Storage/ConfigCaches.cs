@@ -24,4 +24,6 @@ public sealed class ConfigCaches
     public ImportIndex Imports { get; } = new();
 
     internal LargeReleases Releases { get; } = new();
+
+    internal ForeignIndexCache ForeignNames { get; } = new();
 }

@@ -1,5 +1,6 @@
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Model;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
@@ -99,6 +100,9 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
     public long HistoryRevision => store.Get(ConfigKeys.HistoryEdited.Span)?.ModRevision ?? 0;
 
     internal KeyHistory History => caches.History;
+
+    /// <summary>The names that are published now, without planned changes.</summary>
+    internal ForeignIndex ForeignNames => caches.ForeignNames.At((_published ?? this).After(0));
 
     /// <summary>What the caller may do in this state.</summary>
     public ConfigRights Rights => rights;

@@ -8,14 +8,14 @@ using Concord.Protocol.V1;
 namespace Concord.Configuration.Storage;
 
 /// <summary>
-/// Where rollouts are stored. The first four exist only while one is active.
+/// Where rollouts are stored. The first five exist only while one is active.
 /// <code>
 /// /concord/config/heads/APP/ENV/~rollout       the marker: the number of the staged release
 /// /concord/config/rollouts/active/RELEASE      the scopes that its views are made from
 /// /concord/config/rollouts/canaries/RELEASE    who gets it (CanarySet)
-/// /concord/config/rollouts/rebased/RELEASE/…   a document that a later release has changed, for canaries
-/// (ReleaseContent) /concord/config/rollouts/passed/RELEASE      written by each release that passes it: the scopes
-/// that those have added /concord/config/rollouts/records/RELEASE     plan and progress (Rollout)
+/// /concord/config/rollouts/rebased/RELEASE/…   the canaries' copy of a document that a later release has changed
+/// /concord/config/rollouts/passed/RELEASE      the scopes that the releases which have passed it have added
+/// /concord/config/rollouts/records/RELEASE     plan and progress (Rollout)
 /// /concord/config/rollouts/outcomes/RELEASE    what instances did with any release (DeliveryOutcome)
 /// </code>
 /// </summary>

@@ -134,20 +134,50 @@ public sealed class ConfigUndo(ConfigReleases releases)
             return change;
         }
 
-        var isSecret = RevertPlanner
-            .Changes(path, change.Before, change.After)
-            .ToLookup(
-                static unit => unit.Any(static one => SecretMask.IsIn(one.Old.Text) || SecretMask.IsIn(one.New.Text)),
-                static unit => unit.Key
-            );
-        var others = isSecret[false].ToList();
-        return !isSecret[true].Any() ? change
+        var units = RevertPlanner.Changes(path, change.Before, change.After).ToList();
+        var others = units.SelectMany(WithoutSecrets).ToList();
+        return others.SequenceEqual(units.Select(static unit => unit.Key)) ? change
             : others.Count == 0 ? null
             : change with
             {
                 After = RevertPlanner.CopyKeys(state, path, from: change.After, into: change.Before, others),
                 RestoredFrom = null,
             };
+    }
+
+    /// <summary>What goes back of a unit. A list may have both secrets and other values.</summary>
+    private static List<string> WithoutSecrets(IGrouping<string, ValueChange> unit)
+    {
+        var (present, restored) = (
+            unit.Select(static one => one.Old.Text).ToList(),
+            unit.Select(static one => one.New.Text).ToList()
+        );
+        if (
+            !present.Concat(restored).Any(SecretMask.IsIn)
+            || (unit.Count() > 1 && Masks(present).SetEquals(Masks(restored)))
+        )
+        {
+            return [unit.Key];
+        }
+
+        // If elements have moved, a host would get the password of another one.
+        var plain = unit.Where(static one => !SecretMask.IsIn(one.Old.Text) && !SecretMask.IsIn(one.New.Text))
+            .Select(static one => one.Key)
+            .ToList();
+        return
+            plain.Count == 0
+            || !(present.Contains(null) || restored.Contains(null) || present.Intersect(restored).Any())
+            ? plain
+            : throw Refusal.Of(
+                ConfigErrorCode.CannotEdit,
+                $"The list '{ConfigNames.Shorten(unit.Key)}' has other elements and other secrets than before, "
+                    + "so its secrets cannot be kept apart.",
+                "Correct the list with 'concord config put', or take its secrets back too.",
+                "keep_secrets"
+            );
+
+        static HashSet<string> Masks(List<string?> texts) =>
+            [.. texts.SelectMany(static one => SecretMask.AllIn(one ?? ""))];
     }
 
     /// <summary>Like any edit, it needs no right to publish, and keeps the other changes of a draft.</summary>

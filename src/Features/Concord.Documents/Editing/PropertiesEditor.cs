@@ -21,6 +21,13 @@ public static class PropertiesEditor
         }
 
         var newline = TextChange.NewLineOf(text);
+
+        // Apollo's clients for .NET take keys as they are written.
+        var usesColons =
+            lines.Values.Where(static one => one.Key.Count > 1).ToList() is [_, ..] nested
+            && nested.TrueForAll(one =>
+                text.AsSpan(one.KeyStart..one.ValueStart).Contains("\\:", StringComparison.Ordinal)
+            );
         var changes = new List<TextChange>();
         var groups = set.Any(static pair => pair.Key.AsSpan().ContainsAnyInRange('0', '9')) ? GroupsOf(text) : [];
         foreach (var (key, value) in set)
@@ -34,14 +41,11 @@ public static class PropertiesEditor
             }
             else
             {
-                changes.Add(
-                    new(
-                        text.Length,
-                        text.Length,
-                        $"{KeyIn(groups, KeyText.Normalise(key), asciiOnly)}={written}{newline}",
-                        0
-                    )
-                );
+                var name =
+                    usesColons && KeyText.Normalise(key).Split(KeyText.Separator) is var parts && !parts.Any(IsNumber)
+                        ? Escaped(KeyText.Normalise(key), asciiOnly)
+                        : KeyIn(groups, KeyText.Normalise(key), asciiOnly, SpringKeys.IsMarked(text));
+                changes.Add(new(text.Length, text.Length, $"{name}={written}{newline}", 0));
             }
         }
 
@@ -74,7 +78,7 @@ public static class PropertiesEditor
     /// <param name="groups">
     /// The groups from <see cref="GroupsOf"/>. This method adds the groups that the key creates.
     /// </param>
-    private static string KeyIn(Dictionary<string, bool> groups, string key, bool asciiOnly)
+    private static string KeyIn(Dictionary<string, bool> groups, string key, bool asciiOnly, bool hasSpringKeys)
     {
         var output = new StringBuilder();
         string? group = null;
@@ -92,6 +96,10 @@ public static class PropertiesEditor
             if (isIndex)
             {
                 output.Append('[').Append(part).Append(']');
+            }
+            else if (hasSpringKeys && SpringKeys.Written(part) is ['[', ..] bracketed)
+            {
+                output.Append(EscapeKey(bracketed, asciiOnly));
             }
             else
             {
@@ -124,6 +132,32 @@ public static class PropertiesEditor
                 Add(child, KeyText.Join(key, child.Name));
             }
         }
+    }
+
+    /// <summary>Escapes only what Java needs, so that it reads exactly this key.</summary>
+    public static string EscapeKey(string key, bool asciiOnly = true)
+    {
+        var output = new StringBuilder();
+        foreach (var c in key)
+        {
+            if (c is '.' or '[' or ']')
+            {
+                output.Append(c);
+            }
+            else
+            {
+                EscapePart(char.ToString(c), output, asciiOnly);
+            }
+        }
+
+        return output.ToString();
+    }
+
+    private static string Escaped(string key, bool asciiOnly)
+    {
+        var output = new StringBuilder();
+        EscapePart(key, output, asciiOnly);
+        return output.ToString();
     }
 
     private static bool IsNumber(string part) => part.All(char.IsAsciiDigit);

@@ -25,7 +25,7 @@ internal static class YamlEditor
                 var head = text.Length == 0 || text.EndsWith('\n') ? text : text + newline;
                 text =
                     head
-                    + Lines(KeyText.Normalise(set[0].Key).Split(KeyText.Separator), set[0].Value, "", newline)
+                    + Lines(Spelled(KeyText.Normalise(set[0].Key).Split(KeyText.Separator)), set[0].Value, "", newline)
                     + newline;
                 set = [.. set.Skip(1)];
                 continue;
@@ -55,8 +55,8 @@ internal static class YamlEditor
                 changes.Add(
                     rest.Length == 0 ? Written(text, node, key, value)
                     : node.IsEmptyPlace && way.Count > 0 && way[^1].Node.IsBlockMapping
-                        ? Fill(text, way, rest, value, newline)
-                    : Append(text, way.Count, node, before.Count, rest, key, value, newline)
+                        ? Fill(text, way, Spelled(rest), value, newline)
+                    : Append(text, way.Count, node, before.Count, Spelled(rest), key, value, newline)
                 );
                 written += changes[^1].Text.Length;
                 DocumentEditor.CheckWritten(written);
@@ -68,6 +68,9 @@ internal static class YamlEditor
         }
 
         return text;
+
+        string[] Spelled(string[] parts) =>
+            SpringKeys.IsMarked(text) ? Array.ConvertAll(parts, SpringKeys.Written) : parts;
     }
 
     /// <summary>

@@ -70,7 +70,7 @@ internal sealed class YamlSyntax
             var items = 0;
             return parser.Accept<ScalarEvent>(out var scalar) && scalar.Value.Length == 0
                 ? null
-                : ReadNode(parser, 0, field, ref items);
+                : ReadNode(parser, 0, field, SpringKeys.IsMarked(text), ref items);
         }
         catch (YamlException e)
         {
@@ -127,7 +127,7 @@ internal sealed class YamlSyntax
         return best;
     }
 
-    private static YamlSyntax ReadNode(Parser parser, int depth, string field, ref int items)
+    private static YamlSyntax ReadNode(Parser parser, int depth, string field, bool hasSpringKeys, ref int items)
     {
         var start = parser.Current is NodeEvent or AnchorAlias
             ? parser.Current
@@ -147,16 +147,22 @@ internal sealed class YamlSyntax
                 while (!parser.Accept<MappingEnd>(out _))
                 {
                     var key = parser.Current!;
-                    var name = (
-                        ReadNode(parser, depth + 1, field, ref items).Scalar
-                        ?? throw DocumentEditor.CannotEdit("A key of the document is not a text.", field)
-                    ).Value;
-                    node.Members.Add(
-                        new(name, key.Start, ReadNode(parser, depth + 1, field, ref items))
-                        {
-                            KeyEnd = (int)key.End.Index,
-                        }
-                    );
+                    var written = ReadNode(parser, depth + 1, field, hasSpringKeys, ref items);
+                    var name = written switch
+                    {
+                        { Scalar: { } scalar } => scalar.Value,
+                        { IsFlowSequence: true, Members: [{ Value.Scalar: { } only }] } when hasSpringKeys =>
+                            $"[{only.Value}]",
+                        _ => throw DocumentEditor.CannotEdit("A key of the document is not a text.", field),
+                    };
+                    var value = ReadNode(parser, depth + 1, field, hasSpringKeys, ref items);
+                    if (hasSpringKeys)
+                    {
+                        var parts = SpringKeys.WithBrackets(SpringKeys.Split(name), value.Members.Count == 0);
+                        name = string.Join(KeyText.Separator, parts.Select(static part => part.Name));
+                    }
+
+                    node.Members.Add(new(name, key.Start, value) { KeyEnd = written.End });
                 }
 
                 node.EndAt(parser, node.IsBlockMapping);
@@ -165,7 +171,9 @@ internal sealed class YamlSyntax
                 while (!parser.Accept<SequenceEnd>(out _))
                 {
                     var index = node.Members.Count.ToString(CultureInfo.InvariantCulture);
-                    node.Members.Add(new(index, parser.Current!.Start, ReadNode(parser, depth + 1, field, ref items)));
+                    node.Members.Add(
+                        new(index, parser.Current!.Start, ReadNode(parser, depth + 1, field, hasSpringKeys, ref items))
+                    );
                 }
 
                 node.EndAt(parser, node.IsBlockSequence);

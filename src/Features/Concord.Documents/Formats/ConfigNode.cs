@@ -130,6 +130,19 @@ public sealed class ConfigNode(string name)
         _only = null;
     }
 
+    /// <summary>True if both trees have the same keys and texts. It ignores order, case and types.</summary>
+    public bool HasSettingsOf(ConfigNode other) =>
+        (IsList, Value?.Text, Value?.IsNull, Children.Count)
+            == (other.IsList, other.Value?.Text, other.Value?.IsNull, other.Children.Count)
+        && Children.All(child => other.TryGet(child.Name, out var same) && child.HasSettingsOf(same));
+
+    internal void Remove(ConfigNode child)
+    {
+        var others = Children.Where(one => one != child).ToList();
+        (_only, _children) = (null, null);
+        others.ForEach(Replace);
+    }
+
     /// <summary>The value of an empty place: <c>{}</c> or <c>[]</c>.</summary>
     public ConfigValue Emptiness(int layer = 0) =>
         new("", IsList ? ScalarKind.EmptyList : ScalarKind.EmptyObject, 0, 0, layer);

@@ -11,6 +11,9 @@ public static partial class Credentials
         && !value.Contains("ref{", StringComparison.Ordinal)
         && (CredentialKey().IsMatch(key) || CredentialText().IsMatch(value));
 
+    public static bool IsEncryptedBySops(string value) =>
+        value.StartsWith("ENC[AES256_GCM,data:", StringComparison.Ordinal);
+
     [GeneratedRegex(
         @"(?:passw(?:or)?d|pwd|passphrase|secret|token|(?:api|access|private|secret|signing)[-_:]?key)\z",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant

@@ -37,9 +37,13 @@ internal ref struct PropertiesLines(string text, bool marksEscapedReferences = f
     private const int IndexDigits = 9;
 
     private readonly string _text = text;
+    private readonly bool _hasSpringKeys = SpringKeys.IsMarked(text);
     private int _at;
 
     public PropertiesLine Current { get; private set; }
+
+    private readonly bool IsInKey =>
+        _at < _text.Length && _text[_at] is not ('=' or ':' or ' ' or '\t' or '\f' or '\r' or '\n');
 
     public readonly PropertiesLines GetEnumerator() => this;
 
@@ -82,7 +86,7 @@ internal ref struct PropertiesLines(string text, bool marksEscapedReferences = f
     private void ReadSetting(int start)
     {
         var keyStart = _at;
-        var key = ReadKey();
+        var key = _hasSpringKeys ? ReadSpringKey() : ReadKey();
         SkipBlanksAndContinuations();
         if (_at < _text.Length && _text[_at] is '=' or ':')
         {
@@ -107,12 +111,31 @@ internal ref struct PropertiesLines(string text, bool marksEscapedReferences = f
         Current = new(key, value.ToString(), start, keyStart, valueStart, valueEnd, _at);
     }
 
+    /// <summary>Java removes the escapes first, so they do not change how a key is split.</summary>
+    private List<PropertiesSegment> ReadSpringKey()
+    {
+        var (start, key) = (_at, new StringBuilder());
+        while (IsInKey)
+        {
+            ReadCharacter(key);
+        }
+
+        return key.Length > ConfigLimits.KeyCharacters
+            ? throw Malformed($"A key has more than {ConfigLimits.KeyCharacters} characters.", "Shorten it.", start)
+            :
+            [
+                .. SpringKeys
+                    .WithBrackets(SpringKeys.Split(key.ToString()))
+                    .Select(static one => new PropertiesSegment(one.Name, one.IsIndex)),
+            ];
+    }
+
     private List<PropertiesSegment> ReadKey()
     {
         var segments = new List<PropertiesSegment>();
         var part = new StringBuilder();
         var afterIndex = false;
-        while (_at < _text.Length && _text[_at] is not ('=' or ':' or ' ' or '\t' or '\f' or '\r' or '\n'))
+        while (IsInKey)
         {
             if (_text[_at] == '.' || Next("\\:"))
             {

@@ -6,12 +6,20 @@ internal static class PropertiesReader
 {
     public static ConfigNode Read(string text, DocumentTree tree)
     {
-        var positions = new CharPositions();
+        var (positions, hasSpringKeys) = (new CharPositions(), SpringKeys.IsMarked(text));
         foreach (var setting in new PropertiesLines(text, marksEscapedReferences: !tree.KeepsReferences))
         {
             var (line, column) = positions.At(text, setting.KeyStart);
             tree.SetValue(
-                Node(tree, setting, line, column),
+                hasSpringKeys
+                    ? SpringKeys.Descend(
+                        tree,
+                        tree.Root,
+                        [.. setting.Key.Select(static one => new KeyPart(one.Name, one.IsIndex))],
+                        line,
+                        column
+                    )
+                    : Node(tree, setting, line, column),
                 CheckText(setting.Value, line, column),
                 ScalarKind.Text,
                 line,
@@ -19,7 +27,7 @@ internal static class PropertiesReader
             );
         }
 
-        return tree.Finish();
+        return hasSpringKeys ? SpringKeys.Finish(tree) : tree.Finish();
     }
 
     private static ConfigNode Node(DocumentTree tree, PropertiesLine setting, int line, int column)

@@ -18,6 +18,7 @@ internal sealed class YamlReader
     private readonly Parser _parser;
     private readonly Dictionary<AnchorName, YamlItem> _anchors = [];
     private readonly DocumentTree _tree;
+    private readonly bool _hasSpringKeys;
     private int _composed;
     private int _expanded;
 
@@ -25,6 +26,7 @@ internal sealed class YamlReader
     {
         _text = text;
         _tree = tree;
+        _hasSpringKeys = SpringKeys.IsMarked(text);
         _scanner = new Scanner(new StringReader(text), skipComments: true);
         _parser = new Parser(_scanner);
     }
@@ -90,7 +92,7 @@ internal sealed class YamlReader
             ReadTop(top);
         }
 
-        return _tree.Finish();
+        return _hasSpringKeys ? SpringKeys.Finish(_tree) : _tree.Finish();
     }
 
     private void ReadTop(YamlItem top)
@@ -164,6 +166,7 @@ internal sealed class YamlReader
             // Tools such as yq write the tag that a plain << has implicitly.
             IsMerge = scalar.Value == "<<" && (plain || scalar.Tag == "tag:yaml.org,2002:merge"),
             Marked = Marked(scalar),
+            SpringLiteral = plain && _hasSpringKeys ? SpringKeys.Literal(scalar.Value) : null,
         };
     }
 
@@ -204,9 +207,16 @@ internal sealed class YamlReader
         var entries = new List<(YamlItem.Scalar, YamlItem)>();
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
-            var key =
-                Compose(depth + 1) as YamlItem.Scalar
-                ?? throw Malformed("A key is not a plain value.", "Use texts as keys.", _parser.Current!.Start);
+            var key = Compose(depth + 1) switch
+            {
+                YamlItem.Scalar scalar => scalar,
+                // Spring's users often leave out the quotes around a key such as [/**], which makes it a list.
+                YamlItem.List { Items: [YamlItem.Scalar only] } when _hasSpringKeys => only with
+                {
+                    Text = $"[{only.Text}]",
+                },
+                _ => throw Malformed("A key is not a plain value.", "Use texts as keys.", _parser.Current!.Start),
+            };
             DocumentTree.CheckLength(key.Text, (int)key.Mark.Line, (int)key.Mark.Column);
             entries.Add((key, Compose(depth + 1)));
         }
@@ -220,6 +230,9 @@ internal sealed class YamlReader
         CountExpanded(item.Mark);
         switch (item)
         {
+            case YamlItem.Scalar { SpringLiteral: { } literal }:
+                _tree.SetValue(node, literal, Kind(literal), (int)item.Mark.Line, (int)item.Mark.Column);
+                break;
             case YamlItem.Scalar scalar:
                 _tree.SetValue(
                     node,
@@ -248,7 +261,17 @@ internal sealed class YamlReader
         RefuseTwice(map);
         foreach (var (key, value) in Merged(map, depth))
         {
-            var child = _tree.Descend(node, key.Text, (int)key.Mark.Line, (int)key.Mark.Column);
+            var (line, column) = ((int)key.Mark.Line, (int)key.Mark.Column);
+            var isGroup = value is YamlItem.Map { Entries.Count: > 0 } or YamlItem.List { Items.Count: > 0 };
+            var child = _hasSpringKeys
+                ? SpringKeys.Descend(
+                    _tree,
+                    node,
+                    SpringKeys.WithBrackets(SpringKeys.Split(key.Text), !isGroup),
+                    line,
+                    column
+                )
+                : _tree.Descend(node, key.Text, line, column);
             ReadItem(value, child, depth + 1);
         }
     }
@@ -390,6 +413,8 @@ internal sealed class YamlReader
             public bool IsMerge { get; init; }
 
             public string? Marked { get; init; }
+
+            public string? SpringLiteral { get; init; }
         }
 
         public sealed record List(List<YamlItem> Items, Mark Mark) : YamlItem(Mark);

@@ -31,6 +31,8 @@ public static class ForeignNames
             ? $"{folded}-settings"
             : folded;
 
+    public static string Label(string value) => Labels.IsValue(value) ? value : Fit(value);
+
     /// <summary>A hash keeps names apart that lose letters, such as Chinese or very long ones.</summary>
     private static string WithHash(string name)
     {

@@ -122,6 +122,10 @@ public sealed class Labels : IEquatable<Labels>
 
     public override string ToString() => Text;
 
+    internal static bool IsValue(string text) =>
+        text.Length is > 0 and <= ConfigLimits.LabelCharacters
+        && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or '+');
+
     private static string Name(string text, string field)
     {
         var name = text.ToLowerInvariant();
@@ -139,8 +143,7 @@ public sealed class Labels : IEquatable<Labels>
     }
 
     private static string Value(string name, string text, string field) =>
-        text.Length is > 0 and <= ConfigLimits.LabelCharacters
-        && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or '+')
+        IsValue(text)
             ? text
             : throw Invalid(
                 $"'{ConfigNames.Shorten(text)}' cannot be the value of the label '{ConfigNames.Shorten(name)}'.",

@@ -92,10 +92,10 @@ public static partial class Contents
             ConfigFormat.Yaml => Flatten(ForeignYaml.Parse(origin, document.Text, isJava)),
             ConfigFormat.Properties => JavaProperties
                 .Read(document.Text)
-                .Select(static one => new Setting(ForeignKeys.Java(one.Key), one.Value)),
+                .Select(static one => new Setting(SpringKeys.Split(one.Key), one.Value)),
             _ => SettingsOf(Parse(origin, document), []),
         };
-        return new(origin, ForeignKeys.Normalise(Limited(origin, settings)))
+        return new(origin, ForeignKeys.Normalise(Limited(origin, settings).Select(WithCaveat)))
         {
             Original = document,
             Rule = isJava ? OverrideRule.Spring : OverrideRule.ByKey,
@@ -103,9 +103,17 @@ public static partial class Contents
 
         IEnumerable<Setting> Flatten(JsonElement top) =>
             top.ValueKind is JsonValueKind.Object or JsonValueKind.Null
-                ? top.Flatten([], isJava ? ForeignKeys.Java : ForeignKeys.DotNet)
+                ? top.Flatten([], isJava ? SpringKeys.Split : ForeignKeys.DotNet)
                 : throw MigrationException.Malformed(origin, "it is a list or a single value.");
     }
+
+    private static Setting WithCaveat(Setting setting) =>
+        Credentials.IsEncryptedBySops(setting.Text)
+            ? setting with
+            {
+                Caveat = "The file is still encrypted with sops. Decrypt it, and migrate with --secrets.",
+            }
+            : setting;
 
     private static List<Setting> Limited(string origin, IEnumerable<Setting> settings) =>
         settings.Take(ConfigLimits.KeysPerView + 1).ToList() is { Count: <= ConfigLimits.KeysPerView } all

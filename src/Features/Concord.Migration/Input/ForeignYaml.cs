@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Concord.Documents.Editing;
@@ -134,7 +133,10 @@ public sealed partial class ForeignYaml
                 : JsonElement.Parse(ReadNode(depth + 1)).Items().ToList() is [var only] ? $"[{only}]"
                 : throw Fault("A key is not a text.");
             var value = ReadNode(depth + 1);
-            if (name != "<<")
+            var isMerge =
+                key is { Value: "<<" }
+                && (key.Tag.IsEmpty ? key.Style == ScalarStyle.Plain : key.Tag == "tag:yaml.org,2002:merge");
+            if (!isMerge)
             {
                 entries[name] = value;
                 continue;
@@ -168,30 +170,10 @@ public sealed partial class ForeignYaml
             "true" or "True" or "TRUE" => "true",
             "false" or "False" or "FALSE" => "false",
             _ when JsonNumber.IsMatch(plain) => plain,
-            _ when !_isJava => null,
-            "yes" or "Yes" or "YES" or "on" or "On" or "ON" => "true",
-            "no" or "No" or "NO" or "off" or "Off" or "OFF" => "false",
-            _ when JavaInteger().IsMatch(plain) => (
-                (plain[0] == '-' ? -1 : 1)
-                * Magnitude(plain.TrimStart('+', '-').Replace("_", "", StringComparison.Ordinal))
-            ).ToString(CultureInfo.InvariantCulture),
-            _ => null,
-        };
-
-    private static long Magnitude(string digits) =>
-        digits switch
-        {
-            ['0', 'x', .. var hexadecimal] => Convert.ToInt64("0" + hexadecimal, 16),
-            ['0', 'b', .. var binary] => Convert.ToInt64("0" + binary, 2),
-            ['0', ..] => Convert.ToInt64(digits, 8),
-            _ => digits.Split(':').Aggregate(0L, static (sum, part) => (60 * sum) + Convert.ToInt64(part, 10)),
+            _ => _isJava ? SpringKeys.Literal(plain) : null,
         };
 
     private YamlException Fault(string message) => new(_parser.Current!.Start, _parser.Current.End, message);
-
-    /// <summary>The integers of YAML 1.1 that fit into 63 bits.</summary>
-    [GeneratedRegex(@"\A(?=.{1,17}\z)[-+]?(?:0b[01_]+|0x[0-9a-fA-F_]+|0[0-7_]+|[1-9][0-9_]*(?::[0-5]?[0-9])*)\z")]
-    private static partial Regex JavaInteger();
 
     [GeneratedRegex(@"\A(?:%|(?:---|\.\.\.)?\s*(?:#|\z))")]
     private static partial Regex BlankLine();

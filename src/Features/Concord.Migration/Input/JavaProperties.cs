@@ -14,6 +14,18 @@ public static partial class JavaProperties
             .Select(static line => (Key: Unescape(line.Groups["key"].Value), Unescape(line.Groups["value"].Value)))
             .Where(static pair => pair.Key.Length > 0);
 
+    /// <summary>A key that is written twice keeps its first position and its last value, as in Java.</summary>
+    internal static string WithoutRepeats(string text)
+    {
+        var lines = Line().Matches(text).ToLookup(KeyOf);
+        return Line()
+            .Replace(text, line => KeyOf(line) is not { Length: > 0 } key ? line.Value
+                : lines[key].First().Index == line.Index ? lines[key].Last().Value
+                : "");
+
+        static string KeyOf(Match line) => Unescape(line.Groups["key"].Value);
+    }
+
     private static string Unescape(string text) =>
         Escape()
             .Replace(text, static match => match.Value[1..] switch

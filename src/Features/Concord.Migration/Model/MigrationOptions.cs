@@ -15,6 +15,9 @@ public sealed record MigrationOptions
     /// <summary>The environment of the settings that name none. Null for the defaults.</summary>
     public string? Environment { get; init; }
 
+    /// <summary>The namespace id that Nacos clients send. Null for the environment, or else the public one.</summary>
+    public string? Namespace { get; init; }
+
     /// <summary>The folder of Consul that holds the applications.</summary>
     public string? Prefix { get; init; }
 

@@ -12,21 +12,25 @@ internal static class Precedence
     public static List<Setting> Resolve(IEnumerable<SourceDocument> stack)
     {
         List<Setting> settings = [];
+        var isSpring = false;
         foreach (var document in stack)
         {
             var upper = document.Settings.ToLookup(one => UnitOf(one, document.Rule), KeyText.Identity);
             var kept = settings.Where(one => !upper.Contains(UnitOf(one, document.Rule)));
-            settings = [.. document.Rule == OverrideRule.Spring ? Respelled(kept, upper) : kept, .. document.Settings];
+            kept = document.Rule switch
+            {
+                OverrideRule.Spring => Respelled(kept, upper),
+                OverrideRule.Variables when isSpring => Overridden(kept, document.Settings),
+                _ => kept,
+            };
+            settings = [.. kept, .. document.Settings];
+            isSpring |= document.Rule == OverrideRule.Spring;
         }
 
         // A group whose settings are all commented out is null. It hides nothing in these systems.
         var groups = settings.SelectMany(static one => one.Groups()).ToHashSet(KeyText.Identity);
         return settings.FindAll(one => one.HasText || !groups.Contains(one.Key));
     }
-
-    /// <summary>The same text for all spellings that Spring binds to one property.</summary>
-    public static string Relaxed(string key) =>
-        key.Replace("-", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal).ToLowerInvariant();
 
     private static string UnitOf(Setting setting, OverrideRule rule) =>
         rule switch
@@ -36,13 +40,27 @@ internal static class Precedence
             _ => setting.Key,
         };
 
+    /// <summary>For Spring, the variable <c>SPRING_DATASOURCE_URL</c> is the key spring.datasource.url.</summary>
+    private static IEnumerable<Setting> Overridden(IEnumerable<Setting> lower, IEnumerable<Setting> variables)
+    {
+        var byName = variables.ToLookup(NameOf);
+        return lower.Select(one =>
+            byName[NameOf(one)].LastOrDefault() is { } variable ? variable with { Parts = one.Parts } : one
+        );
+
+        static string NameOf(Setting setting) =>
+            string.Concat(setting.Key.Where(char.IsLetterOrDigit)).ToUpperInvariant();
+    }
+
     /// <summary>Code can ask for either spelling of a key, so both stay, with the value that wins.</summary>
     private static IEnumerable<Setting> Respelled(IEnumerable<Setting> lower, ILookup<string, Setting> upper)
     {
-        var winners = upper.ToLookup(static unit => Relaxed(unit.Key));
+        var winners = upper.ToLookup(static unit => SpringKeys.Relaxed(unit.Key));
         return lower
             .GroupBy(static one => one.ListOrKey)
-            .SelectMany(unit => winners[Relaxed(unit.Key)].FirstOrDefault()?.Select(one => As(unit, one)) ?? unit);
+            .SelectMany(unit =>
+                winners[SpringKeys.Relaxed(unit.Key)].FirstOrDefault()?.Select(one => As(unit, one)) ?? unit
+            );
 
         static Setting As(IGrouping<string, Setting> unit, Setting winner)
         {

@@ -2,9 +2,6 @@ using Concord.Documents.Formats;
 
 namespace Concord.Migration.Model;
 
-/// <param name="IsBracketed">The source wrote the name in brackets, so its dots do not separate.</param>
-public readonly record struct KeyPart(string Name, bool IsIndex = false, bool IsBracketed = false);
-
 /// <summary>A value as the old system delivered it.</summary>
 public sealed record Setting(IReadOnlyList<KeyPart> Parts, string Text, ScalarKind Kind = ScalarKind.Text)
 {

@@ -13,6 +13,9 @@ public enum OverrideRule
 
     /// <summary>Each group at the top is replaced as a whole, as a feature flag is.</summary>
     ByGroup,
+
+    /// <summary>Environment variables. They also override the keys of Spring's files that they spell.</summary>
+    Variables,
 }
 
 /// <param name="Origin">Where it is in the export, for messages.</param>
@@ -22,6 +25,9 @@ public sealed record SourceDocument(string Origin, IReadOnlyList<Setting> Settin
 
     /// <summary>The text with its comments. It is stored if Concord reads the right settings from it.</summary>
     public ConfigDocument? Original { get; init; }
+
+    /// <summary>Null unless clients of the old system ask for it by name.</summary>
+    public SourceSection? Section { get; init; }
 
     /// <summary>True for content without settings. It is one value, named after its configuration.</summary>
     public bool IsText => Original?.Format == ConfigFormat.Text;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;
@@ -69,15 +68,9 @@ internal static partial class DocumentWriter
             }
         }
 
-        // Flat keys can describe what no list can hold, such as a gap. That becomes a group with the same keys.
-        foreach (var list in lists.Where(static list => list.Value is null))
+        foreach (var list in lists)
         {
-            list.IsList = Enumerable
-                .Range(0, list.Children.Count)
-                .All(i =>
-                    list.TryGet(i.ToString(CultureInfo.InvariantCulture), out var element)
-                    && (element.Value is null || element.Children.Count == 0)
-                );
+            list.IsList = SpringKeys.CanBeList(list);
         }
 
         return root;
@@ -92,7 +85,7 @@ internal static partial class DocumentWriter
         try
         {
             var present = original.Parse(name, isNew: true);
-            if (AreEqual(present, wanted))
+            if (present.HasSettingsOf(wanted))
             {
                 return original;
             }
@@ -114,7 +107,7 @@ internal static partial class DocumentWriter
                 [.. Surplus(present, wanted, null)],
                 null
             );
-            return AreEqual(edited.Parse(name, isNew: true), wanted) ? edited : null;
+            return edited.Parse(name, isNew: true).HasSettingsOf(wanted) ? edited : null;
         }
         catch (ConfigException)
         {
@@ -129,11 +122,6 @@ internal static partial class DocumentWriter
                 ? Surplus(child, kept, KeyText.Join(key, child.Name))
                 : [KeyText.Join(key, child.Name)]
         );
-
-    private static bool AreEqual(ConfigNode a, ConfigNode b) =>
-        (a.IsList, a.Value?.Text, a.Value?.IsNull, a.Children.Count)
-            == (b.IsList, b.Value?.Text, b.Value?.IsNull, b.Children.Count)
-        && a.Children.All(child => b.TryGet(child.Name, out var other) && AreEqual(child, other));
 
     [GeneratedRegex(@"(?<!\S)(?:#|//|/\*)")]
     private static partial Regex Comment();

@@ -1,3 +1,4 @@
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Model;
@@ -25,4 +26,8 @@ public sealed record MigrationPlan(
     int Compared,
     IReadOnlyList<Difference> Differences,
     IReadOnlyList<Remark> Notes
-);
+)
+{
+    /// <summary>The names under which the clients of the old system will get their documents.</summary>
+    public IReadOnlyList<ForeignDocument> Names { get; init; } = [];
+}

@@ -1,5 +1,7 @@
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Migration.Input;
 using Concord.Migration.Model;
 
 namespace Concord.Migration.Planning;
@@ -11,6 +13,12 @@ namespace Concord.Migration.Planning;
 public sealed class Planner
 {
     private const int KeysShown = 5;
+
+    private const string WithoutNames =
+        "The clients of the old system get merged settings, not their documents. For those, all members must have "
+        + $"this version, and you must be an owner of {NameList.Application}.";
+
+    private static readonly ConfigDocument Empty = new(ConfigFormat.Yaml, "") { KeepsReferences = true };
 
     private readonly List<PlannedDocument> _documents = [];
     private readonly List<Remark> _notes = [];
@@ -34,22 +42,46 @@ public sealed class Planner
             planner._notes.Add(new(importer, "It is not in the export, but imports settings that the export changes."));
         }
 
+        var hasNames = source.Sections.Count > 0 && state.AcceptsForeignNames;
+        var (names, layout) = hasNames
+            ? (new NamePlanner(source, state), new SectionLayout(source, state))
+            : (null, null);
         planner.AddImports(source.Views);
         var expected = new List<(SourceView View, List<Setting> Settings)>();
         foreach (var view in lowestFirst)
         {
             expected.Add((view, Precedence.Resolve(Named(view.Stack, view.Path))));
-            planner.AddDocument(view, expected[^1].Settings);
+            if (layout is null)
+            {
+                planner.AddDocument(view, expected[^1].Settings);
+            }
+            else
+            {
+                planner.AddSections(view, expected[^1].Settings, layout);
+            }
+
             progress?.Invoke(expected.Count);
         }
 
         planner.AddEnvironments(source.Views);
+        planner.AddMissingImports(source.Views);
+        List<Difference> differences =
+        [
+            .. source.Doubts.Select(static one => new Difference(one.Source, "", null, null, one.Text)),
+            .. expected.SelectMany(one => ValueCheck.Differences(one.View, one.Settings, state)),
+            .. layout is not null ? planner.AddNames(source, layout, names!)
+            : source.Sections.Count > 0 ? [new(NameList.Application, "", null, null, WithoutNames)]
+            : [],
+        ];
         return new(
             planner._documents,
             expected.Sum(static one => one.Settings.Count),
-            [.. expected.SelectMany(one => ValueCheck.Differences(one.View, one.Settings, state))],
+            differences,
             [.. source.Notes, .. planner._notes]
-        );
+        )
+        {
+            Names = [.. layout?.Names().Select(static one => one.Name) ?? []],
+        };
     }
 
     private static IEnumerable<SourceDocument> Named(IEnumerable<SourceDocument> documents, ConfigPath path) =>
@@ -90,10 +122,27 @@ public sealed class Planner
         {
             var (path, list) = (view.Path, view.Path with { Name = ConfigNames.ImportsName });
             ConfigPath[] serving = [path, list, path with { Environment = ConfigNames.DefaultEnvironment }];
-            if (withSettings.Contains(path.Application) && !Array.Exists(serving, _state.Has))
+            if (
+                withSettings.Contains(path.Application)
+                && !Array.Exists(serving, one => _state.Has(one) || _state.SectionsOf(one).Count > 0)
+            )
             {
                 AddList(list, _state.ImportsOf(list));
             }
+        }
+    }
+
+    /// <summary>A release refuses an import that has nothing in an environment, as with only other profiles.</summary>
+    private void AddMissingImports(IEnumerable<SourceView> views)
+    {
+        var imported = views.SelectMany(
+            static view => view.Imports,
+            static (view, import) =>
+                new ConfigPath(import.Application, view.Path.Environment, import.Name, Labels.Empty)
+        );
+        foreach (var path in imported.Where(path => !_state.LayersOf(path).Any(_state.Has)))
+        {
+            Add(new(path, Empty, []));
         }
     }
 
@@ -106,12 +155,106 @@ public sealed class Planner
             .SelectMany(static one => one.Settings)
             .Select(static one => one.Key)
             .ToHashSet(KeyText.Identity);
-        var settings = Select(view.Path, expected, written);
-        if (settings.Count == 0 && view.Own.Count == 0)
+        var settings = Select(view.Path, view.Path, expected, written);
+        if (settings.Count > 0 || view.Own.Count > 0)
         {
-            return;
+            Write(view, settings, written);
+        }
+    }
+
+    /// <summary>
+    /// Copies go into a section of their own, because the clients of the old system must not get them.
+    /// </summary>
+    private void AddSections(SourceView view, List<Setting> expected, SectionLayout layout)
+    {
+        var (path, hadMain) = (Sections.CopiesOf(view.Path), _state.Has(view.Path));
+        var hasOwn = layout.Arrange(view, hasMain: true);
+        if (hadMain && !hasOwn && RepeatsOnly(view.Path, expected))
+        {
+            // An earlier version has stored its copies there. They would hide all later edits.
+            Add(new(view.Path, Empty, []));
         }
 
+        var (copies, wrong) = Copies();
+
+        // A copy cannot correct the main document, which lies above it.
+        var hasMain = wrong == 0 || !hasOwn || !(layout.Arrange(view, hasMain: false) && Copies().Wrong < wrong);
+        if (wrong > 0)
+        {
+            layout.Arrange(view, hasMain);
+            copies = Copies().Settings;
+        }
+
+        _state.Remove(path);
+        if (copies.Count > 0)
+        {
+            Write(view with { Path = path, Own = [] }, copies, []);
+        }
+
+        // An empty document replaces that of an earlier migration, or shows that an environment exists.
+        if (
+            hadMain
+                ? !hasMain
+                : view.Own.Count > 0
+                    && !_state.Has(view.Path)
+                    && _state.SectionsOf(view.Path).TrueForAll(static one => one.IsConditional)
+        )
+        {
+            Add(new(view.Path, Empty, []));
+        }
+
+        (List<Setting> Settings, int Wrong) Copies()
+        {
+            _state.Put(path, Empty);
+            var settings = Select(view.Path, path, expected, []);
+            var actual = _state.Effective(view.Path, (path, DocumentWriter.TreeOf(settings)));
+            return (settings, expected.Count(one => !ValueCheck.IsIn(one, actual)));
+        }
+    }
+
+    private bool RepeatsOnly(ConfigPath path, List<Setting> expected)
+    {
+        var values = expected.ToLookup(static one => one.Key, static one => one.Text, KeyText.Identity);
+        return Contents.SettingsOf(_state.Document(path)!.Parse(path.Name), []).ToList() is [_, ..] own
+            && own.TrueForAll(one => values[one.Key].Contains(one.Text));
+    }
+
+    /// <returns>What the clients of the old system get differently.</returns>
+    private List<Difference> AddNames(SourceSet source, SectionLayout layout, NamePlanner names)
+    {
+        var named = layout.Names().ToList();
+        _documents.AddRange(layout.Documents());
+        _notes.AddRange(
+            layout.Unreadable.Select(static one => new Remark(
+                one.Source.Origin,
+                "Concord cannot read these keys as they are written. "
+                    + "The text is kept for the old clients, and Concord's own get a copy. Edit both."
+            ))
+        );
+        foreach (
+            var document in layout
+                .Replaced.Where(path => !_state.Has(path))
+                .Select(static path => new PlannedDocument(path, Empty, []))
+                .Concat(names.Lists(named))
+                .ToList()
+        )
+        {
+            Add(document);
+        }
+
+        var check = new ClientCheck(_state);
+        return
+        [
+            .. named.SelectMany(one => check.OfName(one.Name, one.Sections)),
+            .. source.System == ForeignSystems.Spring
+                ? source.Views.SelectMany(view => check.OfSpringService(view, source.Base))
+                : [],
+            .. names.Differences(),
+        ];
+    }
+
+    private void Write(SourceView view, List<Setting> settings, HashSet<string> written)
+    {
         var copied = settings
             .Where(one => !written.Contains(one.Key))
             .Select(static one => $"'{one.ListOrKey}'")
@@ -144,7 +287,8 @@ public sealed class Planner
     }
 
     /// <summary>Adds the values that come out wrong, until none is left. A copied value can hide another one.</summary>
-    private List<Setting> Select(ConfigPath path, List<Setting> expected, HashSet<string> written)
+    /// <param name="layer">The document of the view that gets them.</param>
+    private List<Setting> Select(ConfigPath path, ConfigPath layer, List<Setting> expected, HashSet<string> written)
     {
         var storable = expected
             .GroupBy(static one => one.Key, static (_, same) => same.Last(), KeyText.Identity)
@@ -163,7 +307,7 @@ public sealed class Planner
         while (true)
         {
             var settings = units.Where(one => chosen.Contains(one.Unit)).Select(static one => one.Setting).ToList();
-            var (actual, before) = (_state.Effective(path, DocumentWriter.TreeOf(settings)), chosen.Count);
+            var (actual, before) = (_state.Effective(path, (layer, DocumentWriter.TreeOf(settings))), chosen.Count);
             chosen.UnionWith(units.Where(one => !ValueCheck.IsIn(one.Setting, actual)).Select(static one => one.Unit));
             if (chosen.Count == before)
             {

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
@@ -11,16 +13,64 @@ public sealed class TargetState
 {
     private readonly Dictionary<ConfigPath, (ConfigDocument Document, Lazy<ConfigNode> Tree)> _documents = [];
 
-    public void Put(ConfigPath path, ConfigDocument document) =>
-        _documents[path with { Environment = Names.Environment(path.Environment) }] = (
-            document,
-            new(() => document.Parse(path.Name))
-        );
+    /// <summary>By the main document of their layer.</summary>
+    private readonly Dictionary<ConfigPath, HashSet<ConfigPath>> _sections = [];
+
+    /// <summary>The server takes foreign names from this user.</summary>
+    public bool AcceptsForeignNames { get; set; }
+
+    public void Put(ConfigPath path, ConfigDocument document)
+    {
+        path = path with { Environment = Names.Environment(path.Environment) };
+        _documents[path] = (document, new(() => document.Parse(path.Name)));
+        if (path.IsSection)
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(_sections, path.Main, out _) ??= []).Add(path);
+        }
+    }
 
     /// <summary>The settings of a service that asks for this configuration, with these labels.</summary>
-    /// <param name="own">Replaces the document at the path itself.</param>
-    public Dictionary<string, Setting> Effective(ConfigPath path, ConfigNode? own = null) =>
-        Merge([.. Imported(path), path], layer => (layer == path ? own : null) ?? TreeOf(layer));
+    /// <param name="replaced">A layer that has another tree than its document.</param>
+    public Dictionary<string, Setting> Effective(
+        ConfigPath path,
+        (ConfigPath Path, ConfigNode Tree)? replaced = null
+    ) => Merge([.. Imported(path), path], layer => layer == replaced?.Path ? replaced.Value.Tree : TreeOf(layer));
+
+    public ConfigDocument? Document(ConfigPath path) => _documents.GetValueOrDefault(path).Document;
+
+    /// <summary>The entries of each list of foreign names.</summary>
+    public Dictionary<ConfigPath, List<ForeignDocument>> NameLists() =>
+        _documents
+            .Keys.Where(NameList.IsList)
+            .ToDictionary(static path => path, path => NameList.Parse(path, TreeOf(path)!));
+
+    internal void Remove(ConfigPath path)
+    {
+        _documents.Remove(path);
+        _sections.GetValueOrDefault(path.Main)?.Remove(path);
+    }
+
+    internal List<ConfigPath> SectionsOf(ConfigPath main) =>
+        [.. (_sections.GetValueOrDefault(main) ?? []).OrderBy(static one => one.Rank)];
+
+    /// <summary>The layers of one configuration, lowest first. Some may not exist.</summary>
+    internal IEnumerable<ConfigPath> LayersOf(ConfigPath path)
+    {
+        var defaults = path with { Environment = ConfigNames.DefaultEnvironment };
+        var (plainDefaults, plain) = (defaults with { Selector = Labels.Empty }, path with { Selector = Labels.Empty });
+        ConfigPath[] layers =
+        [
+            .. Layer(plainDefaults),
+            .. SectionsOf(plainDefaults).Where(one => one.AppliesIn(path.Environment)),
+            .. Layer(plain),
+            .. Layer(defaults),
+            .. Layer(path),
+        ];
+        return layers.Distinct();
+
+        IEnumerable<ConfigPath> Layer(ConfigPath main) =>
+            SectionsOf(main).Where(static one => !one.IsConditional).Append(main);
+    }
 
     internal IEnumerable<string> ImportersOf(IReadOnlySet<string> applications) =>
         _documents
@@ -41,10 +91,7 @@ public sealed class TargetState
     internal Dictionary<string, Setting> ImportedForOthers(ConfigPath path) =>
         Merge(Imported(path).Where(import => import.Name != path.Name), TreeOf);
 
-    private static Dictionary<string, Setting> Merge(
-        IEnumerable<ConfigPath> paths,
-        Func<ConfigPath, ConfigNode?> treeOf
-    )
+    private Dictionary<string, Setting> Merge(IEnumerable<ConfigPath> paths, Func<ConfigPath, ConfigNode?> treeOf)
     {
         var merged = new ConfigNode("");
         foreach (var tree in paths.SelectMany(LayersOf).Select(treeOf).OfType<ConfigNode>())
@@ -53,25 +100,6 @@ public sealed class TargetState
         }
 
         return Contents.SettingsOf(merged, []).ToDictionary(static one => one.Key, KeyText.Identity);
-    }
-
-    private static IEnumerable<ConfigPath> LayersOf(ConfigPath path)
-    {
-        var defaults = path with { Environment = ConfigNames.DefaultEnvironment };
-        ConfigPath[] layers =
-        [
-            defaults with
-            {
-                Selector = Labels.Empty,
-            },
-            path with
-            {
-                Selector = Labels.Empty,
-            },
-            defaults,
-            path,
-        ];
-        return layers.Distinct();
     }
 
     private IEnumerable<ConfigPath> Imported(ConfigPath path) =>

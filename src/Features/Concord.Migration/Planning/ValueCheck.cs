@@ -7,12 +7,17 @@ namespace Concord.Migration.Planning;
 /// <summary>Compares a service's old values with those that Concord reads from the final documents.</summary>
 internal static partial class ValueCheck
 {
+    private const string Hidden = "(secret)";
+
     public static bool IsSensitive(Setting setting) =>
         setting is { HasText: true, Caveat: null }
         && (
             setting.IsSecret
             || Credentials.LooksLikeOne(setting.Key, PlaceholderWithDefault().Replace(setting.Text, "$1"))
         );
+
+    public static string? Shown(Setting? setting) =>
+        setting is not null && IsSensitive(setting) ? Hidden : setting?.Text;
 
     public static bool IsIn(Setting setting, Dictionary<string, Setting> actual) =>
         actual.GetValueOrDefault(setting.Key)?.Text == setting.Text;
@@ -54,7 +59,7 @@ internal static partial class ValueCheck
             yield return new(path, key, null, Shown(added), "The service inherits this key in Concord.");
         }
 
-        string? Shown(Setting? one) => one is not null && (hasSecrets || IsSensitive(one)) ? "(secret)" : one?.Text;
+        string? Shown(Setting? one) => one is not null && hasSecrets ? Hidden : ValueCheck.Shown(one);
     }
 
     [GeneratedRegex(@"\$\{[\w.-]+:([^{}]+)\}")]

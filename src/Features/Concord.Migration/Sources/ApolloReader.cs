@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Input;
@@ -53,7 +54,15 @@ internal static partial class ApolloReader
                 Import[] imports = inherited.Any() ? [new(Names.Application(owner.Application), NameOf(owner))] : [];
                 if (stack.Count > 0)
                 {
-                    set.Add(new(path, stack, In(own, cluster)?.Documents ?? [], imports));
+                    var found = In(own, cluster) is { } one && (one.HasItems || cluster == DefaultCluster) ? one : null;
+                    set.Add(
+                        new(
+                            path,
+                            stack,
+                            found is null ? [] : Named(set, found, path, owners[id.Name].Contains(id.Application)),
+                            imports
+                        )
+                    );
                 }
             }
         }
@@ -67,18 +76,33 @@ internal static partial class ApolloReader
                 : Names.Configuration(stem);
     }
 
+    private static List<SourceDocument> Named(SourceSet set, Namespace space, ConfigPath home, bool isPublic)
+    {
+        var (id, items) = (space.Id, space.Items);
+        var name = $"{id.Environment}/{id.Application}/{space.Cluster}/{id.Name}";
+        var file = new SourceFile(
+            name,
+            items is null ? NameList.FormatOf(ForeignSystems.Apollo, name) : ConfigFormat.Properties
+        )
+        {
+            IsPublic = isPublic,
+            Items = items
+                ?.Where(static one => one.Key.Length > 0)
+                .Select(static one => KeyValuePair.Create(one.Key, one.Value))
+                .ToList(),
+        };
+        var text = items is null
+            ? null
+            : ItemTexts.Properties(items.Select(static one => (one.Key, one.Value, one.Comment)));
+        List<SourceDocument> named = [.. space.Documents.Select(one => set.Name(file, one, text: text))];
+        named.ForEach(one => (one.Section!.Home, one.Section.Base) = (home, home.Environment));
+        return named;
+    }
+
     private static Labels LabelsOf(string cluster) =>
         cluster == DefaultCluster
             ? Labels.Empty
-            : Labels.From(
-                [
-                    new(
-                        "cluster",
-                        Names.Valid(cluster) is var valid && Names.Comparer.Equals(valid, cluster) ? cluster : valid
-                    ),
-                ],
-                "cluster"
-            );
+            : Labels.From([new("cluster", ForeignNames.Label(cluster))], "cluster");
 
     private static IReadOnlyList<SourceDocument> Served(IEnumerable<Namespace> clusters, string cluster) =>
         (In(clusters, cluster) is { HasItems: true } own ? own : In(clusters, DefaultCluster))?.Documents ?? [];
@@ -112,17 +136,13 @@ internal static partial class ApolloReader
                 ? file.Folders[^1]
                 : file.Folders.LastOrDefault(Names.IsUsualEnvironment);
         var environment = Names.Environment(folder ?? options.Environment ?? ConfigNames.DefaultEnvironment);
-        return new(
-            new(application, environment == "pro" ? "prod" : environment, name),
-            cluster,
-            Parse(file, name, set)
-        );
+        return Parse(file, new(application, environment == "pro" ? "prod" : environment, name), cluster, set);
     }
 
-    private static IReadOnlyList<SourceDocument> Parse(ExportFile file, string name, SourceSet set)
+    private static Namespace Parse(ExportFile file, NamespaceId id, string cluster, SourceSet set)
     {
         var text = file.Text(set);
-        var format = Contents.FormatOf(Path.GetExtension(name));
+        var format = Contents.FormatOf(Path.GetExtension(id.Name));
         var items =
             ExportedItems().IsMatch(text) && (format is null || ContentItem().IsMatch(text)) ? Items(file.Path, text)
             : JavaHeader().IsMatch(text)
@@ -131,8 +151,8 @@ internal static partial class ApolloReader
             : [new("content", text, null)];
         var settings = Settings(items);
         return format is null || settings is not [{ Key: "content" } content]
-            ? [new(file.Path, settings)]
-            : Contents.ReadOrKeep(set, file.Path, content.Text, format.Value);
+            ? new(id, cluster, [new(file.Path, settings)]) { Items = [.. items] }
+            : new(id, cluster, Contents.ReadOrKeep(set, file.Path, content.Text, format.Value));
     }
 
     /// <summary>An item without a key is a comment for the next one, or an empty line.</summary>
@@ -144,7 +164,7 @@ internal static partial class ApolloReader
             comment = $"{comment}\n{item.Comment?.TrimStart('#', '!', ' ')}".Trim();
             if (item.Key.Length > 0)
             {
-                settings.Add(new(ForeignKeys.Java(item.Key), item.Value) { Comment = comment });
+                settings.Add(new(SpringKeys.Split(item.Key), item.Value) { Comment = comment });
                 comment = "";
             }
         }
@@ -185,6 +205,9 @@ internal static partial class ApolloReader
 
     private sealed record Namespace(NamespaceId Id, string Cluster, IReadOnlyList<SourceDocument> Documents)
     {
+        /// <summary>Null for a namespace that has a text.</summary>
+        public IReadOnlyList<Item>? Items { get; init; }
+
         public bool HasItems =>
             Documents.Any(static one => one.IsText ? one.Settings[0].Text.Length > 0 : one.Settings.Count > 0);
     }

@@ -9,7 +9,7 @@ namespace Concord.Migration.Sources;
 /// <summary>Turns Azure's feature flags into the configuration 'flags', which has Microsoft's schema too.</summary>
 internal static class AzureFlags
 {
-    public static bool IsSection(string name) => Precedence.Relaxed(name) == "featuremanagement";
+    public static bool IsSection(string name) => SpringKeys.Relaxed(name) == "featuremanagement";
 
     /// <summary>The flags of a settings file, in Microsoft's schema or in the older one of .NET.</summary>
     public static IEnumerable<Layer> InSections(string origin, string? label, JsonElement top) =>
@@ -44,7 +44,7 @@ internal static class AzureFlags
 
     private static JsonElement Converted(JsonElement flag)
     {
-        var members = flag.Members().ToLookup(static one => Precedence.Relaxed(one.Name), static one => one.Value);
+        var members = flag.Members().ToLookup(static one => SpringKeys.Relaxed(one.Name), static one => one.Value);
         var filters = members["enabledfor"].SelectMany(static list => list.Items()).ToList();
         var requirement = members["requirementtype"].LastOrDefault().Text() ?? "Any";
         var conditional = filters.FindAll(static one => one.Text("name") != "AlwaysOn");

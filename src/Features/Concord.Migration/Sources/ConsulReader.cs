@@ -110,60 +110,87 @@ internal static partial class ConsulReader
 
     private static List<Layer> LayersOf(List<Entry> folder, SourceSet set)
     {
-        var (layers, settings) = (new List<Layer>(), new List<Setting>());
+        var (layers, plain) = (new List<Layer>(), new List<Entry>());
         var names = folder.ConvertAll(static one => string.Join('-', one.Rest));
-        foreach (var (key, application, profile, rest, value) in folder)
+        foreach (var entry in folder)
         {
-            KeyPart[] parts = [.. rest.SelectMany(ForeignKeys.Java)];
-            var format = Contents.FormatOf(Path.GetExtension(key)) ?? Contents.Guess(value);
-            var isJava =
-                rest is ["data"]
-                || key.StartsWith("config/", StringComparison.Ordinal)
-                || Contents.HasSpringKeys(value);
+            var (key, application, profile, rest, value) = entry;
+            var (format, name) = (entry.Format, new SourceFile($"{set.Base}/{key}", entry.Format));
+
             var isWhole = rest is [] || (rest is ["data"] && format != ConfigFormat.Text);
             if (rest is [.., var file] && EmbeddedFiles.IsFile(file, value))
             {
                 var embedded = EmbeddedFiles.Layers(set, application, key, string.Join('-', rest), value, names);
-                layers.AddRange(embedded.Select(one => one with { Profile = one.Profile ?? profile }));
+                layers.AddRange(
+                    embedded.Select(one => (one with { Profile = one.Profile ?? profile }).Named(set, name))
+                );
             }
             else if (isWhole || (rest is [_] && folder.Count == 1 && IsDocument(value)))
             {
+                var documents = Contents.ReadOrKeep(set, key, value, format, entry.IsJava);
                 layers.AddRange(
-                    SpringLayers.Of(set, application, profile, Contents.ReadOrKeep(set, key, value, format, isJava))
+                    SpringLayers.Of(set, application, profile, documents).Select(one => one.Named(set, name))
                 );
-            }
-            else if (
-                IsDocument(value) && Contents.ReadOrKeep(set, key, value, format, isJava) is [{ IsText: false } inner]
-            )
-            {
-                set.Note(key, "It holds a document. Services get its settings below this key, not its text.");
-                settings.AddRange(inner.Settings.Select(one => one with { Parts = [.. parts, .. one.Parts] }));
             }
             else
             {
-                settings.Add(new(parts, value));
+                plain.Add(entry);
             }
         }
 
-        if (settings.Count > 0)
+        return [.. layers, .. plain.GroupBy(static one => one.Folder).Select(keys => KeysOf([.. keys], set))];
+    }
+
+    /// <summary>Beside plain values, a document is a value too, such as a variable that holds JSON.</summary>
+    private static Layer KeysOf(List<Entry> keys, SourceSet set)
+    {
+        var (first, settings) = (keys[0], new List<Setting>());
+        var areDocuments = keys.TrueForAll(static one => IsDocument(one.Value));
+        foreach (var one in keys)
         {
-            var first = folder[0];
-            var origin = string.Join('/', first.Key.Split('/').SkipLast(first.Rest.Length)) + "/";
-            layers.Add(
-                new(
-                    first.Application,
-                    first.Profile,
-                    new(origin, ForeignKeys.Normalise(settings)) { Rule = OverrideRule.Spring }
-                )
-            );
+            KeyPart[] parts = [.. one.Rest.SelectMany(SpringKeys.Split)];
+            if (
+                areDocuments
+                && Contents.ReadOrKeep(set, one.Key, one.Value, one.Format, one.IsJava) is [{ IsText: false } inner]
+            )
+            {
+                set.Note(
+                    one.Key,
+                    "It holds a document. Concord's clients get its settings below this key, not its text."
+                );
+                settings.AddRange(
+                    inner.Settings.Select(setting => setting with { Parts = [.. parts, .. setting.Parts] })
+                );
+            }
+            else
+            {
+                settings.Add(new(parts, one.Value));
+            }
         }
 
-        return layers;
+        var file = new SourceFile($"{set.Base}/{first.Folder}", ConfigFormat.Yaml)
+        {
+            Items = keys.ConvertAll(static one => KeyValuePair.Create(one.Key[one.Folder.Length..], one.Value)),
+        };
+        var source = new SourceDocument(first.Folder is "" ? "/" : first.Folder, ForeignKeys.Normalise(settings))
+        {
+            Rule = OverrideRule.Spring,
+        };
+        return new(first.Application, first.Profile, set.Name(file, source, text: ItemTexts.Folder(file.Items)));
     }
 
     [GeneratedRegex(@"\A(?:(?<name>.+?)(?<explicit>,|::)|(?<name>.+)[-_.:])(?<profile>.+)\z")]
     private static partial Regex Context();
 
     /// <param name="Rest">The parts of the key after its application and profile.</param>
-    private sealed record Entry(string Key, string Application, string? Profile, string[] Rest, string Value);
+    private sealed record Entry(string Key, string Application, string? Profile, string[] Rest, string Value)
+    {
+        /// <summary>The key without its rest. It is empty, or ends in '/'.</summary>
+        public string Folder => string.Concat(Key.Split('/').SkipLast(Rest.Length).Select(static part => part + "/"));
+
+        public ConfigFormat Format => Contents.FormatOf(Path.GetExtension(Key)) ?? Contents.Guess(Value);
+
+        public bool IsJava =>
+            Rest is ["data"] || Key.StartsWith("config/", StringComparison.Ordinal) || Contents.HasSpringKeys(Value);
+    }
 }

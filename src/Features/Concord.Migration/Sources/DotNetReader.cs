@@ -32,13 +32,18 @@ internal static partial class DotNetReader
 
         // A .NET host names itself after its assembly.
         string NameOf(IEnumerable<ExportFile> folder) =>
-            folder.FirstOrDefault(static file => file.Extension is "csproj" or "fsproj" or "vbproj")?.Stem
-            ?? folder.First().Folders.LastOrDefault()
-            ?? export.Name;
+            AsAsked(
+                folder.FirstOrDefault(static file => file.Extension is "csproj" or "fsproj" or "vbproj")?.Stem
+                    ?? folder.First().Folders.LastOrDefault()
+                    ?? export.Name
+            );
     }
 
+    /// <summary>AddConcord() turns the dots in the names of its host into dashes.</summary>
+    private static string AsAsked(string name) => name.Replace('.', '-');
+
     private static string? EnvironmentOf(string file) =>
-        AppSettings().Match(file).Groups[1] is { Success: true } environment ? environment.Value : null;
+        AppSettings().Match(file).Groups[1] is { Success: true } environment ? AsAsked(environment.Value) : null;
 
     [GeneratedRegex(@"\Aappsettings(?:\.(.+))?\.json\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex AppSettings();

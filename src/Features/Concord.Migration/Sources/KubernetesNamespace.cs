@@ -263,7 +263,11 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
                     IsSecret = one.IsSecret,
                 })
         );
-        return variables.Count == 0 ? files : files.Append(new(application, null, new(origin, variables)) { Rank = 1 });
+        return variables.Count == 0
+            ? files
+            : files.Append(
+                new(application, null, new(origin, variables) { Rule = OverrideRule.Variables }) { Rank = 1 }
+            );
     }
 
     [GeneratedRegex(@"\$\$|\$\(([\w.-]+)\)")]

@@ -19,12 +19,31 @@ internal sealed record Layer(string Application, string? Profile, SourceDocument
     /// <summary>The profiles that it adds to a group. The group "" is always active.</summary>
     public IReadOnlyList<(string Group, string Profile)> Activates { get; init; } = [];
 
+    /// <summary>It depends on something else than profiles.</summary>
+    public bool IsInactive { get; init; }
+
     public bool IsUnconditional => Profile is null && Condition is null;
+
+    /// <summary>Null unless it applies exactly when this one profile is active.</summary>
+    public string? OnlyProfile =>
+        Condition is null ? Profile
+        : Profile is null ? Condition.OnlyProfile
+        : null;
 
     /// <summary>The profiles that become environments because of it.</summary>
     public IEnumerable<string> NamedProfiles =>
-        Profile is not null ? [Profile] : [.. Condition?.Profiles ?? [], .. Activates.Select(static one => one.Group)];
+        IsInactive ? []
+        : Profile is not null ? [Profile]
+        : [.. Condition?.Profiles ?? [], .. Activates.Select(static one => one.Group)];
 
     public bool AppliesTo(IReadOnlyList<string> profiles) =>
-        (Profile is null || profiles.Contains(Profile, Names.Comparer)) && Condition?.Matches(profiles) != false;
+        !IsInactive
+        && (Profile is null || profiles.Contains(Profile, Names.Comparer))
+        && Condition?.Matches(profiles) != false;
+
+    public Layer Named(SourceSet set, SourceFile file) =>
+        this with
+        {
+            Document = set.Name(file, Document, Condition?.Text ?? ""),
+        };
 }

@@ -13,6 +13,7 @@ internal static class NacosReader
 {
     private const string DefaultGroup = "DEFAULT_GROUP";
     private const string Metadata = ".metadata.yml";
+    private const string Public = "public";
 
     public static void Read(Export export, MigrationOptions options, SourceSet set)
     {
@@ -27,16 +28,29 @@ internal static class NacosReader
             .ToList();
         foreach (var files in namespaces)
         {
-            var layers = LayersOf(files.ToList(), types, options, set);
-            var environment = files.Key.Length == 0 ? "public" : files.Key.Split('/')[^1];
-            var views =
+            var space =
                 namespaces.Count == 1
-                    ? new ProfileViews(set, options)
-                    : new(set, options with { Environment = environment })
-                    {
-                        OnlyProfiles = string.Join(',', options.Profiles.Append(environment)),
-                    };
+                    ? options.Namespace
+                        ?? (
+                            options.Environment is null or ConfigNames.DefaultEnvironment ? Public : options.Environment
+                        )
+                : files.Key.Length == 0 ? Public
+                : files.Key.Split('/')[^1];
+            var layers = LayersOf(files.ToList(), space, types, options, set);
+            var environment = namespaces.Count == 1 ? options.Environment : space;
+
+            // A namespace that is an environment keeps all its documents there, under its policies and rights.
+            var views = new ProfileViews(set, options with { Environment = environment })
+            {
+                OnlyProfiles = environment is null or ConfigNames.DefaultEnvironment
+                    ? null
+                    : string.Join(
+                        ',',
+                        options.Profiles.Append(CommonProfile(layers)).Append(environment).OfType<string>()
+                    ),
+            };
             views.AddWithShared(layers);
+            set.Note(space, "Clients get these documents in this namespace. If they send another id: --namespace ID");
         }
 
         set.Note(
@@ -44,6 +58,21 @@ internal static class NacosReader
             "Nacos does not record which services read a shared dataId. "
                 + "All get 'application' here. Name other shared ones with --shared."
         );
+    }
+
+    /// <summary>
+    /// Many teams keep only <c>orders-dev.yml</c>, in every namespace. That profile is always active.
+    /// </summary>
+    private static string? CommonProfile(List<Layer> layers)
+    {
+        var byApplication = layers
+            .Where(static one => one.Name == ConfigNames.DefaultName)
+            .ToLookup(static one => one.Application, static one => one.Profile);
+        return
+            layers.Select(static one => one.Profile).OfType<string>().Distinct().ToList() is [var only]
+            && byApplication.All(static profiles => profiles.Distinct().Count() == 1)
+            ? only
+            : null;
     }
 
     private static bool IsDataId(ExportFile file) =>
@@ -71,6 +100,7 @@ internal static class NacosReader
 
     private static List<Layer> LayersOf(
         List<ExportFile> files,
+        string space,
         Dictionary<string, ConfigFormat?> types,
         MigrationOptions options,
         SourceSet set
@@ -78,7 +108,7 @@ internal static class NacosReader
     {
         var read = files.ToDictionary(
             static file => file,
-            file => Parse(file, types.GetValueOrDefault(file.Path), set)
+            file => Parse(file, space, types.GetValueOrDefault(file.Path), set)
         );
         var names = new ProfileNames(set, options, [.. read.Values.SelectMany(static one => one)]);
         var (layers, taken) = (new List<Layer>(), new HashSet<string>());
@@ -122,14 +152,6 @@ internal static class NacosReader
             if (namesApplications)
             {
                 taken.UnionWith(stems.Select(static stem => stem.Key));
-                if (group.Key != DefaultGroup)
-                {
-                    set.Note(
-                        group.Key,
-                        "Its dataIds are applications. For Nacos clients, the server needs "
-                            + $"--nacos-names {group.Key}={DefaultGroup}"
-                    );
-                }
             }
         }
 
@@ -139,18 +161,15 @@ internal static class NacosReader
     }
 
     /// <summary>Clients go by the extension, and many dataIds are left at the console's default type 'text'.</summary>
-    private static List<Layer> Parse(ExportFile file, ConfigFormat? type, SourceSet set)
+    private static List<Layer> Parse(ExportFile file, string space, ConfigFormat? type, SourceSet set)
     {
         var text = file.Text(set);
         var format = Contents.FormatOf(file.Extension) ?? type ?? Contents.Guess(text);
+        var name = new SourceFile($"{space}/{file.Folders.LastOrDefault(DefaultGroup)}/{file.Name}", format);
+        var documents = Contents.ReadOrKeep(set, file.Path, text, format);
         return
         [
-            .. SpringLayers.Of(
-                set,
-                Contents.StemOf(file.Name),
-                null,
-                Contents.ReadOrKeep(set, file.Path, text, format)
-            ),
+            .. SpringLayers.Of(set, Contents.StemOf(file.Name), null, documents).Select(one => one.Named(set, name)),
         ];
     }
 }

@@ -11,7 +11,11 @@ internal sealed partial class ProfileExpression(string origin, string text)
 
     private readonly string[] _tokens = [.. Token().Matches(text.Trim(',', ' ')).Select(static one => one.Value)];
 
+    public string Text => text;
+
     public IEnumerable<string> Profiles => _tokens.Where(IsName);
+
+    public string? OnlyProfile => _tokens is [var only] ? only : null;
 
     /// <exception cref="MigrationException">The expression is malformed.</exception>
     public bool Matches(IReadOnlyList<string> active)

@@ -43,6 +43,22 @@ internal sealed class ProfileNames
 
         // Only an application has profiles of its own.
         _applications.UnionWith([.. _stems.Select(stem => Divide(stem).Application).OfType<string>()]);
+
+        // A team's own name of a profile shows in that most of its applications have a file for it.
+        var known = _applications
+            .Union(_stems.Where(stem => !Cuts(stem).Any(cut => IsKnown(cut.Start))), Names.Comparer)
+            .Count();
+        var suffixes = layers
+            .Where(one =>
+                !one.Document.IsText && !IsApplication(one.Application) && Divide(one.Application).Profile is null
+            )
+            .SelectMany(static one => Cuts(one.Application))
+            .Where(cut => IsKnown(cut.Start))
+            .Distinct()
+            .CountBy(static cut => cut.End, Names.Comparer);
+        _profiles.UnionWith([
+            .. suffixes.Where(one => one.Value > 1 && 2 * one.Value > known).Select(static one => one.Key),
+        ]);
     }
 
     public bool IsApplication(string stem) => _applications.Contains(stem);
@@ -65,9 +81,11 @@ internal sealed class ProfileNames
         )
         {
             var suffix = layer.Application[(other.Length + 1)..];
-            _set.Note(
+            Action<string, string> report = layer.Document.IsText || application is not null ? _set.Note : _set.Doubt;
+            report(
                 layer.Application,
-                $"It is another application. If it is a profile of {other}: --profile {suffix}"
+                $"It became an application: confirm that with --application. "
+                    + $"If it is a profile of {other}: --profile {suffix}"
             );
         }
 

@@ -56,18 +56,26 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
         {
             var isService =
                 !owners.Contains(name, Names.Comparer) && (!byOwner.Contains(name) || byOwner[name].Any(IsOfSettings));
-            Add(name, isService ? [.. shared, .. byOwner[name]] : byOwner[name]);
+            Add(
+                name,
+                isService ? [.. shared, .. byOwner[name]] : byOwner[name],
+                isService ? [.. options.Shared, name] : null
+            );
         }
 
         static bool IsOfSettings(Layer layer) => layer is { Name: ConfigNames.DefaultName, Document.IsText: false };
     }
 
     /// <param name="layers">Lowest first. Those of other applications become imports.</param>
-    public void Add(string application, IEnumerable<Layer> layers)
+    /// <param name="asked">The names that the service sends.</param>
+    public void Add(string application, IEnumerable<Layer> layers, string[]? asked = null)
     {
         foreach (var configuration in layers.GroupBy(static one => one.Name))
         {
-            var unused = configuration.Where(IsOwn).ToHashSet();
+            var unused = configuration.Where(static one => !one.IsInactive).Where(IsOwn).ToHashSet();
+            var used = new List<(Layer Layer, string Environment)>();
+            var home = new ConfigPath(set.Application(application), _base, configuration.Key, Labels.Empty);
+
             foreach (var (environment, profiles) in Environments(configuration))
             {
                 var stack = Stack([.. configuration], profiles);
@@ -77,23 +85,40 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
                     .Where(one => !IsOwn(one))
                     .Select(static one => new Import(Names.Application(one.Application), one.Name));
                 unused.ExceptWith(stack);
+                used.AddRange(own.Select(layer => (layer, environment)));
                 if (stack.Count > 0)
                 {
-                    var path = new ConfigPath(
-                        set.Application(application),
-                        environment,
-                        configuration.Key,
-                        Labels.Empty
+                    set.Add(
+                        new(
+                            home with
+                            {
+                                Environment = environment,
+                            },
+                            DocumentsOf(stack),
+                            DocumentsOf(own),
+                            [.. imports.Distinct()]
+                        )
+                        {
+                            Request =
+                                asked is not null && configuration.Key == ConfigNames.DefaultName
+                                    ? (asked, profiles?.Split(',', StringSplitOptions.TrimEntries) ?? [])
+                                    : null,
+                        }
                     );
-                    set.Add(new(path, DocumentsOf(stack), DocumentsOf(own), [.. imports.Distinct()]));
                 }
+            }
+
+            var usedIn = used.ToLookup(static one => one.Layer, static one => one.Environment);
+            foreach (var layer in configuration.Where(IsOwn))
+            {
+                Settle(layer, home, [.. usedIn[layer]]);
             }
 
             foreach (var layer in unused)
             {
                 set.LeaveOut(
                     layer.Document.Origin,
-                    "No environment activates its profiles. See --profile of 'concord migrate'."
+                    "No environment of Concord activates its profiles. See --profile of 'concord migrate'."
                 );
             }
         }
@@ -102,6 +127,22 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
 
         static List<SourceDocument> DocumentsOf(IEnumerable<Layer> some) =>
             [.. some.Select(static one => one.Document)];
+    }
+
+    /// <summary>Chooses the one layer that stores a section. An expression belongs to no single environment.</summary>
+    private void Settle(Layer layer, ConfigPath home, List<string> environments)
+    {
+        if (layer.Document.Section is { } section)
+        {
+            var only = environments.Contains(_base)
+                ? _base
+                : environments.Find(one => layer.OnlyProfile is { } profile && one == EnvironmentOf(profile));
+            (section.Home, section.Base) = (home with { Environment = only ?? _base }, _base);
+            section.Environments =
+                only is not null ? null
+                : _base == ConfigNames.DefaultEnvironment ? environments
+                : [];
+        }
     }
 
     private static string EnvironmentOf(string profiles) =>

@@ -1,3 +1,4 @@
+using Concord.Documents.Model;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 
@@ -25,7 +26,14 @@ public static class SourceSystems
     /// <exception cref="MigrationException">The export is malformed, ambiguous or without settings.</exception>
     public static SourceSet Read(string system, Export export, MigrationOptions options, Action<int>? progress = null)
     {
-        var (set, opened) = (new SourceSet(), new HashSet<string>());
+        var (set, opened) = (
+            new SourceSet
+            {
+                System = system,
+                Base = Names.Environment(options.Environment ?? ConfigNames.DefaultEnvironment),
+            },
+            new HashSet<string>()
+        );
         var files = export
             .Files.OrderBy(static file => file.Path, StringComparer.Ordinal)
             .Select(file => file with { Read = () => Open(file) })

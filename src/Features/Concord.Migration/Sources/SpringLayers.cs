@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Concord.Documents.Formats;
 using Concord.Migration.Model;
 
 namespace Concord.Migration.Sources;
@@ -16,12 +17,12 @@ internal static partial class SpringLayers
         foreach (var document in documents)
         {
             var byRole = document.Settings.ToLookup(static one =>
-                ControlKey().Match(Precedence.Relaxed(one.ListOrKey)).Groups["role"].Value
+                ControlKey().Match(SpringKeys.Relaxed(one.ListOrKey)).Groups["role"].Value
             );
-            if (byRole.Contains("oncloudplatform"))
+            var needsPlatform = byRole.Contains("oncloudplatform");
+            if (needsPlatform)
             {
                 set.LeaveOut(document.Origin, "It depends on 'on-cloud-platform'. Give it a profile to migrate it.");
-                continue;
             }
 
             if (byRole["import"].Any(static one => !one.Text.Contains("configserver:", StringComparison.Ordinal)))
@@ -30,10 +31,11 @@ internal static partial class SpringLayers
             }
 
             var condition = byRole["onprofile"].Concat(byRole["profiles"]).ToList();
-            var expression = string.Join(',', condition.SelectMany(Elements));
+            var expression = SpringKeys.Condition(condition.Select(static one => one.Text));
             var settings = document.Settings.Except(condition).Select(WithCaveat);
             yield return new(application, profile, document with { Settings = [.. settings] })
             {
+                IsInactive = needsPlatform,
                 Condition = expression.Length == 0 ? null : new(document.Origin, expression),
                 Activates =
                 [

@@ -1,7 +1,9 @@
 using System.Text.RegularExpressions;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
+using Concord.Migration.Serving;
 
 namespace Concord.Migration.Sources;
 
@@ -9,7 +11,12 @@ namespace Concord.Migration.Sources;
 public static partial class SpringReader
 {
     /// <summary>Lowest first.</summary>
-    private static readonly string[] Extensions = ["yaml", "yml", "properties"];
+    private static readonly string[] Extensions = SpringSources.Extensions;
+
+    /// <summary>
+    /// Files that services fetch as they are, such as logback.xml. Others count if a setting names them.
+    /// </summary>
+    private static readonly string[] PlainExtensions = ["xml", "json", "conf", "cfg", "ini", "toml", "txt"];
 
     /// <summary>
     /// Reads the files of one application and the shared ones. Here APP-X is a profile, unless it is evidently another
@@ -86,11 +93,73 @@ public static partial class SpringReader
                             Profile = one.Profile ?? profile,
                         }
                     )
+                    .Select(one => one.Named(set, FileOf(set, one)))
             );
         }
 
         NoteSearchOrder(set, layers);
+        if (folders.Count > 0)
+        {
+            layers.AddRange(PlainFiles(export, folders.MinBy(static folder => folder.Key.Length)!.Key, set));
+        }
+
         new ProfileViews(set, options) { ProfileWinsOverOwner = true }.AddWithShared(layers);
+    }
+
+    /// <summary>The name that the file would have at the top of the repository.</summary>
+    private static SourceFile FileOf(SourceSet set, Layer layer)
+    {
+        var (text, origin) = (layer.Document.Original!, layer.Document.Origin);
+        var extension =
+            text.Format == ConfigFormat.Properties ? "properties"
+            : origin.Contains(".yaml", StringComparison.OrdinalIgnoreCase) ? "yaml"
+            : "yml";
+        return new(
+            $"{set.Base}/{layer.Application}{(layer.Profile is null ? "" : $"-{layer.Profile}")}.{extension}",
+            text.Format
+        );
+    }
+
+    /// <param name="top">The highest folder with settings. Clients name these files relative to it.</param>
+    private static List<Layer> PlainFiles(Export export, string top, SourceSet set)
+    {
+        var layers = new List<Layer>();
+        var values = string.Join(
+            '\n',
+            set.Sections.SelectMany(static one => one.Source.Settings, static (_, one) => one.Text)
+        );
+        foreach (
+            var file in export.Files.Where(file =>
+                (
+                    PlainExtensions.Contains(file.Extension)
+                    || (
+                        !Extensions.Contains(file.Extension)
+                        && values.Contains($"/{file.Name}", StringComparison.Ordinal)
+                    )
+                ) && !OfTools().IsMatch(file.Path)
+            )
+        )
+        {
+            var path =
+                top.Length > 0 && file.Path.StartsWith($"{top}/", StringComparison.Ordinal)
+                    ? file.Path[(top.Length + 1)..]
+                    : file.Path;
+            try
+            {
+                var text = SourceDocument.OfText(
+                    file.Path,
+                    ConfigDocument.From(ConfigFormat.Text, file.Text(set)).Content
+                );
+                var layer = new Layer(ConfigNames.DefaultName, null, text) { Name = Names.Configuration(path) };
+                layers.Add(layer.Named(set, new($"{set.Base}/{path}", ConfigFormat.Text)));
+            }
+            catch (Exception e) when (e is MigrationException or ConfigException)
+            {
+                set.LeaveOut(file.Path, e.Message);
+            }
+        }
+
+        return layers;
     }
 
     private static ILookup<ExportFile, Layer> Parse(SourceSet set, IEnumerable<ExportFile> files) =>
@@ -122,7 +191,8 @@ public static partial class SpringReader
     }
 
     [GeneratedRegex(
-        @"(?:\A|/)(?:\.|(?:docker-)?compose[.-]|bootstrap[.-]|gradle[.-]|target/|build/resources/|src/test/)"
+        @"(?:\A|/)(?:\.|(?:docker-)?compose[.-]|bootstrap[.-]|gradle[.-]|target/|build/resources/|src/test/"
+            + @"|node_modules/|pom\.xml|package(?:-lock)?\.json)"
     )]
     private static partial Regex OfTools();
 

@@ -25,6 +25,7 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
         {
             Applications = { export.Applications.Select(one => Bundle(one, releases)) },
             Drafts = { export.Drafts.Select(Messages.Draft) },
+            AcceptsForeignNames = export.AcceptsForeignNames,
             Deleted =
             {
                 export

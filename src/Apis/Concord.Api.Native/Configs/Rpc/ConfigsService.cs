@@ -126,9 +126,10 @@ public sealed class ConfigsService(
     )
     {
         var path = Requests.Path(request.Id);
-        var (release, document, draft, mark) = await access
+        var found = await access
             .Reader(context.GetHttpContext())
             .GetDocumentAsync(path, request.Release, context.CancellationToken);
+        var (release, document, draft, mark) = found;
         return new()
         {
             Published = document is null
@@ -141,6 +142,7 @@ public sealed class ConfigsService(
                 },
             Draft = draft is null ? null : Messages.Draft(draft with { Mark = mark }),
             Etag = mark.ToString(),
+            ForeignNames = { found.ForeignNames },
         };
     }
 

@@ -20,6 +20,9 @@ public sealed record DocumentModel(
 
     /// <summary>Why the document was not removed.</summary>
     public PageProblem? Problem { get; init; }
+
+    /// <summary>Why it has not got the name that the visitor entered.</summary>
+    public PageProblem? NameProblem { get; init; }
 }
 
 /// <summary>Shows a document as it was written.</summary>
@@ -33,9 +36,28 @@ internal static class DocumentPage
         );
         pages.Post("apps/{app}/{env}/documents/{name}/discard", DiscardAsync);
         pages.Post("apps/{app}/{env}/documents/{name}", WithdrawAsync);
+        pages.Post("apps/{app}/{env}/documents/{name}/foreign-name", NameAsync);
     }
 
     private static async Task ShowAsync(Visit visit) => await visit.ShowAsync<DocumentView>(await ReadAsync(visit));
+
+    private static async Task NameAsync(Visit visit)
+    {
+        try
+        {
+            var list = await ForeignNameDraft.AddAsync(
+                visit,
+                DocumentIds.Of(visit),
+                visit.Form("system"),
+                visit.Form("foreign").Trim()
+            );
+            await visit.GoTo($"{Link.Environment(list.Application, list.Environment)}/changes");
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated && PageProblem.Of(e) is var problem)
+        {
+            await visit.ShowAsync<DocumentView>(await ReadAsync(visit) with { NameProblem = problem }, problem.Status);
+        }
+    }
 
     private static async Task<DocumentModel> ReadAsync(Visit visit)
     {

@@ -1,0 +1,172 @@
+using System.Text;
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Foreign;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Http;
+using Concord.Kernel;
+using Concord.Migration.Model;
+using Concord.Settings;
+using Concord.Store;
+
+namespace Concord.Api.Compatible.Consul;
+
+/// <summary>
+/// Serves the keys and folders that have a foreign name, in any layout. They hide all other keys there.
+/// </summary>
+internal sealed class ConsulDocuments(
+    ConfigReader configs,
+    NamedViews views,
+    IStore store,
+    CompatibleOptions options,
+    IHostApplicationLifetime lifetime
+)
+{
+    /// <summary>It does not ask the leader, so most reads of other keys pay nothing for it.</summary>
+    public bool Has(KeyRead read) =>
+        NameOf(read).Matching(configs.At(store.View, read.Query.Http.Context().Deadline)).Count > 0;
+
+    public async Task ReadAsync(KeyRead read)
+    {
+        var (asked, request, name) = (read.Query, read.Query.Http.Context(), NameOf(read));
+        if (!await views.TryCatchUpAsync(request.Cancellation) && asked.Index > store.View.Revision)
+        {
+            throw StoreFailures.BehindClient();
+        }
+
+        using var timeout = new CancellationTokenSource(asked.SettingsWait, store.Time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(
+            request.Cancellation,
+            lifetime.ApplicationStopping,
+            timeout.Token
+        );
+        var (position, answer) = await views.ReadAsync(request, name, isDelivered: asked.Index == 0);
+        while (answer.Index == asked.Index && !end.IsCancellationRequested)
+        {
+            try
+            {
+                await views.WaitAsync(request, position, end.Token, asked.Linger);
+                (position, answer) = await views.ReadAsync(request, name);
+            }
+            catch (OperationCanceledException) when (!request.Cancellation.IsCancellationRequested)
+            {
+                break;
+            }
+        }
+
+        await read.RespondAsync(answer.Index, answer.Body);
+    }
+
+    private Keys NameOf(KeyRead read)
+    {
+        var (http, named) = (read.Query.Http, read.Query.Environment);
+        var datacenter = named.Length > 0 ? Names.Environment(named) : null;
+        var asker = new Asker(InstanceIdentity.At(http.CallerAddress(), "consul"), Labels.Empty, http.Style())
+        {
+            Environment = datacenter ?? ConfigNames.DefaultEnvironment,
+        };
+        return new(read, datacenter, options.Environment, asker);
+    }
+
+    /// <param name="datacenter">The environment that the request names.</param>
+    internal sealed class Keys(KeyRead read, string? datacenter, string fallback, Asker asker)
+        : IForeignName<(long Index, byte[]? Body)>
+    {
+        public bool DependsOn(string application) => false;
+
+        public List<ForeignDocument> Matching(ConfigSnapshot published)
+        {
+            var names = published.ForeignNames;
+            return names.All.Count == 0 || read.Key.Length == 0 ? []
+                : In(Names.Environment(datacenter ?? fallback)) is [_, ..] found ? found
+                : In(ConfigNames.DefaultEnvironment);
+
+            List<ForeignDocument> In(string space)
+            {
+                var key = $"{space}/{read.Key}";
+                var folders = key.Index()
+                    .Where(static one => one.Item == '/')
+                    .Select(one => names.Find(ForeignSystems.Consul, key[..(one.Index + 1)]));
+                var own = read.IsPrefix
+                    ? names.StartingWith(ForeignSystems.Consul, key)
+                    : [names.Find(ForeignSystems.Consul, key)!];
+                return
+                [
+                    .. folders
+                        .OfType<ForeignDocument>()
+                        .Where(folder => Covers(published, folder))
+                        .Union(own.OfType<ForeignDocument>()),
+                ];
+            }
+        }
+
+        public (long Index, byte[]? Body) Read(Reading reading)
+        {
+            var names = Matching(reading.Published);
+            var isListing = names.DistinctBy(static one => one.Parts[0].Path.Application).Count() > 1;
+            var readable = new List<(string Name, IEnumerable<(string Key, string Value)> Keys)>();
+            foreach (var name in names)
+            {
+                try
+                {
+                    readable.Add((name.Name, KeysOf(reading, name, asker)));
+                }
+                catch (RequestException e) when (isListing && e.Error.Kind == ErrorKind.PermissionDenied)
+                {
+                    // As in Consul, a list of several applications leaves out what the caller may not read.
+                }
+            }
+
+            var index = Math.Max(reading.Revision, ConsulQuery.FirstIndex);
+            var question = (read.Question, string.Join(' ', readable.Select(static one => one.Name)), asker.Style);
+            return (index, reading.Share(question, Encode, static body => body?.Length ?? 0));
+
+            byte[]? Encode() =>
+                read.Encode([
+                    .. readable
+                        .SelectMany(static one => one.Keys)
+                        .Where(one => read.Selects(one.Key))
+                        .OrderBy(static one => one.Key, KeyText.ByteOrder)
+                        .Select(one => new KeyBody(
+                            one.Key,
+                            one.Value.Length == 0 ? default(ReadOnlyMemory<byte>?) : Encoding.UTF8.GetBytes(one.Value),
+                            index,
+                            index
+                        )),
+                ]);
+        }
+
+        private static string KeyOf(ForeignDocument name) =>
+            name.Name[(name.Name.IndexOf('/', StringComparison.Ordinal) + 1)..];
+
+        private static IEnumerable<(string Key, string Value)> KeysOf(
+            Reading reading,
+            ForeignDocument name,
+            Asker asker
+        )
+        {
+            var key = KeyOf(name);
+            if (!name.Name.EndsWith('/'))
+            {
+                return reading.Whole(name, asker) is { } text ? [(key, text.Text)] : [];
+            }
+
+            var parts = name.Parts.Select(part => reading.Values(name, part, asker) ?? []).ToList();
+            return parts.SelectMany(static values => values, (_, one) => (key + one.Key, one.Text));
+        }
+
+        /// <summary>
+        /// The single keys beside the applications' folders must not hide these, or the store's keys.
+        /// </summary>
+        private bool Covers(ConfigSnapshot published, ForeignDocument folder)
+        {
+            var (path, rest) = (folder.Parts[0].Path, read.Key[KeyOf(folder).Length..]);
+            return KeyOf(folder) is not ("" or ConsulSettings.Root)
+                || published
+                    .Get(published.Select(new(new(path.Application, path.Environment, [path.Name], Labels.Empty))))
+                    .Settings.Find(KeyText.Normalise(rest))
+                    is not null;
+        }
+    }
+}

@@ -1,0 +1,188 @@
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Foreign;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Migration.Model;
+using Concord.Migration.Serving;
+
+namespace Concord.Api.Compatible;
+
+/// <summary>The client for which a named document is read.</summary>
+internal sealed record Asker(InstanceIdentity Instance, Labels Labels, KeyStyle Style)
+{
+    /// <summary>0 is the newest.</summary>
+    public long Release { get; init; }
+
+    /// <summary>The environment that the request names. Its documents may override a part of the defaults.</summary>
+    public string Environment { get; init; } = ConfigNames.DefaultEnvironment;
+}
+
+/// <summary>A view that a client finds by convention.</summary>
+/// <param name="Part">What it gets of the view's tree. Null is all of it.</param>
+internal sealed record FoundView(ResolvedView View, ConfigNode? Part);
+
+/// <summary>
+/// The reads for one answer, from one state of the store and under one permit. Each view is authorized and recorded, so
+/// the answer can be shared by all who read the same views, and its client can wait for them to change.
+/// </summary>
+/// <param name="published">Has the server's rights, so that a name means the same for every caller.</param>
+internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, SharedAnswers answers)
+{
+    private readonly List<(ConfigQuery Query, ResolvedView View)> _views = [];
+
+    public ConfigSnapshot Published => published;
+
+    public ForeignIndex Names => field ??= published.ForeignNames;
+
+    public IReadOnlyList<(ConfigQuery Query, ResolvedView View)> Views => _views;
+
+    /// <summary>A part was read that the views do not show, so they do not tell when a canary gets it.</summary>
+    public bool HasHiddenParts { get; private set; }
+
+    public bool HasParts { get; private set; }
+
+    /// <summary>An index for blocking clients. It changes with each release that can change the answer.</summary>
+    public long Revision =>
+        _views.Select(one => published.RevisionForAnyLabels(one.View)).Append(HasParts ? Names.Revision : 0).Max();
+
+    /// <exception cref="ConfigException">The caller may not read it.</exception>
+    public ResolvedView View(ConfigQuery query)
+    {
+        if (_views.Find(one => one.Query == query).View is { } known)
+        {
+            return known;
+        }
+
+        if (query.Key.Release > 0 && query.Key.Release > published.LastRelease)
+        {
+            throw AdapterErrors.NotFound($"There is no release {query.Key.Release}.", "See 'concord config history'.");
+        }
+
+        _views.Add((query, visible.Get(visible.Select(query))));
+        return _views[^1].View;
+    }
+
+    /// <summary>
+    /// Clients read the documents of a migrated application by their names, and stack them. So any other name of it
+    /// gives only what was added in Concord.
+    /// </summary>
+    /// <param name="isProfile">The client lays the answer over the defaults.</param>
+    /// <returns>Null if that is nothing. The function must run within <see cref="Share"/>.</returns>
+    public Func<FoundView>? Find(string system, ConfigQuery query, bool isProfile)
+    {
+        if (Names.HasApplication(system, query.Key.Application))
+        {
+            return Unnamed(system, query, isProfile);
+        }
+
+        var view = View(query);
+        return () => new(view, isProfile ? ViewParts.Profile(published, view, query.Instance) : null);
+    }
+
+    /// <inheritdoc cref="Find"/>
+    public Func<FoundView>? Unnamed(string system, ConfigQuery query, bool isProfile)
+    {
+        var shows = ViewParts.IsUnnamed(Names, system, isProfile);
+        if (!published.Select(query).Layers.Layers.Any(layer => shows(layer.Head.Path)))
+        {
+            return null;
+        }
+
+        var view = View(query);
+        return () => new(view, ViewParts.Only(view, shows));
+    }
+
+    /// <summary>The text of a name. Null if none of its parts is published.</summary>
+    public Answer? Whole(ForeignDocument name, Asker asker)
+    {
+        var parts = name.Parts.Select(part => Part(name, part, asker)).OfType<Answer>().ToList();
+        return parts switch
+        {
+            [] => null,
+            [var only] => only,
+            _ => Share((name.System, name.Name), () => new(name.Join(parts.Select(static one => one.Text)))),
+        };
+    }
+
+    /// <summary>The keys of a part as the other system sends them. Null if it is not published.</summary>
+    public IReadOnlyList<ForeignValue>? Values(ForeignDocument name, ForeignPart part, Asker asker) =>
+        Part(name, part, asker) is { } text
+            ? answers.Get(
+                (nameof(Values), ViewOf(part, asker).Key, name.System, name.Name, part),
+                text,
+                () => Parse(name, text.Text),
+                BytesOf
+            )
+            : null;
+
+    /// <summary>Makes an answer once for everybody who has read the same views.</summary>
+    /// <param name="question">Everything else that it depends on.</param>
+    public Answer Share(object question, Func<Answer> make) => Share(question, make, static one => one.HeldBytes);
+
+    /// <inheritdoc cref="Share(object, Func{Answer})"/>
+    public T Share<T>(object question, Func<T> make, Func<T, long> bytesOf) =>
+        answers.Get(
+            (
+                question,
+                _views is [var only]
+                    ? only.View.Key.Text
+                    : string.Join(' ', _views.Select(static one => one.View.Key.Text))
+            ),
+            _views.Aggregate((object)Names.Revision, static (others, one) => (others, one.View.Token)),
+            make,
+            bytesOf
+        );
+
+    public static long BytesOf(IReadOnlyList<ForeignValue> values) =>
+        values.Sum(static one => 96L + (sizeof(char) * (one.Key.Length + one.Text.Length)));
+
+    private static List<ForeignValue> Parse(ForeignDocument name, string text)
+    {
+        try
+        {
+            return ForeignValues.Of(name.ToString(), text, name.Format, name.Name.EndsWith('/') ? '/' : '.');
+        }
+        catch (MigrationException)
+        {
+            // The parser's message may quote a secret.
+            throw AdapterErrors.Invalid($"{name} is not valid {name.Format.Word()}.", "name", "Correct its document.");
+        }
+    }
+
+    private Answer? Part(ForeignDocument name, ForeignPart part, Asker asker)
+    {
+        var view = ViewOf(part, asker);
+        (HasParts, HasHiddenParts) = (true, HasHiddenParts || part.Path.IsConditional);
+        var (text, access) = answers.Get(
+            (view.Key, name.System, name.Format, part.Path, asker.Style),
+            (view.Token, Names.Revision),
+            () => PartText.Of(published, view, name, part, asker.Style),
+            static one => one.Text?.HeldBytes ?? 0
+        );
+        if (access is not null)
+        {
+            visible.Require(access);
+        }
+
+        return text;
+    }
+
+    /// <summary>
+    /// The view decides between the stable release and that of a rollout, and its instance is listed.
+    /// </summary>
+    private ResolvedView ViewOf(ForeignPart part, Asker asker)
+    {
+        var path = part.Path;
+        var environment = path.Environment == ConfigNames.DefaultEnvironment ? asker.Environment : path.Environment;
+        var labels = path.Audience.IsEmpty
+            ? asker.Labels
+            : Labels.From(path.Audience.Items.UnionBy(asker.Labels.Items, static one => one.Key), "labels");
+        return View(
+            new(new(path.Application, environment, [path.Name], labels, asker.Release), asker.Instance)
+            {
+                IsTyped = true,
+            }
+        );
+    }
+}

@@ -1,0 +1,133 @@
+using System.Text;
+using Concord.Documents.Editing;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+
+namespace Concord.Documents.Foreign;
+
+/// <summary>
+/// The foreign names are ordinary documents, <c>foreign-names/SYSTEM/ANY</c>. So they are drafted, reviewed, released
+/// and exported together with the documents that they name.
+/// </summary>
+public static class NameList
+{
+    public const string Application = "foreign-names";
+
+    private const string Version = "1";
+
+    public static bool IsList(ConfigPath path) =>
+        path is { Application: Application, IsImports: false } && ForeignSystems.All.Contains(path.Environment);
+
+    /// <summary>The list for the names of one environment's documents.</summary>
+    public static ConfigPath PathFor(string system, string application, string environment) =>
+        new(Application, system, ForeignNames.Fit($"{application}.{environment}"), Labels.Empty);
+
+    /// <exception cref="ConfigException">The document is no list of names.</exception>
+    public static List<ForeignDocument> Parse(ConfigPath path, ConfigNode tree)
+    {
+        if (path.IsOverlay || Text(tree, "version") != Version || !tree.TryGet("names", out var names) || !names.IsList)
+        {
+            throw Malformed(tree, $"A list of foreign names has 'version: {Version}' and 'names', and no labels.");
+        }
+
+        return [.. names.Children.Select(Entry)];
+
+        ForeignDocument Entry(ConfigNode node)
+        {
+            if (Text(node, "name") is not { } name || !ForeignSystems.IsName(path.Environment, name))
+            {
+                throw Malformed(
+                    node,
+                    $"A name for {path.Environment} has the form {ForeignSystems.FormOf(path.Environment)}."
+                );
+            }
+
+            if (
+                node.Children.FirstOrDefault(static one =>
+                    one.Name is not ("name" or "format" or "public" or "document" or "parts")
+                ) is
+                { } unknown
+            )
+            {
+                throw Malformed(unknown, $"'{ConfigNames.Shorten(unknown.Name)}' is not a field of a name.");
+            }
+
+            var parts =
+                node.TryGet("parts", out var several) && several is { IsList: true, Children.Count: > 0 }
+                    ? several.Children
+                    : [node];
+            var format = Text(node, "format") is { } word
+                ? ConfigFormats.Parse(word, "format")
+                : FormatOf(path.Environment, name);
+            return new(path.Environment, name, format, [.. parts.Select(Part)])
+            {
+                IsPublic = Text(node, "public") == "true",
+            };
+        }
+
+        static ForeignPart Part(ConfigNode node) =>
+            Text(node, "document") is { } text
+            && (ConfigPath.Find(text) ?? ConfigPath.Find($"{text}/{ConfigNames.DefaultName}"))
+                is { IsImports: false } document
+                ? new(document, SpringKeys.Condition([Text(node, "profiles") ?? ""]))
+                {
+                    Key = Text(node, "key") == ForeignPart.OldKey ? ForeignPart.OldKey : ForeignPart.NewKey,
+                }
+                : throw Malformed(node, "A name needs a 'document' such as orders/prod/application, or 'parts'.");
+    }
+
+    public static ConfigDocument Write(IEnumerable<ForeignDocument> names)
+    {
+        var text = new StringBuilder();
+        foreach (var name in names)
+        {
+            Line("  - name", name.Name);
+            Line("    format", name.Format == FormatOf(name.System, name.Name) ? "" : name.Format.Word());
+            text.Append(name.IsPublic ? "    public: true\n" : "");
+            if (name.Parts is [{ Profiles: "" } only])
+            {
+                Line("    document", only.Path.Text);
+                continue;
+            }
+
+            text.Append("    parts:\n");
+            foreach (var part in name.Parts)
+            {
+                Line("      - document", part.Path.Text);
+                Line("        profiles", part.Profiles);
+                Line("        key", part.Key == ForeignPart.NewKey ? "" : part.Key);
+            }
+        }
+
+        return new(ConfigFormat.Yaml, $"version: {Version}\nnames:{(text.Length == 0 ? " []" : "")}\n{text}")
+        {
+            KeepsReferences = true,
+        };
+
+        void Line(string key, string value) => text.Append(value.Length == 0 ? "" : $"{key}: {YamlText.Name(value)}\n");
+    }
+
+    /// <summary>The format that a name implies. Text means that the document is served in its own format.</summary>
+    public static ConfigFormat FormatOf(string system, string name) =>
+        Path.GetExtension(name).ToLowerInvariant() switch
+        {
+            ".yaml" or ".yml" => ConfigFormat.Yaml,
+            ".json" => ConfigFormat.Json,
+            ".properties" => ConfigFormat.Properties,
+            ".xml" or ".txt" => ConfigFormat.Text,
+            _ => system == ForeignSystems.Apollo ? ConfigFormat.Properties
+            : name.EndsWith('/') ? ConfigFormat.Yaml
+            : ConfigFormat.Text,
+        };
+
+    private static string? Text(ConfigNode node, string name) =>
+        node.TryGet(name, out var child) && child.Value is { } value ? ReferenceText.Unescape(value.Text) : null;
+
+    private static ConfigException Malformed(ConfigNode node, string message) =>
+        DocumentTree.Malformed(
+            message,
+            "Write entries such as '- {name: prod/DEFAULT_GROUP/orders.yaml, document: orders/prod}'.",
+            (node.Value ?? node.Children.FirstOrDefault()?.Value)?.Line ?? 1,
+            1
+        );
+}

@@ -1,0 +1,167 @@
+using Concord.Documents.Foreign;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Serving;
+
+namespace Concord.Migration.Planning;
+
+/// <summary>Stores each section of an export as one document with its own text, and names these documents.</summary>
+internal sealed class SectionLayout
+{
+    private readonly SourceSet _source;
+    private readonly TargetState _state;
+    private readonly Dictionary<SourceSection, ConfigDocument?> _readable;
+    private readonly Dictionary<SourceSection, ConfigPath> _paths = [];
+
+    /// <summary>The last number of a section in each layer.</summary>
+    private readonly Dictionary<ConfigPath, int> _numbers = [];
+
+    /// <summary>Stores the sections that are not simply a part of one layer.</summary>
+    public SectionLayout(SourceSet source, TargetState state)
+    {
+        (_source, _state) = (source, state);
+        _readable = source.Sections.Where(static one => one.Home is not null).ToDictionary(static one => one, Readable);
+        Replaced =
+        [
+            .. source
+                .Views.Select(static view => view.Path)
+                .Union(_readable.Keys.Select(static one => one.Home!))
+                .SelectMany(state.SectionsOf),
+        ];
+        Replaced.ForEach(state.Remove);
+        foreach (
+            var (section, document) in _readable.Where(static one =>
+                one.Value is null || one.Key.Environments is not null
+            )
+        )
+        {
+            // The text of a condition cannot be checked here, so the editors of one environment must not have it.
+            var home =
+                document is null && section.Profiles.Length > 0
+                    ? section.Home! with
+                    {
+                        Environment = section.Base!,
+                    }
+                    : section.Home!;
+            var number = _numbers[home] = _numbers.GetValueOrDefault(home) + 1;
+            Place(section, Sections.Numbered(home, number, document is null ? [] : section.Environments));
+        }
+    }
+
+    /// <summary>The sections of an earlier migration in these layers.</summary>
+    public List<ConfigPath> Replaced { get; }
+
+    /// <summary>Concord cannot read the settings of these, so they are texts, and its own clients get copies.</summary>
+    public IEnumerable<SourceSection> Unreadable =>
+        _readable.Where(static one => one.Value is null).Select(static one => one.Key);
+
+    /// <summary>Stores the sections of a view's own layer. It may be called again.</summary>
+    /// <param name="hasMain">The highest one is the main document, which <c>config put APP/ENV</c> edits.</param>
+    /// <returns>False if the layer has none.</returns>
+    public bool Arrange(SourceView view, bool hasMain)
+    {
+        var own = view
+            .Own.Select(static one => one.Section)
+            .OfType<SourceSection>()
+            .Where(one => one.Home == view.Path && one.Environments is null && _readable[one] is not null)
+            .ToList();
+        own.Where(_paths.ContainsKey).Select(one => _paths[one]).ToList().ForEach(_state.Remove);
+        foreach (var (index, section) in own.Index())
+        {
+            Place(
+                section,
+                hasMain && index == own.Count - 1
+                    ? view.Path
+                    : Sections.Numbered(view.Path, _numbers.GetValueOrDefault(view.Path) + index + 1)
+            );
+        }
+
+        return own.Count > 0;
+    }
+
+    public IEnumerable<PlannedDocument> Documents() =>
+        _paths.Select(one =>
+        {
+            var (section, path, document) = (one.Key, one.Value, _state.Document(one.Value)!);
+            var keys = section
+                .Source.Settings
+                // A text has no key but its name, as store.db.password in Seata.
+                .Where(setting =>
+                    ValueCheck.IsSensitive(
+                        section.Source.IsText ? setting with { Parts = [new(section.File.Name)] } : setting
+                    )
+                )
+                .Select(setting => document.Format == ConfigFormat.Text ? path.Name : setting.Key);
+            return new PlannedDocument(path, document, [section.Source.Origin])
+            {
+                Credentials = [.. keys.Distinct(KeyText.Identity)],
+            };
+        });
+
+    /// <summary>Each name with its sections, in their order.</summary>
+    public IEnumerable<(ForeignDocument Name, List<SourceSection> Sections)> Names() =>
+        _source
+            .Sections.Where(_paths.ContainsKey)
+            .GroupBy(static one => one.File.Name)
+            .Select(sections =>
+            {
+                var file = sections.First().File;
+                var name = new ForeignDocument(
+                    _source.System,
+                    file.Name,
+                    file.Format,
+                    [
+                        .. sections.Select(one =>
+                            _readable[one] is { } text
+                                ? ForeignValues.PartOf(_paths[one], text.Text, text.Format)!
+                                : new(_paths[one], one.Profiles)
+                        ),
+                    ]
+                )
+                {
+                    IsPublic = file.IsPublic,
+                };
+                return (name, sections.ToList());
+            });
+
+    /// <summary>The text in a form from which Concord reads the right settings. Null if there is none.</summary>
+    private static ConfigDocument? Readable(SourceSection section)
+    {
+        var text = section.Text with { KeepsReferences = true };
+        if (text.Format == ConfigFormat.Text)
+        {
+            return text;
+        }
+
+        text =
+            text.Format == ConfigFormat.Properties
+                ? text with
+                {
+                    Content = JavaProperties.WithoutRepeats(text.Content),
+                }
+                : text;
+        var wanted = DocumentWriter.TreeOf([.. section.Source.Settings]);
+        return ((ConfigDocument[])[text, SpringKeys.WithMark(text)]).FirstOrDefault(one =>
+            KeyText.Bytes(one.Content) <= ConfigLimits.DocumentBytes
+            && SpringKeys.TryParse(one)?.HasSettingsOf(wanted) is true
+            && ForeignValues.PartOf(section.Home!, one.Text, one.Format) is { } part
+            && (section.Profiles.Length == 0 || part.Profiles == section.Profiles)
+        );
+    }
+
+    private void Place(SourceSection section, ConfigPath path)
+    {
+        var document = _readable[section] ?? new(ConfigFormat.Text, section.Text.Content) { KeepsReferences = true };
+        if (KeyText.Bytes(document.Content) > ConfigLimits.DocumentBytes)
+        {
+            throw MigrationException.Malformed(
+                section.Source.Origin,
+                $"it has more than {ConfigLimits.DocumentBytes} bytes."
+            );
+        }
+
+        _state.Put(_paths[section] = path, document);
+    }
+}

@@ -1,0 +1,151 @@
+using System.Text;
+using System.Text.Json;
+using Concord.Admission;
+using Concord.Api.Compatible;
+using Concord.Api.Compatible.Apollo;
+using Concord.Api.Compatible.Consul;
+using Concord.Api.Compatible.Nacos;
+using Concord.Api.Compatible.Spring;
+using Concord.Configuration.Bulk;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Planning;
+using Concord.Migration.Sources;
+using Concord.Tests.Configs;
+using Microsoft.AspNetCore.Http;
+
+namespace Concord.Tests.Compatible;
+
+/// <summary>
+/// Migrates exports into a store in memory, and asks it through the adapters' code without a network.
+/// </summary>
+internal sealed class MigratedStore : IAsyncDisposable
+{
+    private readonly TargetState _state = new() { AcceptsForeignNames = true };
+    private readonly SharedAnswers _answers;
+
+    public MigratedStore() => _answers = new(Centre.Admission.Budget(MemoryPool.SharedAnswers));
+
+    public ConfigCentre Centre { get; } = new();
+
+    /// <summary>False migrates as the versions before foreign names did.</summary>
+    public bool AcceptsNames
+    {
+        get => _state.AcceptsForeignNames;
+        set => _state.AcceptsForeignNames = value;
+    }
+
+    public Asker Asker { get; set; } = new(InstanceIdentity.At("10.0.0.1", "test"), Labels.Empty, KeyStyle.Java);
+
+    /// <summary>Credentials become secrets.</summary>
+    public async Task<MigrationPlan> MigrateAsync(
+        string system,
+        MigrationOptions options,
+        params IEnumerable<(string Path, string Text)> files
+    )
+    {
+        var export = new Export(
+            "export",
+            [.. files.Select(static file => new ExportFile(file.Path, () => Encoding.UTF8.GetBytes(file.Text)))]
+        );
+        var plan = Planner.Plan(SourceSystems.Read(system, export, options), _state);
+        var drafts = await new BulkDrafts(Centre.Store).PutAsync(
+            [.. plan.Documents.Select(static one => new NewDraft(one.Path, one.Document, new(one.Credentials, [])))],
+            "ann",
+            isDryRun: false,
+            force: true,
+            default
+        );
+        string[] targets =
+        [
+            .. drafts
+                .Where(static one => one.Effect != DraftEffect.AlreadyPublished)
+                .Select(static one => $"{one.Path.Application}/{one.Path.Environment}")
+                .Distinct(),
+        ];
+        if (targets.Length > 0)
+        {
+            await Centre.PublishAsync(targets);
+        }
+
+        return plan;
+    }
+
+    /// <returns>The warnings of the release.</returns>
+    public async Task<IReadOnlyList<string>> SetAsync(string path, string key, string value)
+    {
+        await Centre.Drafts.EditAsync(ConfigCentre.Path(path), [new(key, value)], [], null, "ann", default);
+        return (await Centre.PublishAsync(string.Join('/', path.Split('@')[0].Split('/')[..2]))).Warnings;
+    }
+
+    public string? Nacos(string space, string dataId, string group = "DEFAULT_GROUP") =>
+        new NacosDataId(new(space, group, dataId, null), new(), Asker).Read(Reading())?.Text.Text;
+
+    public JsonElement? Apollo(
+        string environment,
+        string appId,
+        string name,
+        string cluster = "default",
+        string? dataCenter = null
+    )
+    {
+        var key = ViewKey.From(
+            ForeignNames.Application(appId),
+            environment,
+            [ForeignNames.Configuration(DocumentName.Parse(name).Stem)],
+            [],
+            ""
+        );
+        var asker = Asker with { Environment = environment };
+        return new ApolloNamespace(appId, [cluster, dataCenter], name, key, asker).Read(Reading()) is { } found
+            ? JsonElement.Parse(found.Text.Text)
+            : null;
+    }
+
+    /// <summary>Highest first.</summary>
+    public JsonElement Spring(string applications, string profiles) =>
+        JsonElement.Parse(
+            new SpringRequest(applications.Split(','), profiles.Split(','), new(0, []), "default", Asker)
+            {
+                IsNewest = true,
+            }
+                .Environment(Reading())
+                .Sources.Text
+        );
+
+    /// <summary>The keys with this prefix.</summary>
+    public List<(string Key, string Value)> Consul(string prefix, string? datacenter = null)
+    {
+        var http = new DefaultHttpContext
+        {
+            Request = { QueryString = new("?recurse"), RouteValues = { ["key"] = prefix } },
+        };
+        var body = new ConsulDocuments.Keys(new(new(http)), datacenter, "default", Asker).Read(Reading()).Body;
+        return
+        [
+            .. JsonElement
+                .Parse(body ?? "[]"u8)
+                .EnumerateArray()
+                .Select(static one =>
+                    (
+                        one.GetProperty("Key").GetString()!,
+                        Encoding.UTF8.GetString(Convert.FromBase64String(one.GetProperty("Value").GetString() ?? ""))
+                    )
+                ),
+        ];
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _answers.Dispose();
+        return Centre.DisposeAsync();
+    }
+
+    private Reading Reading()
+    {
+        var published = Centre.Reader.At(Centre.Keys, WorkDeadline.None);
+        return new(published, published, _answers);
+    }
+}
