@@ -8,6 +8,18 @@ namespace Concord.Tests.Configs;
 
 public sealed class DocumentReaderTests
 {
+    [Theory]
+    [InlineData("# mail\nSmtp:Port = 25\nSmtp:Sender = Shop\n", true)]
+    [InlineData("Smtp:Port = 25\na = 1\na = 2\n", false)]
+    public void A_refusal_explains_a_colon_in_the_key_of_its_line(string text, bool explains)
+    {
+        var document = new ConfigDocument(ConfigFormat.Properties, text);
+
+        var refusal = Assert.Throws<ConfigException>(() => document.Parse("application"));
+
+        Assert.Equal(explains, refusal.Error.Remedy.Contains("ends at its first ':'", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Json_keeps_numbers_as_written_and_null_is_empty() =>
         Assert.Equal(

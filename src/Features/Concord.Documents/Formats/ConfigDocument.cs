@@ -60,7 +60,12 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
         }
         catch (ConfigException e)
             when (e.Error is { Code: ConfigErrorCode.MalformedDocument, Line: > 0 and var line }
-                && (ForeignExports.Hint(this) ?? ConfusableCharacters.Hint(text, line)) is { } hint
+                && (
+                    ForeignExports.Hint(this)
+                    ?? ForeignExports.Hint(this, line)
+                    ?? ConfusableCharacters.Hint(text, line)
+                )
+                    is { } hint
             )
         {
             throw new ConfigException(e.Error with { Remedy = $"{e.Error.Remedy} {hint}" }, e);

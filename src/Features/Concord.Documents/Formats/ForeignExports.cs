@@ -39,6 +39,13 @@ public static partial class ForeignExports
         bool Has(string member) => start.Contains($"\"{member}\"", StringComparison.OrdinalIgnoreCase);
     }
 
+    /// <summary>Why a line was refused, if it seems to have a ':' inside its key.</summary>
+    internal static string? Hint(ConfigDocument document, int line) =>
+        document.Format == ConfigFormat.Properties
+        && ColonInKey().IsMatch(document.Text.Split('\n').ElementAtOrDefault(line - 1) ?? "")
+            ? $"A key ends at its first ':' in this format. {Advice("Apollo's text view", "apollo")}"
+            : null;
+
     /// <summary>Names the first key of each kind that its old system read in another way.</summary>
     public static IEnumerable<string> Notes(ConfigDocument document, ConfigNode tree)
     {
