@@ -97,7 +97,7 @@ public sealed class SafeChangeTests : IAsyncLifetime
         await ClickAsync(amy, "Approve");
         await ShowsAsync(amy, "1 of 1 approval");
 
-        await EditAsync(sam, "two");
+        await EditAsync(sam, "two", isScheduled: true);
         await ShowsAsync(sam, "0 of 1 approval");
         await ClickAsync(amy, "Approve");
         await ShowsAsync(amy, "no longer the one that was shown");
@@ -141,13 +141,24 @@ public sealed class SafeChangeTests : IAsyncLifetime
     }
 
     /// <summary>Saves a draft, and ends on the page of the changes with a message typed.</summary>
-    private static async Task EditAsync(IPage page, string mode)
+    private static async Task EditAsync(IPage page, string mode, bool isScheduled = false)
     {
         await page.GotoAsync("apps/orders/prod/documents/application/edit");
         await page.Locator("#text").FillAsync($"limit=3\nmode={mode}\n");
         await ClickAsync(page, "Save draft");
         await ShowsAsync(page, "Saved as a draft");
         await page.GotoAsync("apps/orders/prod/changes");
+        if (isScheduled)
+        {
+            // A scheduled change is published earlier only if somebody ticks it.
+            foreach (var box in await page.GetByRole(AriaRole.Checkbox).AllAsync())
+            {
+                await box.CheckAsync();
+            }
+
+            await ClickAsync(page, "Preview the ticked changes");
+        }
+
         await page.Locator("#message").FillAsync($"Try {mode}");
     }
 

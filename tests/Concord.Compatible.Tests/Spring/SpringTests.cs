@@ -20,7 +20,7 @@ public sealed class SpringTests
 
         Assert.Equal("""{"a":{"b":[1,"2"]},"on":false}""", output);
         await host.UntilPrintsAsync("config instances orders/prod", "delivered");
-        await host.UntilPrintsAsync("config instances orders/prod -o json", "\"state\": \"pending\"");
+        await host.UntilPrintsAsync("config instances orders/prod -o json", "\"state\": \"applied\"");
     }
 
     [Fact]

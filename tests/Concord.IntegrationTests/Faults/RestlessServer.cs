@@ -43,7 +43,13 @@ internal sealed class RestlessServer : IDisposable
 
     private static int Disturb(string file)
     {
-        using var module = ModuleDefinition.ReadModule(file, new ReaderParameters { InMemory = true });
+        // Writing a constant of an enum needs the assembly that defines the enum.
+        using var resolver = new DefaultAssemblyResolver();
+        resolver.AddSearchDirectory(Path.GetDirectoryName(Built.Server));
+        using var module = ModuleDefinition.ReadModule(
+            file,
+            new ReaderParameters { InMemory = true, AssemblyResolver = resolver }
+        );
         var giveWay = GiveWay(module);
         var places = 0;
         foreach (
