@@ -2,8 +2,9 @@
 # Makes the Debian package of the server and the command line, and prints its name.
 #   eng/debian.sh VERSION ARCHITECTURE SERVER COMMAND_LINE FOLDER
 # ARCHITECTURE is Debian's name: amd64 or arm64. SERVER and COMMAND_LINE are executables that need no .NET on the host.
+# The variable NOTICES names a file from eng/notices.py, which the package then carries.
 set -euo pipefail
-[ $# -eq 5 ] || { sed -n '2,4s/^# *//p' "$0" >&2; exit 1; }
+[ $# -eq 5 ] || { sed -n '2,5s/^# *//p' "$0" >&2; exit 1; }
 version=$1 architecture=$2 server=$3 command_line=$4 folder=$5
 repository=$(cd "$(dirname "$0")/.." && pwd)
 
@@ -15,6 +16,7 @@ install -D -m 0755 "$command_line" "$root/usr/bin/concord"
 install -D -m 0644 "$repository/deploy/debian/concord-server.service" "$root/lib/systemd/system/concord-server.service"
 install -D -m 0644 "$repository/deploy/debian/server.yaml" "$root/etc/concord/server.yaml"
 install -D -m 0644 "$repository/LICENSE" "$root/usr/share/doc/concord/copyright"
+[ -z "${NOTICES:-}" ] || install -m 0644 "$NOTICES" "$root/usr/share/doc/concord/THIRD-PARTY-NOTICES.txt"
 install -d -m 0755 "$root/DEBIAN"
 install -m 0755 "$repository"/deploy/debian/{postinst,prerm,postrm} "$root/DEBIAN/"
 echo /etc/concord/server.yaml > "$root/DEBIAN/conffiles"

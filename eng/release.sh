@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes what a release consists of, in artifacts/release/: the packages, manifests, Helm chart and checksums, and for
 # each kind of machine an archive with the server and the command line, a Debian package, container images and lists of
-# what is inside (CycloneDX).
+# what is inside (CycloneDX). The archive, the Debian package and the images carry third-party notices.
 #   eng/release.sh [PROPERTY…]     PROPERTIES are those of the image: eng/image.sh
 # RUNTIME names the kinds of machines. The default is "linux-x64 linux-arm64".
 set -euo pipefail
@@ -48,6 +48,13 @@ contents() {
     python3 eng/contents.py "$folder/$list" "$dotnet" "${@:3}"
 }
 
+# notices FOLDER PROJECT…: prints the name of the file. Publishing the server has restored the two parts of .NET.
+notices() {
+    local file=$PWD/$1/THIRD-PARTY-NOTICES.txt
+    python3 eng/notices.py "$file" "${@:2}" --runtime Microsoft.{NETCore,AspNetCore}.App.Runtime."$runtime/$dotnet" &&
+        echo "$file"
+}
+
 say "Concord $version: packages and manifests"
 dotnet pack Concord.slnx -c Release -v quiet "-p:Version=$version" -o "$folder/packages"
 clients/pack "$folder/packages" >/dev/null
@@ -69,8 +76,10 @@ for runtime in $runtimes; do
     command_line=artifacts/publish/Concord.Cli/release_$runtime/concord
 
     say "$runtime: the archive, the Debian package and the container image"
+    NOTICES=$(notices "artifacts/notices/$runtime" Concord.Server Concord.Cli)
+    export NOTICES
     tar -czf "$folder/concord-$version-$runtime.tar.gz" --owner=0 --group=0 --transform='s:.*/::' \
-        "$server" "$command_line" LICENSE
+        "$server" "$command_line" LICENSE "${NOTICES#"$PWD/"}"
     architecture=${runtime#linux-}
     eng/debian.sh "$version" "${architecture/x64/amd64}" "$server" "$command_line" "$folder" >/dev/null
     eng/image.sh "$version" "$runtime" "$server" "$command_line" "$folder" "$@" >/dev/null
@@ -78,6 +87,8 @@ for runtime in $runtimes; do
     say "$runtime: the container images of the gateway and the agent"
     for program in Gateway Agent; do
         name=concord-${program,}
+        # The image gets the whole folder of the published program.
+        notices "artifacts/publish/Concord.$program/release_$runtime" "Concord.$program" >/dev/null
         dotnet publish "src/Concord.$program" -c Release -r "$runtime" --self-contained -v quiet -t:PublishContainer \
             "-p:Version=$version" "-p:ContainerRepository=$name" "-p:ContainerImageTag=$version" \
             -p:ContainerFamily=noble-chiseled-extra -p:ContainerUser=1654 -p:ContainerImageFormat=Docker \

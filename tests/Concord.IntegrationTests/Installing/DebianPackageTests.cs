@@ -75,14 +75,27 @@ public sealed class DebianPackageTests
         Assert.Contains("libssl3", depends, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task It_carries_the_third_party_notices()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/dpkg-deb"), "no Debian");
+        using var folder = new TemporaryFolder();
+
+        var (_, contents) = await TestProcess.RunAsync("dpkg-deb", ["--contents", await PackAsync("1.0.0", folder)]);
+
+        Assert.Contains("/usr/share/doc/concord/THIRD-PARTY-NOTICES.txt", contents, StringComparison.Ordinal);
+    }
+
     private static async Task<string> PackAsync(string version, TemporaryFolder folder, string symbols = "")
     {
         var (_, architecture) = await TestProcess.RunAsync("dpkg", ["--print-architecture"]);
         await File.WriteAllTextAsync(folder["server"], SpareMachine.Call(Built.Server));
         await File.WriteAllTextAsync(folder["command"], SpareMachine.Call(Built.CommandLine) + symbols);
+        await File.WriteAllTextAsync(folder["notices"], "Third-party notices");
         var (exitCode, output) = await TestProcess.RunAsync(
             Repository.PathOf("eng/debian.sh"),
-            [version, architecture.Trim(), folder["server"], folder["command"], folder[version]]
+            [version, architecture.Trim(), folder["server"], folder["command"], folder[version]],
+            new Dictionary<string, string> { ["NOTICES"] = folder["notices"] }
         );
         Assert.True(exitCode == 0, output);
         return Directory.GetFiles(folder[version], "*.deb").Single();

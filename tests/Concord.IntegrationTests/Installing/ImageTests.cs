@@ -30,6 +30,7 @@ public sealed class ImageTests
 
         await machine.CopyAsync(home["layer"], "/tmp/layer");
         await machine.RunAsync("tar", "--extract", "--gzip", "--same-owner", "--file=/tmp/layer", "--directory=/");
+        await machine.RunAsync("test", "-s", "/app/THIRD-PARTY-NOTICES.txt");
         string[] user = ["setpriv", "--reuid", "1654", "--regid", "1654", "--clear-groups"];
         string[] container = [.. user, "env", "--ignore-environment", .. Texts(image.GetProperty("Env"))];
         await using var server = machine.Start([.. container, .. entry]);
@@ -52,6 +53,8 @@ public sealed class ImageTests
         home.Variables.Add($"DOTNET_CONTAINER_INSECURE_REGISTRIES={registry.Address}");
         await WriteAsync("server", SpareMachine.Call(Built.Server));
         await WriteAsync("command", SpareMachine.Call(Built.CommandLine));
+        await WriteAsync("notices", "Third-party notices");
+        home.Variables.Add($"NOTICES={home["notices"]}");
         var output = await home.RunAsync(
             Repository.PathOf("eng/image.sh"),
             "1.2.3",
