@@ -22,6 +22,15 @@ public sealed partial class LinkTests
         Assert.Empty(Pages("docs").Except(Pages("docs/design")).Except(listed));
     }
 
+    [Theory]
+    [InlineData("docs/design")]
+    public void The_index_of_a_folder_lists_its_pages(string folder)
+    {
+        var index = Path.GetFullPath(Repository.PathOf($"{folder}/README.md"));
+
+        Assert.Empty(Pages(folder).Except(LinksOf(index).Select(link => link.Path).Append(index)));
+    }
+
     private static IEnumerable<string> Pages(string folder) =>
         Directory.EnumerateFiles(Path.GetFullPath(Repository.PathOf(folder)), "*.md", SearchOption.AllDirectories);
 
