@@ -7,7 +7,7 @@
 #
 #   bench/compare-etcd-cluster.sh                                    about a quarter of an hour
 #   WORKLOADS=put:64 KILLS=3 bench/compare-etcd-cluster.sh           a quick look
-#   TLS=1 bench/compare-etcd-cluster.sh                              with TLS on all ports; writes …-cluster-tls.md
+#   TLS=1 bench/compare-etcd-cluster.sh                              with TLS on all ports; writes to artifacts/bench
 #   OTHER=/path/to/concord-server bench/compare-etcd-cluster.sh      also compares with another build of Concord
 #
 # Variables: ROUNDS (12), SECONDS_EACH (1), WARM_UP (6), KEYS (100000), WORKLOADS, KILLS (10), MEMBERS (3), TLS, OTHER,
@@ -25,7 +25,8 @@ KILLS="${KILLS:-10}"
 WARM_UP="${WARM_UP:-6}"
 MEMBERS="${MEMBERS:-3}"
 [ "${TLS:-}" = 1 ] || TLS=""
-OUT="${OUT:-$ROOT/bench/results/compare-etcd-cluster${TLS:+-tls}}"
+[ -z "$TLS" ] || OUT="${OUT:-$ROOT/artifacts/bench/compare-etcd-cluster-tls}"
+OUT="${OUT:-$ROOT/bench/results/compare-etcd-cluster}"
 RESULTS="$WORK/results.jsonl"
 export ETCDCTL_API=3
 
@@ -204,6 +205,6 @@ for name in "${NAMES[@]}"; do kill_leaders "$name"; done
   echo "- clients and all members share the processors and the disk; the load generator is the same program"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd
-} >"$OUT.md"
+} | write_page
 cp "$RESULTS" "$OUT.jsonl"
 say "written: $OUT.md"

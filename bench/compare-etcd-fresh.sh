@@ -99,6 +99,6 @@ done
   echo "- both servers keep history in files; resident memory includes the pages that etcd has mapped, but not the system's cache of Concord's file"
   echo
   "$BENCH" report "$RESULTS" --subject concord --baseline etcd
-} >"$OUT.md"
+} | write_page
 cp "$RESULTS" "$OUT.jsonl"
 say "written: $OUT.md"

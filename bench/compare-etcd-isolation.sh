@@ -1,7 +1,7 @@
 #!/bin/bash
 # Compares clusters of three members in network namespaces, Concord and etcd in turns. Takes the leader's link down again and
 # again. This closes no connection, as when a host or a switch dies. Needs root, iproute2, etcd and etcdctl. Writes
-# bench/results/compare-etcd-isolation.md and .jsonl. The names of the namespaces contain this process's id, and the script
+# artifacts/bench/compare-etcd-isolation.md and .jsonl. The names of the namespaces contain this process's id, and the script
 # removes them at the end.
 #
 #   bench/compare-etcd-isolation.sh
@@ -15,7 +15,7 @@ need etcdctl etcd-client
 [ "$(id -u)" = 0 ] || { echo "network namespaces need root" >&2; exit 1; }
 ROUNDS="${ROUNDS:-2}"
 CUTS="${CUTS:-6}"
-OUT="${OUT:-$ROOT/bench/results/compare-etcd-isolation}"
+OUT="${OUT:-$ROOT/artifacts/bench/compare-etcd-isolation}"
 RESULTS="$WORK/results.jsonl"
 export ETCDCTL_API=3
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Compares Concord and etcd under minutes of puts without a pause. The short turns of the other comparisons end before
 # the snapshots are large, so they do not show the longest waits. Needs etcd in PATH, and about 10 GB of free disk.
-# Writes bench/results/compare-etcd-sustained.md and .jsonl.
+# Writes artifacts/bench/compare-etcd-sustained.md and .jsonl.
 #
 #   bench/compare-etcd-sustained.sh                                 about a quarter of an hour
 #   OTHER=/path/to/concord-server bench/compare-etcd-sustained.sh   also compares with another build of Concord
@@ -14,10 +14,11 @@ ROUNDS="${ROUNDS:-3}"
 SECONDS_EACH="${SECONDS_EACH:-140}"
 KEYS="${KEYS:-100000}"
 WORKLOAD="${WORKLOAD:-put:64}"
-OUT="${OUT:-$ROOT/bench/results/compare-etcd-sustained}"
+OUT="${OUT:-$ROOT/artifacts/bench/compare-etcd-sustained}"
 RESULTS="$WORK/results.jsonl"
 
 build
+mkdir -p "$(dirname "$OUT")"
 for round in $(seq "$ROUNDS"); do
   for name in concord etcd ${OTHER:+other}; do
     say "round $round of $ROUNDS: $name"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Compares Concord and etcd with many workloads, on one pair of servers whose history grows. They take short turns, so
 # that a change in the speed of the machine affects both. Then it fills and restarts new servers. Needs etcd in PATH
-# (Debian: etcd-server). Writes bench/results/compare-etcd.md and .jsonl.
+# (Debian: etcd-server). Writes artifacts/bench/compare-etcd.md and .jsonl.
 #
 #   bench/compare-etcd.sh                       about ten minutes
 #   ROUNDS=1 KEYS=50000 bench/compare-etcd.sh   a quick look
@@ -17,7 +17,7 @@ WARM_UP="${WARM_UP:-3}"
 read -ra CLIENTS <<<"${CLIENTS:-1 64 256}"
 read -ra WATCHERS <<<"${WATCHERS:-100 1000 10000}"
 KEYS="${KEYS:-1000000}"
-OUT="${OUT:-$ROOT/bench/results/compare-etcd}"
+OUT="${OUT:-$ROOT/artifacts/bench/compare-etcd}"
 RESULTS="$WORK/results.jsonl"
 NAMES=(concord etcd)
 declare -A PORTS PEERS PIDS

@@ -110,6 +110,6 @@ SIG${SIGNAL:-TERM} until all are back. *Removed* counts the live instances that 
 |---:|---|---|---:|---:|---:|---:|---:|---:|
 TEXT
   cat "$WORK/rows"
-} >"$OUT.md"
+} | write_page
 say "written: $OUT.md"
 exit $status

@@ -126,6 +126,14 @@ stolen_percent() {
     END { printf "%.1f", all ? 100 * stolen / all : 0 }'
 }
 
+# write_page: replaces the top of $OUT.md with the input. The sections from the first "## " on are not generated, and stay.
+write_page() {
+  local top sections=""
+  top="$(cat)"
+  [ ! -e "$OUT.md" ] || sections="$(sed -n '/^## /,$p' "$OUT.md")"
+  printf '%s\n' "$top" ${sections:+"" "$sections"} >"$OUT.md"
+}
+
 machine() {
   echo "- date: $(date -u +%Y-%m-%dT%H:%MZ)"
   echo "- processors: $(nproc) × $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1)"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Measures Concord on this machine: start, idle cost, durable puts and reads, configuration push to many clients,
-# memory and restart with many keys. Writes bench/results/concord.md and .jsonl.
+# memory and restart with many keys. Writes artifacts/bench/concord.md and .jsonl.
 #
 #   bench/measure.sh
 #   SECONDS_EACH=1 KEYS=50000 WATCHERS="100 1000" PUBLISHES=5 bench/measure.sh     a quick look
@@ -15,7 +15,7 @@ read -ra WATCHERS <<<"${WATCHERS:-1000 10000}"
 PUBLISHES="${PUBLISHES:-20}"
 CONNECTIONS="${CONNECTIONS:-0}"
 KEYS="${KEYS:-1000000}"
-OUT="${OUT:-$ROOT/bench/results/concord}"
+OUT="${OUT:-$ROOT/artifacts/bench/concord}"
 RESULTS="$WORK/results.jsonl"
 
 build

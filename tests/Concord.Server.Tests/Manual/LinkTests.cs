@@ -24,6 +24,7 @@ public sealed partial class LinkTests
 
     [Theory]
     [InlineData("docs/design")]
+    [InlineData("bench/results")]
     public void The_index_of_a_folder_lists_its_pages(string folder)
     {
         var index = Path.GetFullPath(Repository.PathOf($"{folder}/README.md"));
