@@ -76,7 +76,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             services.AddSingleton(provider => new AgentLog(
                 provider.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Agent")
             ));
-            var admission = new AdmissionControl(TimeProvider.System, CallRoom.Busy);
+            var admission = new AdmissionControl(TimeProvider.System, CallBudget.Busy);
             services.AddSingleton(admission);
             services.AddSingleton(provider => new LongAnswers(
                 admission,
@@ -97,7 +97,7 @@ internal sealed class AgentProcess : IAsyncDisposable
                 options.StreamBytesMax,
                 provider.GetRequiredService<TimeProvider>()
             ));
-            var calls = new CallRoom(admission, options.CallBytesMax)
+            var calls = new CallBudget(admission, options.CallBytesMax)
             {
                 ReportStalled = new AgentLog(logging.CreateLogger("Concord.Agent")).EndedStalled,
             };
@@ -155,7 +155,7 @@ internal sealed class AgentProcess : IAsyncDisposable
                 .ConfigureKestrel(kestrel =>
                 {
                     kestrel.AddServerHeader = false;
-                    kestrel.Limits.Http2.MaxStreamsPerConnection = CallRoom.StreamsMax(options.CallBytesMax);
+                    kestrel.Limits.Http2.MaxStreamsPerConnection = CallBudget.StreamsMax(options.CallBytesMax);
 
                     // In a burst, a body may wait behind the headers of many other calls. Its call counts meanwhile.
                     kestrel.Limits.MinRequestBodyDataRate = null;
@@ -237,7 +237,7 @@ internal sealed class AgentProcess : IAsyncDisposable
             .ApplicationStopping.Register(() => asked.TrySetResult(FatalErrorHandler.BugCode));
         using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
-        var calls = agent.Services.GetRequiredService<CallRoom>();
+        var calls = agent.Services.GetRequiredService<CallBudget>();
         await new UnusedMemory(
             new ShrinkingHeap(),
             () => calls.CountedBytes,

@@ -1,5 +1,6 @@
 using Concord.Client;
 using Concord.Client.Registry;
+using Concord.Protocol;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -210,9 +211,7 @@ internal sealed class RegistrationService(
     private TimeSpan PauseAfter(ConcordException error)
     {
         var (min, max) = (client.Options.BackoffMin, client.Options.BackoffMax);
-        return error.IsTransient && min * Math.Pow(2, Math.Min(_failures++, 20)) is var pause && pause < max
-            ? pause
-            : max;
+        return error.IsTransient ? RetryDelay.After(++_failures, min, max) : max;
     }
 
     /// <summary>Reports each change of health until the registration ends. Throws if it ended unexpectedly.</summary>

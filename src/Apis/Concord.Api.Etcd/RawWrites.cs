@@ -65,7 +65,7 @@ internal static class RawWrites
             Options = new(IsRawWrite: true),
         };
 
-    /// <summary>The commands for mirrors and engines have no API of their own. They write keys.</summary>
+    /// <summary>Earlier versions of the commands for mirrors and engines write keys.</summary>
     private static AuditEvent? OfClientCommand(List<Operation> writes)
     {
         if (
@@ -78,8 +78,8 @@ internal static class RawWrites
 
         if (
             write is PutOperation move
-            && KeysOf(move) == EngineRecords.WishKey
-            && EngineRecords.DecodeWish(move.Value.Span) is { } wish
+            && KeysOf(move) == EngineRecords.MoveKey
+            && EngineRecords.DecodeMove(move.Value.Span) is { } wish
         )
         {
             return new("engine.move", wish.Url.Length > 0 ? MirrorStores.Show(wish.Url) : "the servers");

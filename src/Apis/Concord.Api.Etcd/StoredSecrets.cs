@@ -43,8 +43,8 @@ public static class StoredSecrets
         new(KeyRange.Prefix(Bytes(RegionKeys.AllAccepted)), static _ => []),
         // Services may read the shared values, but a release has the documents of any application.
         new(KeyRange.Prefix(Bytes(RegionKeys.Values + RegionKeys.Releases)), static _ => []),
-        new(KeyRange.Single(Bytes(EngineRecords.WishKey)), static value =>
-            EngineRecords.DecodeWish(value) is { } wish ? EngineRecords.Encode(wish with { Url = Show(wish.Url) }) : []
+        new(KeyRange.Single(Bytes(EngineRecords.MoveKey)), static value =>
+            EngineRecords.DecodeMove(value) is { } move ? EngineRecords.Encode(move with { Url = Show(move.Url) }) : []
         ),
         new(KeyRange.Single(Bytes(EngineRecords.StateKey)), static value =>
             EngineRecords.DecodeState(value) is { } state

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Concord.Admission;
 using Concord.Checks;
 using Concord.Client;
+using Concord.Protocol;
 using Concord.Protocol.V1;
 using Entry = Concord.Agent.Checks.CheckTable.Entry;
 
@@ -108,7 +109,7 @@ internal sealed class HostChecker(
                 );
                 await pause.CancelAsync();
                 stop.ThrowIfCancellationRequested();
-                wait = TimeSpan.FromTicks(Math.Min(2 * wait.Ticks, RetryMax.Ticks));
+                wait = RetryDelay.Next(wait, RetryMax);
             }
         }
     }

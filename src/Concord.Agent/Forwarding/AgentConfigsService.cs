@@ -191,7 +191,7 @@ internal sealed class AgentConfigsService(
             if (await AreThereAsync(ending.Token))
             {
                 await upstream.LeaveSilentServerAsync(ending.Token);
-                await PassAsync(requestStream, responseStream, CallRoom.Of(context), ending.Token);
+                await PassAsync(requestStream, responseStream, CallBudget.Of(context), ending.Token);
             }
             else
             {
@@ -217,7 +217,7 @@ internal sealed class AgentConfigsService(
     private async Task PassAsync(
         IAsyncStreamReader<WatchConfigRequest> requests,
         IServerStreamWriter<WatchConfigResponse> responses,
-        CallRoom.Call room,
+        CallBudget.Call room,
         CancellationToken stop
     )
     {
@@ -225,7 +225,7 @@ internal sealed class AgentConfigsService(
         var member = upstream.Servers.Ring.CurrentIndex;
         if (!room.TryHoldWindow())
         {
-            throw CallRoom.NoRoom();
+            throw CallBudget.NoRoom();
         }
 
         room.PassesMessages = true;
@@ -334,7 +334,7 @@ internal sealed class AgentConfigsService(
 
                 if (!room.TryHoldViews(table.Bytes))
                 {
-                    throw CallRoom.NoRoom();
+                    throw CallBudget.NoRoom();
                 }
             }
 

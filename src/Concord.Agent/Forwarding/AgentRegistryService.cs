@@ -30,7 +30,7 @@ internal sealed class AgentRegistryService(
         );
         var token = upstream.Servers.Tokens?.Version ?? 0;
         using var share = upstream.Requests.Open();
-        using var unread = upstream.Unread.Open(CallRoom.Of(context).Reset);
+        using var unread = upstream.Unread.Open(CallBudget.Of(context).Reset);
         using var call = _servers.Register(new CallOptions(upstream.Headers, cancellationToken: ending.Token));
         var window = new RegisterWindow(share, call.RequestStream.WriteAsync);
         try
@@ -126,7 +126,7 @@ internal sealed class AgentRegistryService(
             context.CancellationToken,
             lifetime.ApplicationStopping
         );
-        var room = CallRoom.Of(context);
+        var room = CallBudget.Of(context);
         var isRefused = false;
         using var reader = watches.Open(
             request.Filter ?? new InstanceFilter(),
@@ -146,7 +146,7 @@ internal sealed class AgentRegistryService(
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
             throw isRefused
-                ? CallRoom.NoRoom()
+                ? CallBudget.NoRoom()
                 : new RpcException(new Status(StatusCode.Unavailable, "The agent is stopping."));
         }
 

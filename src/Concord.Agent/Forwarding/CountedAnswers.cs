@@ -26,7 +26,7 @@ internal sealed class CountedAnswers : Interceptor
         UnaryServerMethod<TRequest, TResponse> continuation
     )
     {
-        var room = CallRoom.Of(context);
+        var room = CallBudget.Of(context);
         var isRead = Array.Exists(Reads, read => context.Method.Contains(read, StringComparison.Ordinal));
         var (answer, bytes) = await AskAsync();
         if (answer is not null)
@@ -46,7 +46,7 @@ internal sealed class CountedAnswers : Interceptor
             (answer, _) = await AskAsync();
         }
 
-        return answer ?? throw CallRoom.NoRoom();
+        return answer ?? throw CallBudget.NoRoom();
 
         async Task<(TResponse? Counted, long Bytes)> AskAsync()
         {
@@ -63,7 +63,8 @@ internal sealed class CountedAnswers : Interceptor
         IServerStreamWriter<TResponse> responseStream,
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation
-    ) => continuation(request, new Writer<TResponse>(responseStream, CallRoom.Of(context), hasWindow: false), context);
+    ) =>
+        continuation(request, new Writer<TResponse>(responseStream, CallBudget.Of(context), hasWindow: false), context);
 
     public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream,
@@ -73,7 +74,7 @@ internal sealed class CountedAnswers : Interceptor
     ) =>
         continuation(
             requestStream,
-            new Writer<TResponse>(responseStream, CallRoom.Of(context), hasWindow: true),
+            new Writer<TResponse>(responseStream, CallBudget.Of(context), hasWindow: true),
             context
         );
 
@@ -98,7 +99,7 @@ internal sealed class CountedAnswers : Interceptor
     }
 
     /// <param name="hasWindow">The call has its own stream from the servers.</param>
-    internal sealed class Writer<T>(IServerStreamWriter<T> inner, CallRoom.Call room, bool hasWindow)
+    internal sealed class Writer<T>(IServerStreamWriter<T> inner, CallBudget.Call room, bool hasWindow)
         : IServerStreamWriter<T>
         where T : class
     {
@@ -116,7 +117,7 @@ internal sealed class CountedAnswers : Interceptor
         {
             if (!room.TryHoldAnswer(BytesOf(message)))
             {
-                throw CallRoom.NoRoom();
+                throw CallBudget.NoRoom();
             }
 
             try

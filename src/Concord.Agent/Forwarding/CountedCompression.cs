@@ -13,13 +13,13 @@ internal sealed class CountedCompression(ICompressionProvider inner) : ICompress
 
     public Stream CreateDecompressionStream(Stream stream)
     {
-        var call = CallRoom.Current!;
+        var call = CallBudget.Current!;
         using var source = inner.CreateDecompressionStream(stream);
         var request = new MemoryStream();
         Span<byte> part = stackalloc byte[4 << 10];
         while (request.Length <= AgentProcess.MessageBytesMax && source.Read(part) is > 0 and var read)
         {
-            if (!call.TryHoldRequest(CallRoom.RequestCopies * (request.Length + read)))
+            if (!call.TryHoldRequest(CallBudget.RequestCopies * (request.Length + read)))
             {
                 throw call.Reset();
             }

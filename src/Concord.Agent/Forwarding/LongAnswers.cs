@@ -65,7 +65,7 @@ internal sealed class LongAnswers(AdmissionControl admission, long callBytesMax,
     /// <summary>For short messages of streams. They need not wait for the network, as long ones do.</summary>
     internal FairScheduler Parsing { get; } = admission.Scheduler(WorkClass.AgentParse(callBytesMax));
 
-    private static string Connection => Owner.Value.Connection ?? CallRoom.Current?.Connection ?? "";
+    private static string Connection => Owner.Value.Connection ?? CallBudget.Current?.Connection ?? "";
 
     /// <summary>Says how the waiting messages of the running code count, if it belongs to no single call.</summary>
     /// <param name="connection">They use the turns of this connection.</param>
@@ -114,7 +114,7 @@ internal sealed class LongAnswers(AdmissionControl admission, long callBytesMax,
         {
             count(bytes);
         }
-        else if (CallRoom.Current is { } call && !call.TryHoldUnread(bytes))
+        else if (CallBudget.Current is { } call && !call.TryHoldUnread(bytes))
         {
             call.Reset();
         }
@@ -146,7 +146,7 @@ internal sealed class LongAnswers(AdmissionControl admission, long callBytesMax,
 
         var taken = await entering;
         if (
-            CallRoom.Current is { PassesMessages: true } call
+            CallBudget.Current is { PassesMessages: true } call
             && !call.TryHoldAnswer(CountedAnswers.Copies * messageBytes)
         )
         {

@@ -108,7 +108,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
             if (!_open.TryGetValue(key, out var shared))
             {
                 _open.Add(key, shared = new(filter) { Key = key });
-                var connection = CallRoom.Current?.Connection;
+                var connection = CallBudget.Current?.Connection;
 
                 // The watch outlives the call of its first follower, so it must not keep or use that call.
                 using (ExecutionContext.SuppressFlow())
@@ -251,13 +251,13 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         catch (ConcordException error)
         {
             // The filter is wrong or a permission is missing, which concerns all followers.
-            Refuse(shared, LongAnswers.IsTooLong(error) ? CallRoom.NoRoom() : Upstream.Translate(error));
+            Refuse(shared, LongAnswers.IsTooLong(error) ? CallBudget.NoRoom() : Upstream.Translate(error));
             upstream.Refused(Kind, shared.Filter, error);
         }
         catch (OutOfMemoryException)
         {
             // Otherwise the followers would keep a view that gets no more changes.
-            Refuse(shared, CallRoom.NoRoom());
+            Refuse(shared, CallBudget.NoRoom());
         }
     }
 
@@ -480,7 +480,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         /// </summary>
         private long Bytes =>
             LongAnswers.ShortBytes
-            + Math.Max(CallRoom.IncludedBytes, Table.Bytes + Math.Max(0, UnreadBytes - LongAnswers.ShortBytes));
+            + Math.Max(CallBudget.IncludedBytes, Table.Bytes + Math.Max(0, UnreadBytes - LongAnswers.ShortBytes));
 
         /// <summary>The view counts once, for the oldest follower that has room for it.</summary>
         public void CountView() => _holder = Readers.Find(reader => reader.TryHold?.Invoke(Bytes) ?? true);
@@ -574,7 +574,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
         {
             while (true)
             {
-                if (CallRoom.Current is { } call && BeginLongMessage(out var isUrgent))
+                if (CallBudget.Current is { } call && BeginLongMessage(out var isUrgent))
                 {
                     await call.BeginStepAsync(isUrgent, cancellation);
                 }

@@ -83,7 +83,7 @@ internal sealed class Upstream(
     )
     {
         // These calls are one client, so the reads of the same connection do not wait for all of them.
-        using var permit = await CallRoom.Current!.Reads.AcquireAsync("edits", context.CancellationToken);
+        using var permit = await CallBudget.Current!.Reads.AcquireAsync("edits", context.CancellationToken);
         return await PassAsync(call, context);
     }
 
@@ -104,7 +104,7 @@ internal sealed class Upstream(
 
         // The wait is part of the time limit.
         var soon = DateTime.UtcNow + ReadTimeout;
-        if (await TryAcquireAsync(CallRoom.Current?.Reads, context) is not { } permits)
+        if (await TryAcquireAsync(CallBudget.Current?.Reads, context) is not { } permits)
         {
             return await store.RecallAsync(kind, request, parser, context.CancellationToken)
                 ?? throw new RpcException(
@@ -189,7 +189,7 @@ internal sealed class Upstream(
     /// </summary>
     public RpcException TranslateEnd(ConcordException error) =>
         error is ConcordServerException refusal && NeedsNewStream(refusal) ? SignInAgain()
-        : LongAnswers.IsTooLong(error) ? CallRoom.NoRoom()
+        : LongAnswers.IsTooLong(error) ? CallBudget.NoRoom()
         : Translate(error);
 
     /// <summary>The servers cannot be reached, or have no leader. A refusal does not count.</summary>

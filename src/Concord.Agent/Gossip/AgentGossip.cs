@@ -8,6 +8,7 @@ using Concord.Gossip;
 using Concord.Members;
 using Concord.Members.Keys;
 using Concord.Members.Wire;
+using Concord.Protocol;
 using GossipMember = Concord.Members.GossipMember;
 
 namespace Concord.Agent.Gossip;
@@ -237,7 +238,7 @@ internal sealed class AgentGossip(
     {
         var remembered = _file.Read();
         var wait = RetryMin;
-        for (var isTold = false; ; wait = TimeSpan.FromTicks(Math.Min(2 * wait.Ticks, RetryMax.Ticks)))
+        for (var isTold = false; ; wait = RetryDelay.Next(wait, RetryMax))
         {
             try
             {

@@ -34,9 +34,9 @@ internal static class ConfigPermissions
         return argument;
     }
 
-    public static Argument<string> Deed()
+    public static Argument<string> RightArgument()
     {
-        var argument = new Argument<string>("DEED")
+        var argument = new Argument<string>("RIGHT")
         {
             Description = string.Join(
                 ", ",

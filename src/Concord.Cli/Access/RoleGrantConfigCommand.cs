@@ -9,14 +9,14 @@ namespace Concord.Cli.Access;
 internal sealed class RoleGrantConfigCommand : CliCommand
 {
     private readonly Argument<string> _role = new("ROLE") { Description = "The role" };
-    private readonly Argument<string> _deed = ConfigPermissions.Deed();
+    private readonly Argument<string> _right = ConfigPermissions.RightArgument();
     private readonly Argument<string> _target = ConfigPermissions.Target();
 
     public RoleGrantConfigCommand()
         : base("grant-config", "Give a role a right on configurations. Root and their owners may do this.")
     {
         Add(_role);
-        Add(_deed);
+        Add(_right);
         Add(_target);
         Add(OutputOption.TableOrJson());
     }
@@ -31,13 +31,13 @@ internal sealed class RoleGrantConfigCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var (role, deed) = (call.Get(_role), call.Get(_deed));
-        var grant = ConfigPermissions.Grant(call.Get(_target), deed);
+        var (role, right) = (call.Get(_role), call.Get(_right));
+        var grant = ConfigPermissions.Grant(call.Get(_target), right);
         var present = await ConfigPermissions.VisibleAsync(call, role, stop);
 
         // A grant replaces the permission for the same keys, so it must include what the role already has.
         var granted = ConfigPermissions
-            .Of(grant.Target, deed)
+            .Of(grant.Target, right)
             .Select(needed => new KeyPermission(
                 needed.Access | (present.FirstOrDefault(one => one.Range == needed.Range)?.Access ?? KeyAccess.None),
                 needed.Range
@@ -45,7 +45,7 @@ internal sealed class RoleGrantConfigCommand : CliCommand
             .ToList();
         try
         {
-            await call.Client.Identities.GrantAsync(role, deed, grant.Target, stop);
+            await call.Client.Identities.GrantAsync(role, right, grant.Target, stop);
         }
         catch (ConcordServerException error) when (grant.IsKeyRanges && ConfigPermissions.IsOlderCluster(error))
         {
@@ -69,7 +69,7 @@ internal sealed class RoleGrantConfigCommand : CliCommand
             Done = "granted",
             Permissions = [.. granted.Select(PermissionText.ToJson)],
         };
-        var verb = grant.Right.FollowsFromKeys ? $"may {deed}" : $"has the right {deed} on";
+        var verb = grant.Right.FollowsFromKeys ? $"may {right}" : $"has the right {right} on";
         return AccessReport.Write(call, change, $"The role {Visible.Of(role)} {verb} {call.Get(_target)}.");
     }
 }

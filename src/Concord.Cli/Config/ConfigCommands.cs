@@ -31,6 +31,7 @@ internal static class ConfigCommands
             new ListCommand(),
             new GetCommand(),
             new ExplainCommand(),
+            new SearchCommand(),
             new WatchCommand(),
             new InstancesCommand(),
             new ImportCommand(),

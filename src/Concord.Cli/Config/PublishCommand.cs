@@ -72,7 +72,7 @@ internal sealed class PublishCommand : CliCommand
                 options = await ConfirmAsync(call, targets, options, stop);
             }
 
-            result = await PublishAsync(_targets.Client(call).Configs, targets, call.Get(_expect), options, stop);
+            result = await PublishAsync(call, targets, options, stop);
         }
         catch (ConcordServerException nothing)
             when (isForAll && !options.DryRun && nothing.Code == "nothing_to_publish")
@@ -83,10 +83,6 @@ internal sealed class PublishCommand : CliCommand
         }
 
         NoteOthers(call, result);
-        if (isForAll && !result.DryRun)
-        {
-            await AllRegionsOption.SpreadAsync(call, targets, result.Release, "Repeat the command", stop);
-        }
 
         var exit = await _wait.ReportAsync(call, result, $"Release {result.Release} is published.", stop);
         if (isForAll && !result.DryRun && !call.WantsJson)
@@ -119,16 +115,7 @@ internal sealed class PublishCommand : CliCommand
             );
         }
 
-        var planned = await PublishAsync(
-            _targets.Client(call).Configs,
-            targets,
-            call.Get(_expect),
-            options with
-            {
-                DryRun = true,
-            },
-            stop
-        );
+        var planned = await PublishAsync(call, targets, options with { DryRun = true }, stop);
         NoteOthers(call, planned);
         var request = new ReviewRequest
         {
@@ -155,7 +142,7 @@ internal sealed class PublishCommand : CliCommand
     )
     {
         var trial = options with { DryRun = true };
-        var planned = await PublishAsync(_targets.Client(call).Configs, targets, call.Get(_expect), trial, stop);
+        var planned = await PublishAsync(call, targets, trial, stop);
         if (planned.Others.Count > 0)
         {
             ChangeList.Write(call.Screen, planned.Diff);
@@ -189,25 +176,20 @@ internal sealed class PublishCommand : CliCommand
         }
     }
 
-    /// <summary>
-    /// The server compares the newest release of each environment. But people know only one number. It is the newest
-    /// release at the time when they looked, in any environment.
-    /// </summary>
-    private static async Task<PublishResult> PublishAsync(
-        ConfigsClient configs,
+    /// <summary>An older server ignores <see cref="ReleaseTarget.OrOlder"/>, so it needs a number for each.</summary>
+    private async Task<PublishResult> PublishAsync(
+        Invocation call,
         ReleaseTarget[] targets,
-        long? expected,
         PublishOptions options,
         CancellationToken stop
     )
     {
+        var (configs, expected) = (_targets.Client(call).Configs, call.Get(_expect));
         try
         {
-            return await configs.PublishAsync(
-                targets.Select(target => target with { ExpectedRelease = expected }),
-                options,
-                stop
-            );
+            return await SendAsync([
+                .. targets.Select(target => target with { ExpectedRelease = expected, OrOlder = true }),
+            ]);
         }
         catch (ConcordServerException refused)
             when (refused.Code == "conflict"
@@ -215,8 +197,7 @@ internal sealed class PublishCommand : CliCommand
                 && refused.Detail.ExpectedRelease == expected
             )
         {
-            // If the environment is at an older release than the expected one, nothing new was published. But the
-            // expected release must exist.
+            // The expected release must exist.
             if (
                 (await configs.ListReleasesAsync(limit: 1, cancellationToken: stop)).Releases is not [var last]
                 || last.Number < expected
@@ -243,6 +224,11 @@ internal sealed class PublishCommand : CliCommand
             );
         }
 
-        return await configs.PublishAsync(known, options, stop);
+        return await SendAsync([.. known]);
+
+        Task<PublishResult> SendAsync(ReleaseTarget[] checkedTargets) =>
+            call.Get(_allRegions)
+                ? AllRegionsOption.PublishAsync(call, checkedTargets, options, stop)
+                : configs.PublishAsync(checkedTargets, options, stop);
     }
 }

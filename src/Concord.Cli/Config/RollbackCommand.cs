@@ -65,33 +65,13 @@ internal sealed class RollbackCommand : CliCommand
         PublishResult result;
         try
         {
-            var undone = await _undo.RunAsync(call, new() { Targets = targets, ToRelease = to }, stop);
+            var undone = await _undo.RunAsync(call, new() { Targets = targets, ToRelease = to }, stop, isForAll);
             (result, to) = (undone.Release, undone.RollbackTo);
         }
         catch (ConcordServerException nothing) when (spreads && nothing.Code == "nothing_to_publish")
         {
             await AllRegionsOption.SpreadAsync(call, targets, null, "Repeat the command", stop);
             return ExitCode.Ok;
-        }
-
-        if (isForAll)
-        {
-            // The server does not know of the option, and recommends it.
-            result = result with
-            {
-                Warnings = [.. result.Warnings.Where(one => !one.Contains(_allRegions.Name, StringComparison.Ordinal))],
-            };
-        }
-
-        if (spreads)
-        {
-            await AllRegionsOption.SpreadAsync(
-                call,
-                targets,
-                result.Release,
-                $"Repeat the command with --to {to}",
-                stop
-            );
         }
 
         var exit = await _undo.ReportAsync(call, result, $"back to the state of release {to}", stop);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Cli.Regions;
 using Concord.Cli.Rollouts;
 using Concord.Client;
 using Concord.Client.Configs;
@@ -34,7 +35,12 @@ internal sealed class UndoArguments
 
     public bool Publishes(Invocation call) => !call.Get(_draft) && !_publish.Options(call).DryRun;
 
-    public async Task<UndoResult> RunAsync(Invocation call, UndoOptions undo, CancellationToken stop)
+    public async Task<UndoResult> RunAsync(
+        Invocation call,
+        UndoOptions undo,
+        CancellationToken stop,
+        bool isForAllRegions = false
+    )
     {
         var options = _publish.Options(call);
         undo = undo with
@@ -43,13 +49,44 @@ internal sealed class UndoArguments
             KeepFlags = call.Get(_keepFlags),
             AsDrafts = call.Get(_draft),
         };
+        if (Publishes(call) && Question.CanAsk(call))
+        {
+            options = await ConfirmAsync(call, undo, options, stop);
+        }
+
+        if (!isForAllRegions)
+        {
+            return await UndoHereAsync(call, undo, options, stop);
+        }
+
         try
         {
-            if (Publishes(call) && Question.CanAsk(call))
-            {
-                options = await ConfirmAsync(call, undo, options, stop);
-            }
+            return await call.PatientClient.Regions.UndoAsync(undo, options, stop);
+        }
+        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
+        {
+            var undone = await UndoHereAsync(call, undo, options, stop);
+            var retry = $"Repeat the command with --to {undone.RollbackTo}";
+            await AllRegionsOption.SpreadAsync(
+                call,
+                Publishes(call) ? [.. undo.Targets] : [],
+                undone.Release.Release,
+                retry,
+                stop
+            );
+            return undone;
+        }
+    }
 
+    private static async Task<UndoResult> UndoHereAsync(
+        Invocation call,
+        UndoOptions undo,
+        PublishOptions options,
+        CancellationToken stop
+    )
+    {
+        try
+        {
             return await call.Client.History.UndoAsync(undo, options, stop);
         }
         catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
@@ -94,7 +131,7 @@ internal sealed class UndoArguments
         CancellationToken stop
     )
     {
-        var planned = await call.Client.History.UndoAsync(undo, options with { DryRun = true }, stop);
+        var planned = await UndoHereAsync(call, undo, options with { DryRun = true }, stop);
         if (planned.RestoresSecrets || planned.SwitchesFlagsOn)
         {
             ChangeList.Write(call.Screen, planned.Release.Diff);

@@ -1,19 +1,14 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Client;
 using Concord.Connectors;
+using Concord.Protocol.V1;
+using Grpc.Core;
 
 namespace Concord.Cli.Engines;
 
-/// <param name="Store">Where the changes are ordered; null if the servers do it.</param>
-/// <param name="MovesTo">Where the cluster is moving; empty for its servers, null if it does not move.</param>
-/// <param name="Risks">The risks of the store's settings.</param>
-internal sealed record EngineJson(string? Store, string? MovesTo, string? Error, string[] Risks);
-
 internal static class EngineCommands
 {
-    /// <summary>The value of the argument that means the cluster's own servers.</summary>
-    public const string Servers = "servers";
-
     public static CommandGroup Create() =>
         new(
             "engine",
@@ -28,23 +23,13 @@ internal static class EngineCommands
     /// Where the data of the cluster is, and where it is moving. A store that orders the changes is in the list of
     /// members.
     /// </summary>
-    public static async Task<EngineJson> LookAsync(Invocation call, CancellationToken stop)
+    public static async Task<EngineProgress> LookAsync(Invocation call, CancellationToken stop)
     {
-        var wish = await call.Client.Kv.GetAsync(EngineRecords.WishKey, cancellationToken: stop);
+        var move = await call.Client.Kv.GetAsync(EngineRecords.MoveKey, cancellationToken: stop);
         var stored = await call.Client.Kv.GetAsync(EngineRecords.StateKey, cancellationToken: stop);
-        var wanted = wish is null ? null : EngineRecords.DecodeWish(wish.Value.Span)?.Url;
-        var state = stored is null ? null : EngineRecords.DecodeState(stored.Value.Span);
-        var store = state is { IsDone: true, Url.Length: > 0 } ? state.Url : null;
-
-        // A cancelled move may have gone further than its state shows.
-        var isUnderWay = state is { IsLeaving: true } or { IsDone: false, Store: > 0 };
-        return new(
-            store is null ? null : MirrorStores.Show(store),
-            wanted is null || (wanted == (store ?? "") && !isUnderWay) ? null
-                : wanted.Length == 0 ? ""
-                : MirrorStores.Show(wanted),
-            state?.Error,
-            store is null || state?.Risks is null ? [] : state.Risks.Split('\n')
+        return EngineProgress.Of(
+            move is null ? null : EngineRecords.DecodeMove(move.Value.Span),
+            stored is null ? null : EngineRecords.DecodeState(stored.Value.Span)
         );
     }
 }
@@ -61,7 +46,7 @@ internal sealed class EngineStatusCommand : CliCommand
         var engine = await EngineCommands.LookAsync(call, stop);
         if (call.WantsJson)
         {
-            call.WriteJson(engine, OutputJson.Pretty.EngineJson);
+            call.WriteJson(engine, OutputJson.Pretty.EngineProgress);
             return ExitCode.Ok;
         }
 
@@ -120,21 +105,31 @@ internal sealed class EngineMoveCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var target = call.Get(_target);
-        var url = target == EngineCommands.Servers ? "" : target;
+        var url = target == EngineRecords.Servers ? "" : target;
         if (url.Length > 0 && MirrorStores.Problem(url, "concord") is { } problem)
         {
             throw new CommandException(
                 ExitCode.Usage,
-                $"TARGET is neither a store nor '{EngineCommands.Servers}'.",
+                $"TARGET is neither a store nor '{EngineRecords.Servers}'.",
                 $"{char.ToUpperInvariant(problem[0])}{problem[1..]}."
             );
         }
 
-        await call.Client.Kv.PutAsync(
-            EngineRecords.WishKey,
-            EngineRecords.Encode(new EngineWish(url, call.Get(_failover))),
-            cancellationToken: stop
-        );
+        try
+        {
+            var request = new MoveEngineRequest
+            {
+                Target = url.Length == 0 ? EngineRecords.Servers : url,
+                AcceptFailover = call.Get(_failover),
+            };
+            await new Stores.StoresClient(call.Client.Invoker).MoveEngineAsync(request, cancellationToken: stop);
+        }
+        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
+        {
+            var move = EngineRecords.Encode(new EngineMove(url, call.Get(_failover)));
+            await call.Client.Kv.PutAsync(EngineRecords.MoveKey, move, cancellationToken: stop);
+        }
+
         string? shown = null;
         while (true)
         {

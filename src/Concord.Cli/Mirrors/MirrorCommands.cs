@@ -1,6 +1,9 @@
 using System.CommandLine;
+using Concord.Client;
 using Concord.Client.Kv;
 using Concord.Connectors;
+using Concord.Protocol.V1;
+using Grpc.Core;
 
 namespace Concord.Cli.Mirrors;
 
@@ -16,6 +19,24 @@ internal static class MirrorCommands
         );
 
     public static KvBytes KeyOf(string name) => MirrorRecords.Prefix + name;
+
+    /// <summary>It reads keys, so that a user without the root role can list mirrors too.</summary>
+    public static async Task<List<(string Name, MirrorRecord Record, long Revision)>> ReadAsync(
+        Invocation call,
+        CancellationToken stop
+    )
+    {
+        var mirrors = new List<(string, MirrorRecord, long)>();
+        await foreach (var pair in call.Client.Kv.GetPrefixAsync(MirrorRecords.Prefix, cancellationToken: stop))
+        {
+            if (MirrorRecords.DecodeRecord(pair.Value.Span) is { } record && pair.Key.TryGetText(out var key))
+            {
+                mirrors.Add((key[MirrorRecords.Prefix.Length..], record, pair.ModRevision));
+            }
+        }
+
+        return mirrors;
+    }
 }
 
 internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
@@ -92,27 +113,7 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var url = call.Get(_url);
-        if (MirrorStores.Problem(url, call.GetStoreKey(_key) ?? call.Get(_application)!) is { } problem)
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                "URL is not the address of a supported store.",
-                $"{char.ToUpperInvariant(problem[0])}{problem[1..]}."
-            );
-        }
-
-        if (call.Get(_document) is not null && !MirrorStores.HoldDocuments(url))
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                "--document is for zookeeper:// only.",
-                "Leave it out: Redis and etcd store each setting separately."
-            );
-        }
-
-        // Report an unknown name now. Otherwise the mirror would be added and never work.
         var (application, environment) = (call.Get(_application)!, call.Get(_environment)!);
-        await call.Client.Configs.GetMaskedAsync(new(application, environment), cancellationToken: stop);
         var name = call.Get(_name) ?? $"{application}-{environment}";
         var record = new MirrorRecord(
             url,
@@ -126,65 +127,60 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
         {
             WithSecrets = call.Get(_withSecrets),
         };
-        var there = await call.Client.Kv.GetAsync(MirrorCommands.KeyOf(name), cancellationToken: stop);
-        if (
-            there is not null
-            && MirrorRecords.DecodeRecord(there.Value.Span) is { } other
-            && (
-                (other.Application, other.Environment) != (application, environment)
-                || !MirrorStores.AreInOnePlace(other, record)
-            )
-        )
+        Require(ExitCode.Usage, () => MirrorRules.RequireValid(record));
+        var request = new Mirror
         {
-            throw new CommandException(
-                ExitCode.Conflict,
-                $"There is a mirror '{name}' already, "
-                    + $"of {other.Application}/{other.Environment} in '{other.Key}' at {MirrorStores.Show(other.Url)}.",
-                "Choose another --name, or remove that one."
-            );
+            Name = name,
+            Url = url,
+            Application = application,
+            Environment = environment,
+            Key = record.Key,
+            Separator = record.Separator,
+            Replace = record.Replaces,
+            Document = record.Document ?? "",
+            WithSecrets = record.WithSecrets,
+        };
+        long revision;
+        try
+        {
+            var stores = new Stores.StoresClient(call.Client.Invoker);
+            revision = (await stores.AddMirrorAsync(request, cancellationToken: stop)).Revision;
+        }
+        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
+        {
+            revision = await WriteKeyAsync(call, name, record, stop);
         }
 
-        if (await FindOtherAsync(call, name, record, stop) is { } rival)
-        {
-            throw new CommandException(
-                ExitCode.Conflict,
-                $"The mirror '{rival}' writes there already.",
-                "Choose a --store-key that is neither above nor below that of the other mirror, or remove that mirror."
-            );
-        }
-
-        var added = await call.Client.Kv.PutAsync(
-            MirrorCommands.KeyOf(name),
-            MirrorRecords.Encode(record),
-            cancellationToken: stop
-        );
-        await MirrorFirstResult.ReportAsync(call, name, record, added.Revision, stop);
+        await MirrorFirstResult.ReportAsync(call, name, record, revision, stop);
         return ExitCode.Ok;
     }
 
-    /// <summary>Another mirror in, above or below the place. The two would undo each other's writes.</summary>
-    private static async Task<string?> FindOtherAsync(
+    private static async Task<long> WriteKeyAsync(
         Invocation call,
         string name,
         MirrorRecord record,
         CancellationToken stop
     )
     {
-        await foreach (var pair in call.Client.Kv.GetPrefixAsync(MirrorRecords.Prefix, cancellationToken: stop))
-        {
-            if (
-                pair.Key.TryGetText(out var key)
-                && key[MirrorRecords.Prefix.Length..] is var other
-                && other != name
-                && MirrorRecords.DecodeRecord(pair.Value.Span) is { } there
-                && MirrorStores.Overlap(there, record)
-            )
-            {
-                return other;
-            }
-        }
+        await call.Client.Configs.GetMaskedAsync(new(record.Application, record.Environment), cancellationToken: stop);
+        var present = await MirrorCommands.ReadAsync(call, stop);
+        Require(ExitCode.Conflict, () =>
+            MirrorRules.RequireFree(name, record, present.Select(static one => (one.Name, one.Record)))
+        );
+        var value = MirrorRecords.Encode(record);
+        return (await call.Client.Kv.PutAsync(MirrorCommands.KeyOf(name), value, cancellationToken: stop)).Revision;
+    }
 
-        return null;
+    private static void Require(ExitCode otherwise, Action rule)
+    {
+        try
+        {
+            rule();
+        }
+        catch (MirrorException refused)
+        {
+            throw new CommandException(otherwise, refused.Message, refused.Remedy);
+        }
     }
 
     private static Option<string?> DocumentOption()
@@ -215,6 +211,24 @@ internal sealed class MirrorRemoveCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var name = call.Get(_name);
+        try
+        {
+            await new Stores.StoresClient(call.Client.Invoker).RemoveMirrorAsync(
+                new() { Name = name },
+                cancellationToken: stop
+            );
+        }
+        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
+        {
+            await DeleteKeysAsync(call, name, stop);
+        }
+
+        call.Screen.Line("Removed; the other store keeps what it has.");
+        return ExitCode.Ok;
+    }
+
+    private static async Task DeleteKeysAsync(Invocation call, string name, CancellationToken stop)
+    {
         var key = MirrorCommands.KeyOf(name);
         var removal = await call
             .Client.Kv.Transaction()
@@ -232,8 +246,5 @@ internal sealed class MirrorRemoveCommand : CliCommand
                 "See 'concord mirror list'."
             );
         }
-
-        call.Screen.Line("Removed; the other store keeps what it has.");
-        return ExitCode.Ok;
     }
 }

@@ -39,12 +39,9 @@ internal sealed class MirrorListCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var mirrors = new List<MirrorJson>();
-        await foreach (var pair in call.Client.Kv.GetPrefixAsync(MirrorRecords.Prefix, cancellationToken: stop))
+        foreach (var (name, record, revision) in await MirrorCommands.ReadAsync(call, stop))
         {
-            if (MirrorRecords.DecodeRecord(pair.Value.Span) is { } record && pair.Key.TryGetText(out var key))
-            {
-                mirrors.Add(await LookAsync(call, key[MirrorRecords.Prefix.Length..], record, pair.ModRevision, stop));
-            }
+            mirrors.Add(await LookAsync(call, name, record, revision, stop));
         }
 
         if (call.WantsJson)

@@ -6,7 +6,6 @@ using Concord.Cli.Access;
 using Concord.Cli.Approvals;
 using Concord.Cli.Cluster;
 using Concord.Cli.Config;
-using Concord.Cli.Engines;
 using Concord.Cli.Errors;
 using Concord.Cli.FeatureFlags;
 using Concord.Cli.Kv;
@@ -24,6 +23,7 @@ using Concord.Client.Configs;
 using Concord.Client.FeatureFlags;
 using Concord.Client.Schemas;
 using Concord.Client.Secrets;
+using Concord.Connectors;
 
 namespace Concord.Cli.Output;
 
@@ -64,6 +64,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(ReleasePage))]
 [JsonSerializable(typeof(PruneResult))]
 [JsonSerializable(typeof(PinList))]
+[JsonSerializable(typeof(SearchResult))]
 [JsonSerializable(typeof(RolloutPage))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(Explanation))]
@@ -91,7 +92,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(ApplicationSchema))]
 [JsonSerializable(typeof(SchemaReport))]
 [JsonSerializable(typeof(SchemaDeleted))]
-[JsonSerializable(typeof(EngineJson))]
+[JsonSerializable(typeof(EngineProgress))]
 [JsonSerializable(typeof(GlobalJson))]
 [JsonSerializable(typeof(RegionListJson))]
 [JsonSerializable(typeof(MirrorListJson))]

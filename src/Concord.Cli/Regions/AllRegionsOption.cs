@@ -2,6 +2,7 @@ using System.CommandLine;
 using Concord.Cli.Errors;
 using Concord.Client;
 using Concord.Client.Configs;
+using Grpc.Core;
 
 namespace Concord.Cli.Regions;
 
@@ -21,6 +22,25 @@ internal sealed class AllRegionsOption : Option<bool>
                 "Add a region first: concord region add NAME URL --here NAME. Or leave out --all-regions."
             )
             : call.Get(this);
+
+    public static async Task<PublishResult> PublishAsync(
+        Invocation call,
+        ReleaseTarget[] targets,
+        PublishOptions options,
+        CancellationToken stop
+    )
+    {
+        try
+        {
+            return await call.PatientClient.Regions.PublishAsync(targets, options, stop);
+        }
+        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
+        {
+            var result = await call.PatientClient.Configs.PublishAsync(targets, options, stop);
+            await SpreadAsync(call, result.DryRun ? [] : targets, result.Release, "Repeat the command", stop);
+            return result;
+        }
+    }
 
     /// <param name="release">The release that was just made. Null if there was nothing new to publish.</param>
     /// <param name="retry">How to repeat the command safely.</param>

@@ -1,3 +1,4 @@
+using Concord.Client.Configs;
 using Grpc.Core;
 using V1 = Concord.Protocol.V1;
 
@@ -147,6 +148,35 @@ public sealed class RegionsClient
                 cancellationToken: cancellationToken
             )
             .ResponseAsync.ConfigureAwait(false);
+
+    /// <summary>
+    /// Publishes here, and makes the targets the release of all regions. If only the first step succeeds, the error has
+    /// the code <c>not_spread</c>. Call <see cref="SpreadReleaseAsync"/> later then.
+    /// </summary>
+    public async Task<PublishResult> PublishAsync(
+        IEnumerable<ReleaseTarget> targets,
+        PublishOptions options,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var request = ConfigsClient.PublishRequest(targets, options);
+        return (
+            await _regions.PublishEverywhereAsync(request, cancellationToken: cancellationToken).ConfigureAwait(false)
+        ).ToRecord();
+    }
+
+    /// <summary>As <see cref="PublishAsync"/>, for <see cref="HistoryClient.UndoAsync"/>. It needs targets.</summary>
+    public async Task<UndoResult> UndoAsync(
+        UndoOptions undo,
+        PublishOptions options,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var request = HistoryClient.RequestOf(undo, options);
+        return HistoryClient.ResultOf(
+            await _regions.UndoEverywhereAsync(request, cancellationToken: cancellationToken).ConfigureAwait(false)
+        );
+    }
 
     private static V1.RegionAddition Of(NewRegion region)
     {

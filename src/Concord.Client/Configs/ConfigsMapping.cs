@@ -58,7 +58,7 @@ internal static class ConfigsMapping
         message.Selector.Fill(target.Labels);
         if (target.ExpectedRelease is { } expected)
         {
-            message.ExpectedRelease = expected;
+            (message.ExpectedRelease, message.OrOlder) = (expected, target.OrOlder);
         }
 
         return message;

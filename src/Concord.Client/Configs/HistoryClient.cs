@@ -48,11 +48,18 @@ public sealed class HistoryClient
         UndoOptions undo,
         PublishOptions options,
         CancellationToken cancellationToken = default
-    )
+    ) =>
+        ResultOf(
+            await _history
+                .UndoAsync(RequestOf(undo, options), cancellationToken: cancellationToken)
+                .ConfigureAwait(false)
+        );
+
+    internal static V1.UndoRequest RequestOf(UndoOptions undo, PublishOptions options)
     {
         ArgumentNullException.ThrowIfNull(undo);
         ArgumentNullException.ThrowIfNull(options);
-        var request = new V1.UndoRequest
+        return new()
         {
             Targets = { undo.Targets.Select(ConfigsMapping.ToMessage) },
             ToRelease = undo.ToRelease ?? 0,
@@ -68,17 +75,16 @@ public sealed class HistoryClient
             IfPlan = options.IfPlan,
             Emergency = options.Emergency,
         };
-        var response = await _history
-            .UndoAsync(request, cancellationToken: cancellationToken)
-            .ResponseAsync.ConfigureAwait(false);
-        return new()
+    }
+
+    internal static UndoResult ResultOf(V1.UndoResponse response) =>
+        new()
         {
             Release = response.Release.ToRecord(),
             RollbackTo = response.RollbackTo == 0 ? null : response.RollbackTo,
             RestoresSecrets = response.RestoresSecrets,
             SwitchesFlagsOn = response.SwitchesFlagsOn,
         };
-    }
 
     /// <summary>
     /// Deletes old versions for good. Live and pinned ones stay. After an error or a cancellation, a part may be

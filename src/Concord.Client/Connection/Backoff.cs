@@ -1,4 +1,5 @@
 using System.Globalization;
+using Concord.Protocol;
 using Grpc.Core;
 
 namespace Concord.Client.Connection;
@@ -10,10 +11,6 @@ namespace Concord.Client.Connection;
 /// </summary>
 internal static class Backoff
 {
-    // 2^20 times any sensible minimum is more than any sensible maximum. This limit keeps the shift far from an
-    // overflow.
-    private const int DoublingsMax = 20;
-
     /// <summary>The standard trailer of gRPC for the time after which a refused call may be repeated.</summary>
     private const string PushbackTrailer = "grpc-retry-pushback-ms";
 
@@ -32,10 +29,6 @@ internal static class Backoff
     public static TimeSpan Wait(int failures, int endpoints, TimeSpan min, TimeSpan max) =>
         Bound(failures, endpoints, min, max) * Random.Shared.NextDouble();
 
-    public static TimeSpan Bound(int failures, int endpoints, TimeSpan min, TimeSpan max)
-    {
-        var rounds = Math.Min((failures - 1) / endpoints, DoublingsMax);
-        var bound = min.Ticks * (double)(1 << rounds);
-        return bound >= max.Ticks ? max : TimeSpan.FromTicks((long)bound);
-    }
+    public static TimeSpan Bound(int failures, int endpoints, TimeSpan min, TimeSpan max) =>
+        RetryDelay.After(((failures - 1) / endpoints) + 1, min, max);
 }

@@ -27,7 +27,7 @@ internal sealed class LiveOptionsMonitor<
 
     private readonly IOptionsFactory<T> _factory;
     private readonly IOptionsMonitorCache<T> _cache;
-    private readonly LiveOptionsValidator _judge;
+    private readonly LiveOptionsValidator _validator;
     private readonly List<IDisposable> _registrations = [];
     private readonly Source[] _sources;
     private readonly HashSet<string> _names;
@@ -38,12 +38,12 @@ internal sealed class LiveOptionsMonitor<
         IOptionsFactory<T> factory,
         IEnumerable<IOptionsChangeTokenSource<T>> sources,
         IOptionsMonitorCache<T> cache,
-        LiveOptionsValidator judge
+        LiveOptionsValidator validator
     )
     {
         _factory = factory;
         _cache = cache;
-        _judge = judge;
+        _validator = validator;
         _sources = [.. sources.Select(static source => new Source(source))];
         _names = [.. _sources.Select(static source => source.Name)];
         foreach (var source in _sources)
@@ -81,7 +81,7 @@ internal sealed class LiveOptionsMonitor<
         finally
         {
             // Options that are made from these options depend on the same settings, also if they are invalid.
-            if (ReadScope.IsRecording && _judge.ReadsOf(typeof(T), name) is { } reads)
+            if (ReadScope.IsRecording && _validator.ReadsOf(typeof(T), name) is { } reads)
             {
                 ReadScope.NoteReadsOf(reads);
             }
@@ -118,19 +118,19 @@ internal sealed class LiveOptionsMonitor<
         catch (Exception error)
         {
             // The listener may be waiting for the change that makes the options valid, so this is not an error.
-            ExtensionsLog.OptionsNotMade(_judge.Log, error, OptionsFault.NameOf(typeof(T), name));
+            ExtensionsLog.OptionsNotMade(_validator.Log, error, OptionsFault.NameOf(typeof(T), name));
         }
     }
 
     /// <summary>False if the present thread announces a release that does not affect these options.</summary>
     private bool IsAffected(string name) =>
         ReadScope.CurrentReload is not { IsAlone: true } reload
-        || _judge.ReadsOf(typeof(T), name) is not { } reads
+        || _validator.ReadsOf(typeof(T), name) is not { } reads
         || reload.Touches(reads);
 
     private bool AwaitsRefresh(string name) =>
         _making?.Contains(name) != true
-        && _judge.ReadsOf(typeof(T), name) is not null
+        && _validator.ReadsOf(typeof(T), name) is not null
         && _sources.Any(source =>
             source.Name == name
             && source.UnhandledChange is { } change
@@ -146,7 +146,7 @@ internal sealed class LiveOptionsMonitor<
         }
         catch (Exception error)
         {
-            ExtensionsLog.OptionsKept(_judge.Log, error, OptionsFault.NameOf(typeof(T), name));
+            ExtensionsLog.OptionsKept(_validator.Log, error, OptionsFault.NameOf(typeof(T), name));
             return null;
         }
         finally
@@ -200,8 +200,8 @@ internal sealed class LiveOptionsMonitor<
             catch (Exception error)
             {
                 ExtensionsLog.OptionsHandlerFailed(
-                    _judge.Log,
-                    WithheldMessages.OfListener(error, _judge.Followers),
+                    _validator.Log,
+                    WithheldMessages.OfListener(error, _validator.Followers),
                     OptionsFault.NameOf(typeof(T), name)
                 );
             }
@@ -249,7 +249,7 @@ internal sealed class LiveOptionsFactory<
     IEnumerable<IConfigureOptions<T>> setups,
     IEnumerable<IPostConfigureOptions<T>> postConfigures,
     IEnumerable<IValidateOptions<T>> validations,
-    LiveOptionsValidator judge
+    LiveOptionsValidator validator
 ) : IOptionsFactory<T>
     where T : class
 {
@@ -257,12 +257,12 @@ internal sealed class LiveOptionsFactory<
 
     public T Create(string name)
     {
-        judge.Attach();
+        validator.Attach();
         var (options, error) = Make(name, out var reads);
         if (!ReadScope.IsJudging)
         {
-            judge.Remember<T>(name, reads);
-            if (error is not null && judge.TryFallBack<T>(name, error))
+            validator.Remember<T>(name, reads);
+            if (error is not null && validator.TryFallBack<T>(name, error))
             {
                 (options, error) = Make(name, out _);
             }
@@ -282,7 +282,7 @@ internal sealed class LiveOptionsFactory<
         var (options, error) = ReadScope.Record(reads, () => _inner.Create(name));
         return (
             options,
-            error is null ? null : WithheldMessages.OfOptions(error, typeof(T), name, reads, judge.Followers)
+            error is null ? null : WithheldMessages.OfOptions(error, typeof(T), name, reads, validator.Followers)
         );
     }
 }

@@ -7,17 +7,17 @@ namespace Concord.Extensions;
 /// </summary>
 public sealed class ConcordStatus
 {
-    private readonly LiveOptionsValidator _judge;
+    private readonly LiveOptionsValidator _validator;
 
-    internal ConcordStatus(LiveOptionsValidator judge) => _judge = judge;
+    internal ConcordStatus(LiveOptionsValidator validator) => _validator = validator;
 
     /// <summary>One entry per configuration source; empty if there is none or it is switched off.</summary>
     public IReadOnlyList<ConcordViewStatus> Views
     {
         get
         {
-            _judge.Attach();
-            return [.. _judge.Followers.Select(ConcordViewStatus.Of)];
+            _validator.Attach();
+            return [.. _validator.Followers.Select(ConcordViewStatus.Of)];
         }
     }
 }

@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Admission;
 using Concord.Gateway.Hosting;
+using Concord.Protocol;
 
 namespace Concord.Gateway.Admission;
 
@@ -60,19 +61,8 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
         handler.ConnectCallback = ConnectAsync;
         handler.PlaintextStreamFilter = ConnectFailures.NoteSuccess;
 
-        // Whoever registers an instance chooses its certificates. .NET would load up to 100 MB from any address that
-        // they name for their issuer, on a thread of the pool.
-        handler.SslOptions.CertificateChainPolicy = new()
-        {
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-
-        // .NET would keep a session with all certificates for each of hundreds of names, even untrusted ones.
-        handler.SslOptions.AllowTlsResume = false;
-
-        // An instance could otherwise send new certificates at any time, outside of the time limit for connecting.
-        handler.SslOptions.AllowRenegotiation = false;
+        // Whoever registers an instance chooses its certificates.
+        handler.SslOptions = OutgoingHttp.Tls(resumes: false);
     }
 
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)

@@ -39,7 +39,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     private long _stateRevision;
 
     /// <summary>The revision of the request for a move at the beginning of this step.</summary>
-    private long _wishRevision;
+    private long _moveRevision;
     private (ClusterEngine? Engine, bool Leads, long Time) _risksFound;
 
     /// <summary>The store that this server is connected to. Null while the servers order the changes.</summary>
@@ -69,15 +69,18 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         base.Dispose();
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
         _ = DiscardAfterFailureAsync();
-        while (!stoppingToken.IsCancellationRequested)
+        var runner = new StoreFollower(replica, replica.Time, error => _log.KeepingFailed(error.ToString()));
+        return runner.RepeatAsync(RoundAsync, stoppingToken);
+
+        async Task RoundAsync(CancellationToken stopping)
         {
             try
             {
                 // Some calls to a store block.
-                await Task.Run(() => StepAsync(stoppingToken), stoppingToken).ConfigureAwait(false);
+                await Task.Run(() => StepAsync(stopping), stopping).ConfigureAwait(false);
                 _lastFailure = null;
             }
             catch (Exception error)
@@ -97,7 +100,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             }
 
             await replica
-                .Time.NextTickAsync(Engine is null && _stateRevision == 0 ? IdleInterval : Interval, stoppingToken)
+                .Time.NextTickAsync(Engine is null && _stateRevision == 0 ? IdleInterval : Interval, stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -126,7 +129,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
 
         var stored = Get(EngineRecords.StateKey);
         _stateRevision = stored?.ModRevision ?? 0;
-        _wishRevision = Get(EngineRecords.WishKey)?.ModRevision ?? 0;
+        _moveRevision = Get(EngineRecords.MoveKey)?.ModRevision ?? 0;
         var state = stored is null ? null : EngineRecords.DecodeState(stored.ValueSpan);
         var membership = replica.Membership;
         if (state?.Owner is { } owner && owner != ClusterId)
@@ -146,7 +149,8 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             // servers, or a server was forced to continue without the store. In the second case the server must not
             // return to the store by itself, because the store may be running again with another history.
             await (
-                Wish?.Url == state.Url && (!state.IsLeaving || options.ForceNewCluster) ? ForgetAsync(cancellation)
+                RequestedMove?.Url == state.Url && (!state.IsLeaving || options.ForceNewCluster)
+                    ? ForgetAsync(cancellation)
                 : replica.Status.Leads ? TellAsync(new("", 0, "", IsDone: true, null), state, cancellation)
                 : Task.CompletedTask
             ).ConfigureAwait(false);
@@ -185,9 +189,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             state = state with { Risks = risks };
         }
 
-        if (replica.Status.Leads && replica.HasJoined && Wish is { } wish)
+        if (replica.Status.Leads && replica.HasJoined && RequestedMove is { } move)
         {
-            await MoveAsync(wish, state, cancellation).ConfigureAwait(false);
+            await MoveAsync(move, state, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -268,7 +272,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     /// Makes the next step of the requested move. Between two stores, the cluster first moves to its servers, because
     /// two stores cannot decide together.
     /// </summary>
-    private async Task MoveAsync(EngineWish wish, EngineState? state, CancellationToken cancellation)
+    private async Task MoveAsync(EngineMove move, EngineState? state, CancellationToken cancellation)
     {
         var membership = replica.Membership;
         if (membership.IsJoint)
@@ -281,7 +285,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
 
         // The command line may name the same store with another host name or a new password. That does not start a
         // move.
-        var isThere = isInStore ? wish.Url == state?.Url || wish.Url == Engine?.Address.Url : wish.Url.Length == 0;
+        var isThere = isInStore ? move.Url == state?.Url || move.Url == Engine?.Address.Url : move.Url.Length == 0;
         if (isThere && coming.IsNone)
         {
             if (isInStore && state is { IsLeaving: true })
@@ -295,7 +299,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             }
 
             // The leader that made the last step may have stopped before it could report that.
-            await TellAsync(Done(wish) with { Risks = isInStore ? state?.Risks : null }, state, cancellation)
+            await TellAsync(Done(move) with { Risks = isInStore ? state?.Risks : null }, state, cancellation)
                 .ConfigureAwait(false);
             return;
         }
@@ -304,11 +308,11 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         {
             if (isInStore)
             {
-                if (wish.Url.Length > 0)
+                if (move.Url.Length > 0)
                 {
                     // The servers may have no durable disks. So a wrong address must not leave the data with them.
-                    using var next = Open(wish);
-                    await RequireUsableAsync(next, wish, cancellation).ConfigureAwait(false);
+                    using var next = Open(move);
+                    await RequireUsableAsync(next, move, cancellation).ConfigureAwait(false);
                     var found = await next.ReadAsync(cancellation).ConfigureAwait(false);
                     next.RequireFree(found.Record, replica.Status.ClusterId, leaving: membership.Voters[0]);
                 }
@@ -325,11 +329,11 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
                 await TellAsync(new("", 0, "", IsDone: true, null), state, cancellation).ConfigureAwait(false);
             }
             else if (
-                wish.Url.Length == 0
+                move.Url.Length == 0
                 || (
                     !coming.IsNone
                     && (
-                        state?.Url != wish.Url
+                        state?.Url != move.Url
                         || (await Engine!.ReadAsync(cancellation).ConfigureAwait(false)).Record?.Id != coming
                     )
                 )
@@ -343,7 +347,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             }
             else if (coming.IsNone)
             {
-                await BeginAsync(wish, state, cancellation).ConfigureAwait(false);
+                await BeginAsync(move, state, cancellation).ConfigureAwait(false);
             }
             else if (!await Engine!.HasCaughtUpAsync(cancellation).ConfigureAwait(false))
             {
@@ -391,11 +395,11 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         }
     }
 
-    private EngineState Done(EngineWish wish) =>
+    private EngineState Done(EngineMove move) =>
         new(
-            wish.Url,
-            wish.Url.Length == 0 ? 0 : Engine!.Id.Value,
-            wish.Url.Length == 0 ? "" : Engine!.Cluster,
+            move.Url,
+            move.Url.Length == 0 ? 0 : Engine!.Id.Value,
+            move.Url.Length == 0 ? "" : Engine!.Cluster,
             IsDone: true,
             null
         );
@@ -423,7 +427,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     }
 
     /// <summary>Prepares the store, tells all servers about it, and adds it as a member without a vote.</summary>
-    private async Task BeginAsync(EngineWish wish, EngineState? state, CancellationToken cancellation)
+    private async Task BeginAsync(EngineMove move, EngineState? state, CancellationToken cancellation)
     {
         if (replica.MembersWithoutStores is { Count: > 0 } old)
         {
@@ -436,19 +440,19 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         // Two leaders, one after the other, may both have prepared the store.
         if (
             state is not { Store: > 0, IsDone: false }
-            || state.Url != wish.Url
+            || state.Url != move.Url
             || (await Engine!.ReadAsync(cancellation).ConfigureAwait(false)).Record?.Id.Value != state.Store
         )
         {
-            using var store = Open(wish);
-            await RequireUsableAsync(store, wish, cancellation).ConfigureAwait(false);
+            using var store = Open(move);
+            await RequireUsableAsync(store, move, cancellation).ConfigureAwait(false);
             var id = await store
                 .PrepareAsync(replica.Status.ClusterId, replica.Membership, cancellation)
                 .ConfigureAwait(false);
 
             // The next step finds this state here too, and connects this server.
             await TellAsync(
-                    new(wish.Url, id.Value, options.InitialClusterToken, IsDone: false, null),
+                    new(move.Url, id.Value, options.InitialClusterToken, IsDone: false, null),
                     state,
                     cancellation,
                     needsSameWish: true
@@ -469,9 +473,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     /// <summary>
     /// Writes do not need this store yet, so its failures are not logged. The state of the move reports them.
     /// </summary>
-    private ClusterEngine Open(EngineWish wish) =>
+    private ClusterEngine Open(EngineMove move) =>
         new(
-            EngineAddress.Parse(wish.Url, out var problem) is { } address
+            EngineAddress.Parse(move.Url, out var problem) is { } address
                 ? address with
                 {
                     TlsDirectories = options.EngineTls,
@@ -481,16 +485,16 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             new(NullLogger.Instance)
         );
 
-    private async Task RequireUsableAsync(ClusterEngine store, EngineWish wish, CancellationToken cancellation)
+    private async Task RequireUsableAsync(ClusterEngine store, EngineMove move, CancellationToken cancellation)
     {
-        await store.ChooseAsync(wish.AcceptsFailover, cancellation).ConfigureAwait(false);
+        await store.ChooseAsync(move.AcceptsFailover, cancellation).ConfigureAwait(false);
         if (store.Address.NeedsNewFeatures)
         {
             replica.RequireNewFeatures(store.Address.ToString());
         }
 
         if (
-            Get(EngineRecords.WishKey) is { } own
+            Get(EngineRecords.MoveKey) is { } own
             && await store.Store.HasAsync(own.Key, own.ModRevision, cancellation).ConfigureAwait(false)
         )
         {
@@ -539,7 +543,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         {
             await ChangeStateAsync(
                     [
-                        new DeleteOperation(KeyRange.Single(Bytes(EngineRecords.WishKey))),
+                        new DeleteOperation(KeyRange.Single(Bytes(EngineRecords.MoveKey))),
                         new DeleteOperation(KeyRange.Single(Bytes(EngineRecords.StateKey))),
                     ],
                     needsSameWish: true,
@@ -555,7 +559,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         List<Comparison> unchanged = [At(EngineRecords.StateKey, _stateRevision)];
         if (needsSameWish)
         {
-            unchanged.Add(At(EngineRecords.WishKey, _wishRevision));
+            unchanged.Add(At(EngineRecords.MoveKey, _moveRevision));
         }
 
         // A full key space must not keep the cluster in a store that it has to leave.
@@ -574,8 +578,8 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     }
 
     /// <summary>Where an operator wants the data to be. Null if no move was requested.</summary>
-    private EngineWish? Wish =>
-        Get(EngineRecords.WishKey) is { } asked ? EngineRecords.DecodeWish(asked.ValueSpan) : null;
+    private EngineMove? RequestedMove =>
+        Get(EngineRecords.MoveKey) is { } asked ? EngineRecords.DecodeMove(asked.ValueSpan) : null;
 
     private KeyVersion? Get(string key) => replica.View.Get(Bytes(key));
 

@@ -1,4 +1,3 @@
-using Concord.Admission;
 using Concord.Api;
 using Concord.Registry.Expiry;
 using Concord.Settings;
@@ -38,12 +37,14 @@ internal sealed partial class Rebalancer(
         return (byte[])[.. field, .. answer.Span];
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var (epoch, plan) = (0L, default(RebalancePlan));
-        while (options.RebalanceRate > 0)
+        var runner = new StoreFollower(store, store.Time, error => LogFailed(logger, error));
+        return options.RebalanceRate > 0 ? runner.TickAsync(Round, StepAsync, stoppingToken) : Task.CompletedTask;
+
+        async Task StepAsync(CancellationToken stopping)
         {
-            await store.Time.NextTickAsync(Round, stoppingToken);
             if (epoch != cluster.PeerConnects)
             {
                 // The member gets a round to catch up. During a rolling restart, the next one may stop meanwhile.
@@ -51,7 +52,7 @@ internal sealed partial class Rebalancer(
             }
             else if (plan is not null && store.Status.HasLeader && !grace.IsOverloaded)
             {
-                plan = await TryRoundAsync(plan, stoppingToken) ? plan : null;
+                plan = await TryRoundAsync(plan, stopping) ? plan : null;
             }
         }
     }
@@ -124,4 +125,7 @@ internal sealed partial class Rebalancer(
 
     [LoggerMessage(9102, LogLevel.Information, "Asked {Count} streams to reconnect, because other members have fewer")]
     private static partial void LogMoved(ILogger logger, int count);
+
+    [LoggerMessage(9103, LogLevel.Error, "Clients could not be spread over the members; trying again")]
+    private static partial void LogFailed(ILogger logger, Exception error);
 }

@@ -37,6 +37,19 @@ internal static class SecretsFlags
                     }
                 )
         ),
+        new(
+            "secrets-vault-sends-chain",
+            "",
+            "Vault sends its intermediate certificates, so never download one from an address that a certificate names",
+            o => o.Secrets.VaultSendsChain ? "true" : "false",
+            static (ref o, text) =>
+                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
+                    o with
+                    {
+                        Secrets = o.Secrets with { VaultSendsChain = v == "true" },
+                    }
+                )
+        ),
     ];
 
     public static SecretsOptions FromVariables(Func<string, string?> environment) =>

@@ -125,7 +125,10 @@ internal static class DemonstrationApplication
             store,
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<ILogger<ConfigReleases>>()
-        ).PublishAsync(targets, new(Author, "The demonstration"), cancellation);
+        )
+        {
+            Pipeline = services.GetRequiredService<ChangePipeline>(),
+        }.PublishAsync(targets, new(Author, "The demonstration"), cancellation);
     }
 
     private static ConfigPath At(string application, string environment, string name = ConfigNames.DefaultName) =>

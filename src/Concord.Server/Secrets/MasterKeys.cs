@@ -72,6 +72,9 @@ internal static class MasterKeys
                 new VaultMasterKey(url, () =>
                     file.Length > 0 ? TextOf(file, "--secrets-vault-token-file") : options.VaultToken
                 )
+                {
+                    DownloadsIssuers = !options.VaultSendsChain,
+                }
             );
         }
 

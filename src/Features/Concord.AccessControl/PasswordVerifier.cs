@@ -11,7 +11,7 @@ namespace Concord.AccessControl;
 /// <summary>
 /// Hashes and checks passwords, a few at a time. Each takes about fifty milliseconds of processor time, and a starting
 /// fleet sends thousands at once. Correct passwords are remembered for a while, so many clients with the same user need
-/// one check. The others wait in <see cref="PasswordTurns"/>, and <see cref="WrongPasswordDelay"/> slows down guesses.
+/// one check. The others wait in <see cref="PasswordQueue"/>, and <see cref="WrongPasswordDelay"/> slows down guesses.
 /// </summary>
 /// <remarks>
 /// The verifier remembers a keyed hash (HMAC) of the name, the bcrypt hash and the password. This process made the key
@@ -42,9 +42,9 @@ public sealed class PasswordVerifier(int cost, TimeProvider time, TimeSpan? typi
     private readonly Recent<(Guid Digest, string Address), bool> _goodFrom = new(RememberedMax, Remembered, time);
 
     private readonly ConcurrentDictionary<Guid, Lazy<Task<WrongPasswordDelay.Verdict>>> _running = [];
-    private readonly PasswordTurns _turns = new(Slots, Slots * WaitingPerSlot, () => PasswordHashes.Hash("", cost));
+    private readonly PasswordQueue _turns = new(Slots, Slots * WaitingPerSlot, () => PasswordHashes.Hash("", cost));
     private readonly WrongPasswordDelay _wrong = new();
-    private readonly GuessPace _pace = new(time);
+    private readonly GuessThrottle _pace = new(time);
     private readonly Lazy<Task<TimeSpan>> _typicalCheck = new(() => Task.Run(() => typicalCheck ?? Measure(cost)));
     private long _computed;
 
@@ -87,7 +87,7 @@ public sealed class PasswordVerifier(int cost, TimeProvider time, TimeSpan? typi
         var shortest = PasswordHashes.Shortest(password);
         var digest = Digest(name, hash, shortest);
         var isFull = _wrong.IsFull(address, name);
-        if (isFull && Encoding.UTF8.GetCharCount(shortest) < GuessPace.LongPassword)
+        if (isFull && Encoding.UTF8.GetCharCount(shortest) < GuessThrottle.LongPassword)
         {
             await _pace.WaitAsync(address, name, cancellation).ConfigureAwait(false);
         }

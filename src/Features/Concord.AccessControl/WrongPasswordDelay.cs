@@ -125,7 +125,7 @@ internal sealed class WrongPasswordDelay
         string address,
         string name,
         TimeSpan typical,
-        Func<PasswordTurns.Attempt<bool>> check
+        Func<PasswordQueue.Attempt<bool>> check
     )
     {
         var began = Now;
@@ -164,7 +164,7 @@ internal sealed class WrongPasswordDelay
             else
             {
                 // A refusal counts too, because it tells that this is no remembered password.
-                (late, began) = (attempt.Result, Now + PasswordTurns.RefusedWait);
+                (late, began) = (attempt.Result, Now + PasswordQueue.RefusedWait);
             }
         }
         finally

@@ -8,6 +8,7 @@ using Concord.Connectors;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Protocol;
 using Concord.Settings;
 using Concord.Store;
 
@@ -57,36 +58,29 @@ public sealed class MirrorKeeper(
     {
         // Each release and each change of a mirror wakes all work that waits. Without that, it would only continue
         // every LookInterval.
+        var follower = new StoreFollower(keys, time, Failed);
         var following = Task.WhenAll(
             reader.Feed.FollowAsync(_ => Wake(), Failed, stoppingToken),
-            new StoreFollower(keys, time, Failed).FollowWithBackpressureAsync(
+            follower.FollowWithBackpressureAsync(
                 [new(KeyRange.Prefix(Encoding.UTF8.GetBytes(MirrorRecords.Prefix)))],
                 _ => Wake(),
                 stoppingToken
             )
         );
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            var changed = Volatile.Read(ref _changed).Task;
-            try
-            {
-                await ArrangeAsync(stoppingToken).ConfigureAwait(false);
-            }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
-            {
-                // A fault of a mirror must not end the server.
-                Failed(error);
-            }
-
-            await Task.WhenAny(changed, time.NextTickAsync(TickInterval, stoppingToken)).ConfigureAwait(false);
-        }
-
+        await follower.RepeatAsync(RoundAsync, stoppingToken).ConfigureAwait(false);
         foreach (var name in _kept.Keys.ToList())
         {
             await EndAsync(name).ConfigureAwait(false);
         }
 
         await following.ConfigureAwait(false);
+
+        async Task RoundAsync(CancellationToken stopping)
+        {
+            var changed = Volatile.Read(ref _changed).Task;
+            await ArrangeAsync(stopping).ConfigureAwait(false);
+            await Task.WhenAny(changed, time.NextTickAsync(TickInterval, stopping)).ConfigureAwait(false);
+        }
 
         void Failed(Exception error) => _log.KeepingFailed(error, "*");
 
@@ -200,10 +194,7 @@ public sealed class MirrorKeeper(
             }
 
             state = await TellAsync(name, asked, state, now, cancellation).ConfigureAwait(false);
-            var pause =
-                failures == 0
-                    ? LookInterval
-                    : TimeSpan.FromTicks(Math.Min(RetryMax.Ticks, RetryMin.Ticks << Math.Min(failures - 1, 16)));
+            var pause = failures == 0 ? LookInterval : RetryDelay.After(failures, RetryMin, RetryMax);
             await changed.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -1,4 +1,5 @@
 using Concord.Backups;
+using Concord.Protocol;
 using Concord.Settings;
 using Concord.Store;
 
@@ -33,47 +34,45 @@ public sealed partial class BackupSchedule(
     /// <summary>Why the last attempt failed. Only the leader knows it.</summary>
     public string? LastError { get; private set; }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        for (var pause = Tick; ; )
+        var failures = 0;
+        return new StoreFollower(store, store.Time, Note).RepeatAsync(RoundAsync, stoppingToken);
+
+        async Task RoundAsync(CancellationToken stopping)
         {
-            await Task.Delay(pause, store.Time, stoppingToken).ConfigureAwait(false);
-            var longer = Math.Clamp(2 * pause.Ticks, RetryMin.Ticks, RetryMax.Ticks);
-            pause = await StepAsync(stoppingToken).ConfigureAwait(false) ? Tick : new(Math.Min(longer, Interval.Ticks));
+            var pause =
+                failures == 0 ? Tick : RetryDelay.After(failures, RetryMin, Interval < RetryMax ? Interval : RetryMax);
+            await Task.Delay(pause, store.Time, stopping).ConfigureAwait(false);
+            failures++;
+            await StepAsync(stopping).ConfigureAwait(false);
+            failures = 0;
         }
     }
 
-    /// <summary>Returns false after a failure.</summary>
-    private async Task<bool> StepAsync(CancellationToken stopping)
+    private async Task StepAsync(CancellationToken stopping)
     {
-        try
+        if (store.Status.Leads && _job.IsDue(store.View))
         {
-            if (!store.Status.Leads)
+            using var folder = BackupFolder.At(options.Backups.Target, Environment.GetEnvironmentVariable);
+            if (await _job.RunAsync(folder, stopping).ConfigureAwait(false) is { } saved)
             {
-                LastError = null;
-            }
-            else if (_job.IsDue(store.View))
-            {
-                using var folder = BackupFolder.At(options.Backups.Target, Environment.GetEnvironmentVariable);
-                if (await _job.RunAsync(folder, stopping).ConfigureAwait(false) is { } saved)
-                {
-                    Saved(logger, saved.Name, options.Backups.Target, saved.Bytes);
-                }
-
-                LastError = null;
+                Saved(logger, saved.Name, options.Backups.Target, saved.Bytes);
             }
 
-            return true;
+            LastError = null;
         }
-        catch (Exception error) when (error is not OutOfMemoryException)
+        else if (!store.Status.Leads)
         {
-            // No fault of a backup may stop the server.
-            stopping.ThrowIfCancellationRequested();
-            LastError = error.Message;
-            Interlocked.Increment(ref _failures);
-            Failed(logger, options.Backups.Target, error.Message);
-            return false;
+            LastError = null;
         }
+    }
+
+    private void Note(Exception error)
+    {
+        LastError = error.Message;
+        Interlocked.Increment(ref _failures);
+        Failed(logger, options.Backups.Target, error.Message);
     }
 
     [LoggerMessage(11100, LogLevel.Information, "Saved and verified the backup {Name} in {Target}, {Bytes} bytes")]

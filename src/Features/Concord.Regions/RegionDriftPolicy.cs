@@ -11,7 +11,11 @@ public sealed class RegionDriftPolicy : IChangePolicy
     public void Apply(ChangeContext context)
     {
         var view = context.Before.Store;
-        if (context.Change.Kind != ChangeKind.Rollback || RegionDirectory.ListIn(view).Regions.Count < 2)
+        if (
+            context.Change.Kind != ChangeKind.Rollback
+            || context.Request.IsForAllRegions
+            || RegionDirectory.ListIn(view).Regions.Count < 2
+        )
         {
             return;
         }

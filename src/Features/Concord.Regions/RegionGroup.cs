@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using System.Threading.RateLimiting;
 using Concord.Admission;
 using Concord.Paxos;
+using Concord.Protocol;
 
 namespace Concord.Regions;
 
@@ -25,7 +26,7 @@ public sealed class RegionGroup : IDisposable
     private static readonly TimeSpan PhaseMax = TimeSpan.FromSeconds(3);
 
     /// <summary>The longest pause after the first conflict between two servers. It doubles each time.</summary>
-    private const int PauseMilliseconds = 40;
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(40);
 
     private readonly Dictionary<string, KeptProposer> _proposers = new(StringComparer.Ordinal);
 
@@ -156,7 +157,7 @@ public sealed class RegionGroup : IDisposable
                     }
                 }
 
-                var pause = PauseMilliseconds << Math.Min(attempt, 6);
+                var pause = (int)RetryDelay.After(attempt + 1, PauseMin, 64 * PauseMin).TotalMilliseconds;
                 await Task.Delay(RandomNumberGenerator.GetInt32(1, pause), timeLimit.Token).ConfigureAwait(false);
             }
 

@@ -60,41 +60,30 @@ public sealed class RegionKeeper(
         : RegionHealth.Read(store.View).FailureOf(region) is { } stored ? (stored.HeardUnixMs, stored.Problem)
         : (0, "");
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                if (!store.Status.Leads)
-                {
-                    _looks.Clear();
-                    _reads?.DropEnded();
-                }
-                else if (regions.Connected is { } group)
-                {
-                    await StepAsync(group, stoppingToken).ConfigureAwait(false);
-                    await StoreHealthAsync(group.List, stoppingToken).ConfigureAwait(false);
-                }
-                else
-                {
-                    _reads?.DropEnded();
-                }
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception error) when (error is not OutOfMemoryException)
-            {
-                // The next step tries again. What other regions and users have written must not end this server.
-                _log.StepFailed(error.Message);
-            }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new StoreFollower(store, store.Time, error => _log.StepFailed(error.Message)).RepeatAsync(
+            RoundAsync,
+            stoppingToken
+        );
 
-            await store
-                .Time.NextTickAsync(Interval, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task RoundAsync(CancellationToken stopping)
+    {
+        if (!store.Status.Leads)
+        {
+            _looks.Clear();
+            _reads?.DropEnded();
         }
+        else if (regions.Connected is { } group)
+        {
+            await StepAsync(group, stopping).ConfigureAwait(false);
+            await StoreHealthAsync(group.List, stopping).ConfigureAwait(false);
+        }
+        else
+        {
+            _reads?.DropEnded();
+        }
+
+        await store.Time.NextTickAsync(Interval, stopping).ConfigureAwait(false);
     }
 
     private async Task StepAsync(RegionGroup group, CancellationToken cancellation)

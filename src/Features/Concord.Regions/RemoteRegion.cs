@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using Concord.Admission;
 using Concord.Connectors;
 using Concord.Mvcc;
+using Concord.Protocol;
 using Concord.Protocol.Etcd;
 using Google.Protobuf;
 using Grpc.Core;
@@ -71,7 +72,7 @@ internal sealed class RemoteRegion : IRegionStore
                             UseProxy = false,
                             // A redirect would take the password and the values to a host that nobody has named.
                             AllowAutoRedirect = false,
-                            SslOptions = StoreSocket.TlsOptions(),
+                            SslOptions = OutgoingHttp.Tls(),
                             EnableMultipleHttp2Connections = true,
                             InitialHttp2StreamWindowSize = StoreSocket.WindowBytes,
                             ConnectTimeout = 2 * PingTimeLimit,

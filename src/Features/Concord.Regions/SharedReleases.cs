@@ -20,6 +20,7 @@ public sealed class SharedReleases(
     RegionDirectory regions,
     GlobalValues values,
     ConfigStore configs,
+    ChangePipeline pipeline,
     IStore store,
     TimeProvider time,
     ILoggerFactory logging
@@ -278,7 +279,7 @@ public sealed class SharedReleases(
             var clearance = SharedClearance.For(configs.State(), place, release);
             await new ConfigReleases(configs, time, logging.CreateLogger<ConfigReleases>())
             {
-                Pipeline = ChangePipeline.Default.With(new NotePolicy(note)),
+                Pipeline = pipeline.With(new NotePolicy(note)),
             }
                 .AdoptAsync(
                     place,

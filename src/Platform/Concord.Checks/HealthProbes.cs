@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Concord.Admission;
+using Concord.Protocol;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Net.Client;
@@ -102,43 +103,25 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
         return (int)answer.StatusCode;
     }
 
-    private SocketsHttpHandler Handler(CheckConnections connections) =>
-        new()
+    private SocketsHttpHandler Handler(CheckConnections connections)
+    {
+        var handler = OutgoingHttp.Handler(
+            (to, _) => connections.OpenAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port),
+            resumes: false
+        );
+        handler.SslOptions.RemoteCertificateValidationCallback = Trusts;
+        handler.MaxResponseHeadersLength = HeadersKilobytesMax;
+        handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
+
+        // The check must show whether a new caller can connect.
+        handler.PooledConnectionLifetime = handler.ResponseDrainTimeout = TimeSpan.Zero;
+        handler.PlaintextStreamFilter = (context, _) =>
         {
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            UseProxy = false,
-            MaxResponseHeadersLength = HeadersKilobytesMax,
-            RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
-
-            // A certificate can name any address for its issuer. .NET would load up to 100 MB from there, on a thread
-            // of the pool and without the rules for targets.
-            SslOptions = new()
-            {
-                CertificateChainPolicy = new()
-                {
-                    RevocationMode = X509RevocationMode.NoCheck,
-                    DisableCertificateDownloads = true,
-                },
-
-                // .NET would keep a session with all certificates for each of hundreds of names, even untrusted ones.
-                AllowTlsResume = false,
-
-                // The certificates of a second handshake would take no place, and their signatures no turn.
-                AllowRenegotiation = false,
-                RemoteCertificateValidationCallback = Trusts,
-            },
-
-            // The check must show whether a new caller can connect.
-            PooledConnectionLifetime = TimeSpan.Zero,
-            ResponseDrainTimeout = TimeSpan.Zero,
-            ConnectCallback = (context, _) => connections.OpenAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port),
-            PlaintextStreamFilter = (context, _) =>
-            {
-                connections.EndHandshake();
-                return ValueTask.FromResult(context.PlaintextStream);
-            },
+            connections.EndHandshake();
+            return ValueTask.FromResult(context.PlaintextStream);
         };
+        return handler;
+    }
 
     /// <summary>Many programs log an error if their client leaves before it has read the answer.</summary>
     private static async Task SkipBodyAsync(HttpContent body, CancellationToken cancellation)

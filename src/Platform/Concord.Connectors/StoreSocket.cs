@@ -18,23 +18,6 @@ public static class StoreSocket
     private const int KeepAliveSeconds = 30;
 
     /// <summary>
-    /// Whoever answers at the address chooses the certificates. Before it trusts them, .NET would load up to 100 MB
-    /// from any address that they name for their issuer. A second handshake could bring new ones at any time.
-    /// </summary>
-    /// <param name="host">Null for an HTTP handler, which sets it itself.</param>
-    public static SslClientAuthenticationOptions TlsOptions(string? host = null) =>
-        new()
-        {
-            TargetHost = host,
-            AllowRenegotiation = false,
-            CertificateChainPolicy = new()
-            {
-                RevocationMode = X509RevocationMode.NoCheck,
-                DisableCertificateDownloads = true,
-            },
-        };
-
-    /// <summary>
     /// Connects for gRPC, which keeps using a connection after a call has timed out. So the system must end it when the
     /// other host is silent.
     /// </summary>

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Concord.Protocol;
 using Concord.Routing;
 
 namespace Concord.Connectors;
@@ -65,7 +66,8 @@ internal sealed class StoreTlsStream : SslStream
 
     private async Task HandshakeAsync(IEnumerable<string> aliases, bool isHttp2, CancellationToken cancellation)
     {
-        var options = StoreSocket.TlsOptions(_server.Host);
+        var options = OutgoingHttp.Tls();
+        options.TargetHost = _server.Host;
         options.ApplicationProtocols = isHttp2 ? [SslApplicationProtocol.Http2] : null;
 
         // A resumed session has the identity of an earlier connection, which may have been the engine's.

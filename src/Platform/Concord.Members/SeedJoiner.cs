@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Concord.Gossip;
 using Concord.Members.Wire;
+using Concord.Protocol;
 
 namespace Concord.Members;
 
@@ -66,8 +67,7 @@ public sealed class SeedJoiner(
         while (!cancellation.IsCancellationRequested && !member.Ended.IsCompleted)
         {
             var outcome = await TryAsync(cancellation).ConfigureAwait(false);
-            wait =
-                outcome == Outcome.Failed ? TimeSpan.FromTicks(Math.Min(2 * wait.Ticks, LongestWait.Ticks)) : FirstWait;
+            wait = outcome == Outcome.Failed ? RetryDelay.Next(wait, LongestWait) : FirstWait;
 
             // The caller replaces a member that has ended, and its host looks dead until then.
             await member

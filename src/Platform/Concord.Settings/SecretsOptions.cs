@@ -17,6 +17,8 @@ public sealed record SecretsOptions
     /// <summary>From the variable VAULT_TOKEN.</summary>
     public string VaultToken { get; init; } = "";
 
+    public bool VaultSendsChain { get; init; }
+
     public bool HasKey => KeyFile.Length > 0 || Key.Length > 0 || VaultKey is not null;
 
     /// <summary>The generated text would contain the key.</summary>

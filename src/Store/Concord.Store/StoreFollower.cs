@@ -1,8 +1,10 @@
+using Concord.Admission;
+
 namespace Concord.Store;
 
 /// <summary>
-/// Follows the store for background work. After a failure, it waits a second and begins again. It ends when the server
-/// or the store stops.
+/// Runs background work: loops, and watches of the store. No failure of the work stops the server. It is reported, and
+/// the work begins again after a second. The work ends when the server or the store stops.
 /// </summary>
 /// <param name="failed">Gets each failure, for the log.</param>
 public sealed class StoreFollower(IStore store, TimeProvider time, Action<Exception> failed)
@@ -31,25 +33,21 @@ public sealed class StoreFollower(IStore store, TimeProvider time, Action<Except
         Func<WatchNotice, Task> take,
         CancellationToken stopping
     ) =>
-        RunAsync(
+        RepeatAsync(
             async cancellation =>
             {
-                while (true)
+                using var stream = store.Watches.OpenStream();
+                foreach (var one in keys)
                 {
-                    using var stream = store.Watches.OpenStream();
-                    foreach (var one in keys)
-                    {
-                        stream.Create(one);
-                    }
+                    stream.Create(one);
+                }
 
-                    WatchNotice notice;
-                    while (
-                        (notice = await stream.ReadAsync(cancellation).ConfigureAwait(false))
-                            is not WatchNotice.Canceled
-                    )
-                    {
-                        await take(notice).ConfigureAwait(false);
-                    }
+                WatchNotice notice;
+                while (
+                    (notice = await stream.ReadAsync(cancellation).ConfigureAwait(false)) is not WatchNotice.Canceled
+                )
+                {
+                    await take(notice).ConfigureAwait(false);
                 }
             },
             stopping
@@ -57,15 +55,36 @@ public sealed class StoreFollower(IStore store, TimeProvider time, Action<Except
 
     /// <summary>Calls <paramref name="check"/> now, and after each change of users or permissions.</summary>
     public Task FollowAuthAsync(Action check, CancellationToken stopping) =>
+        RepeatAsync(
+            cancellation =>
+            {
+                // The task comes first, so that no change is missed during the check.
+                var change = store.AuthChange;
+                check();
+                return change.WaitAsync(cancellation);
+            },
+            stopping
+        );
+
+    /// <summary>Runs a step at each multiple of an interval. Work of the leader asks in its step who leads.</summary>
+    public Task TickAsync(TimeSpan interval, Func<CancellationToken, Task> step, CancellationToken stopping) =>
+        RepeatAsync(
+            async cancellation =>
+            {
+                await time.NextTickAsync(interval, cancellation).ConfigureAwait(false);
+                await step(cancellation).ConfigureAwait(false);
+            },
+            stopping
+        );
+
+    /// <summary>Runs a round again and again. The round contains its own wait.</summary>
+    public Task RepeatAsync(Func<CancellationToken, Task> round, CancellationToken stopping) =>
         RunAsync(
             async cancellation =>
             {
-                while (true)
+                while (!cancellation.IsCancellationRequested)
                 {
-                    // The task comes first, so that no change is missed during the check.
-                    var change = store.AuthChange;
-                    check();
-                    await change.WaitAsync(cancellation).ConfigureAwait(false);
+                    await round(cancellation).ConfigureAwait(false);
                 }
             },
             stopping

@@ -29,7 +29,7 @@ public sealed class StoredSecretsTests : IAsyncLifetime
         [RegionKeys.Accepted(1) + RegionKeys.Next] = Regions.Encode(),
         [RegionKeys.Accepted(1) + RegionKeys.Releases + "billing/prod"] = Encoding.UTF8.GetBytes(Secret),
         [RegionKeys.Values + RegionKeys.Releases + "billing/prod"] = Encoding.UTF8.GetBytes(Secret),
-        [EngineRecords.WishKey] = Encoding.UTF8.GetBytes($"damaged {Secret}"),
+        [EngineRecords.MoveKey] = Encoding.UTF8.GetBytes($"damaged {Secret}"),
         [EngineRecords.StateKey] = EngineRecords.Encode(new EngineState(Url, 0, "", IsDone: true, null)),
         [MirrorRecords.Prefix + "m"] = MirrorRecords.Encode(new MirrorRecord(Url, "a", "prod", "k", ":", false)),
         [StoredSecrets.FormKeys] = Encoding.UTF8.GetBytes(Secret),

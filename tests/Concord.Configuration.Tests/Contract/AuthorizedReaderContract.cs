@@ -7,11 +7,14 @@ public abstract class AuthorizedReaderContract : ReaderContract
 {
     protected const string Denied = "(denied)";
 
+    /// <summary>What a user without rights gets for an application that does not exist.</summary>
+    protected virtual string UnknownWithoutRights => Denied;
+
     [Fact]
     public async Task A_cached_view_needs_the_rights_for_all_its_layers()
     {
         Assert.Equal(Missing, await ReadAsync());
-        Assert.Equal(Denied, await ReadAsync("alice"));
+        Assert.Equal(UnknownWithoutRights, await ReadAsync("alice"));
         await PublishAsync("shared/default", "s=1");
         await PublishAsync("orders/default", "a=1");
         await ImportSharedAsync();

@@ -4,6 +4,7 @@ using Concord.Configuration.Encryption;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Settings;
 using Concord.Tests.Auth;
 
 namespace Concord.Tests.Contract;
@@ -19,6 +20,8 @@ public abstract class ReaderContract : IAsyncLifetime
     private protected AuthServer Server { get; private set; } = null!;
 
     protected ConcordClient Root { get; private set; } = null!;
+
+    protected virtual CompatibleOptions Adapters => new();
 
     protected static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -72,6 +75,7 @@ public abstract class ReaderContract : IAsyncLifetime
         var publishing = PublishAllAsync();
         while (seen[^1] != releases[^1])
         {
+            Assert.Contains(seen[^1], releases);
             seen.Add(await NextAsync(views));
         }
 
@@ -116,11 +120,12 @@ public abstract class ReaderContract : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Server = await AuthServer.EnabledAsync(static options =>
+        Server = await AuthServer.EnabledAsync(options =>
             options with
             {
                 Secrets = new() { Key = LocalMasterKey.Generate() },
                 ListenRedisUrls = [new("redis://127.0.0.1:0")],
+                Compatible = Adapters,
             }
         );
         Root = Server.Client("root", "root");

@@ -2,13 +2,14 @@ using System.Net;
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
 using Concord.Tests.Client;
+using Concord.Tests.Configs.Rest;
 
 namespace Concord.Tests.Rollouts;
 
 /// <summary>As behind a load balancer, the requests of one subscriber reach different members.</summary>
 public sealed class HttpSubscriberTests : IAsyncLifetime
 {
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http = new(new DescribedResponses());
     private RolloutCluster _cluster = null!;
 
     public async ValueTask InitializeAsync() => _cluster = await RolloutCluster.StartAsync(members: 3, instances: 0);

@@ -7,6 +7,7 @@ using Concord.Tests.Auth;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
+using Concord.Tests.Configs.Rest;
 using Permission = Concord.Protocol.Etcd.Permission.Types.Type;
 
 namespace Concord.Tests.Rollouts;
@@ -21,7 +22,7 @@ public sealed class RolloutRightsTests
         await start.RunAsync("config put shop/prod mode=old --user root:root".Split(' '));
         await start.RunAsync("config publish shop/prod -m first --user root:root".Split(' '));
         await server.GrantAsync(Permission.Read, ConfigurationRight.Published + "shop/prod/application");
-        using var http = new HttpClient();
+        using var http = new HttpClient(new DescribedResponses());
 
         using var stream = await SendAsync("root", HttpMethod.Get, "watch");
         using var foreign = await SendAsync("alice", HttpMethod.Post, "report");

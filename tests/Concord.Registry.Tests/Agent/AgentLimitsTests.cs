@@ -169,7 +169,7 @@ public sealed class AgentLimitsTests
         async Task<Stream> BeginAsync(string connection)
         {
             var body = answers.Wrap(new MemoryStream([0, 1, 0, 0, 0]));
-            await new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(
+            await new CallBudget(TestAdmission.Create(), 1 << 20).ServeAsync(
                 new DefaultHttpContext { Connection = { Id = connection } },
                 _ => body.ReadExactlyAsync(new byte[5], Stop).AsTask()
             );
@@ -182,12 +182,12 @@ public sealed class AgentLimitsTests
     [InlineData(1, true)]
     public async Task Only_a_compressed_request_waits_for_a_turn(byte flag, bool waits)
     {
-        var room = new CallRoom(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
+        var room = new CallBudget(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
         var http = new DefaultHttpContext { Connection = { Id = "one" } };
         http.Request.Body = new MemoryStream([flag, 0, 0, 0, 1, 0]);
         await room.Encoding.OccupyAsync("other", Stop);
 
-        var serving = room.ServeAsync(http, async _ => await CallRoom.Current!.ReadAsync(Stop));
+        var serving = room.ServeAsync(http, async _ => await CallBudget.Current!.ReadAsync(Stop));
 
         Assert.Equal(waits, room.Encoding.HasWaitingBesides("other"));
         room.Encoding.Vacate();
@@ -238,14 +238,14 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_read_that_gets_its_turn_after_the_end_of_its_call_returns_no_bytes()
     {
-        var room = new CallRoom(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
+        var room = new CallBudget(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
         var http = new DefaultHttpContext { Connection = { Id = "one" } };
         http.Request.Body = new MemoryStream([1, 0, 0, 0, 1, 0]);
         await room.Encoding.OccupyAsync("other", Stop);
         var read = Task.CompletedTask;
         await room.ServeAsync(http, _ =>
         {
-            read = CallRoom.Current!.ReadAsync(Stop).AsTask();
+            read = CallBudget.Current!.ReadAsync(Stop).AsTask();
             return Task.CompletedTask;
         });
 
@@ -256,12 +256,12 @@ public sealed class AgentLimitsTests
 
     [Fact]
     public Task A_stream_does_not_receive_a_message_that_it_has_no_room_for() =>
-        new CallRoom(TestAdmission.Create(), 2 << 20).ServeAsync(
+        new CallBudget(TestAdmission.Create(), 2 << 20).ServeAsync(
             new DefaultHttpContext { Connection = { Id = "one" } },
             async _ =>
             {
                 using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
-                CallRoom.Current!.PassesMessages = true;
+                CallBudget.Current!.PassesMessages = true;
                 await answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
 
                 var longer = answers.Wrap(new MemoryStream([0, 0, 8, 0, 0]));
@@ -368,9 +368,9 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_compressed_request_counts_with_its_real_size()
     {
-        var room = new CallRoom(TestAdmission.Create(), 4 * CallRoom.CallBytes);
+        var room = new CallBudget(TestAdmission.Create(), 4 * CallBudget.CallBytes);
         var gzip = new CountedCompression(new GzipCompressionProvider(CompressionLevel.Fastest));
-        const int Longest = (CallRoom.CallBytes + CallRoom.IncludedBytes) / CallRoom.RequestCopies;
+        const int Longest = (CallBudget.CallBytes + CallBudget.IncludedBytes) / CallBudget.RequestCopies;
 
         await ReadAsync(Longest);
         await Assert.ThrowsAsync<RpcException>(() => ReadAsync(Longest + 1));
@@ -396,7 +396,7 @@ public sealed class AgentLimitsTests
     public async Task A_read_waits_for_room_only_while_its_connection_has_other_answers()
     {
         const int Answer = 600 << 10;
-        var room = new CallRoom(TestAdmission.Create(), 2 << 20);
+        var room = new CallBudget(TestAdmission.Create(), 2 << 20);
         var (first, second, third) = (Begin(room), Begin(room), Begin(room));
         Assert.True(first.TryHoldSingleAnswer(Answer));
         var fitting = second.HoldSingleAnswerAsync(Answer, Stop);
@@ -483,7 +483,7 @@ public sealed class AgentLimitsTests
     public async Task Only_calls_that_do_not_read_give_way_to_a_process_without_room()
     {
         var (time, reported) = (new FakeTimeProvider(), new TaskCompletionSource<int>());
-        var room = new CallRoom(TestAdmission.Create(), 1 << 20)
+        var room = new CallBudget(TestAdmission.Create(), 1 << 20)
         {
             Time = time,
             ReportStalled = count => reported.SetResult(count),
@@ -493,22 +493,22 @@ public sealed class AgentLimitsTests
         await Hold("reading", 200 << 10).WaitForProcessAsync(Task.CompletedTask, 0);
         var late = new TaskCompletionSource();
         var writing = Hold("waits for the agent", 0).WaitForProcessAsync(late.Task, 0);
-        time.Advance(CallRoom.StalledAfter);
+        time.Advance(CallBudget.StalledAfter);
         _ = Hold("slow", 0).WaitForProcessAsync(new TaskCompletionSource().Task, 0);
 
         Assert.False(Hold("new", 0).TryHoldViews(300 << 10));
         late.SetResult();
         await writing;
-        time.Advance(CallRoom.LastChance);
+        time.Advance(CallBudget.LastChance);
 
         Assert.Equal(1, await reported.Task.WaitAsync(Wait.Bound, Stop));
         Assert.Equal(["frozen"], reset);
 
-        CallRoom.Call Hold(string connection, int bytes)
+        CallBudget.Call Hold(string connection, int bytes)
         {
             var http = new DefaultHttpContext { Connection = { Id = connection } };
             http.Features.Set<IHttpRequestLifetimeFeature>(new Lifetime(() => reset.Add(connection)));
-            var call = new CallRoom.Call(room, http);
+            var call = new CallBudget.Call(room, http);
             Assert.True(call.TryHoldViews(bytes));
             call.Begin();
             return call;
@@ -519,18 +519,18 @@ public sealed class AgentLimitsTests
     public async Task An_answer_counts_after_its_call_until_its_blocked_connection_is_closed()
     {
         var (time, socket) = (new FakeTimeProvider(), new Pipe());
-        var room = new CallRoom(TestAdmission.Create(), 1 << 20) { Time = time };
+        var room = new CallBudget(TestAdmission.Create(), 1 << 20) { Time = time };
         var outlet = new Outlet(socket.Writer, () => socket.Reader.Complete(), time);
         var http = new DefaultHttpContext { Connection = { Id = "frozen" } };
         http.Features.Set(outlet);
         var sending = outlet.WriteAsync(new byte[600 << 10], Stop).AsTask();
-        await room.ServeAsync(http, _ => CallRoom.Current!.WaitForProcessAsync(Task.CompletedTask, 600 << 10));
+        await room.ServeAsync(http, _ => CallBudget.Current!.WaitForProcessAsync(Task.CompletedTask, 600 << 10));
 
         var other = Begin(room);
-        time.Advance(CallRoom.StalledAfter - CallRoom.LastChance);
+        time.Advance(CallBudget.StalledAfter - CallBudget.LastChance);
         Assert.False(other.TryHoldViews(300 << 10));
 
-        time.Advance(CallRoom.LastChance);
+        time.Advance(CallBudget.LastChance);
         await Wait.UntilAsync(() => other.TryHoldViews(300 << 10), "the other process has room");
         await sending;
     }
@@ -539,10 +539,10 @@ public sealed class AgentLimitsTests
     public async Task An_open_connection_leaves_less_room_for_calls()
     {
         var (room, closing) = (
-            new CallRoom(TestAdmission.Create(), 2 * CallRoom.CallBytes),
+            new CallBudget(TestAdmission.Create(), 2 * CallBudget.CallBytes),
             new TaskCompletionSource()
         );
-        var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
+        var call = new CallBudget.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
 
         var connection = room.CountConnection(_ => closing.Task)(null!);
         Assert.False(call.TryHoldRequest(0));
@@ -555,7 +555,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_full_heap_ends_the_calls_of_the_busiest_connection()
     {
-        var (room, ending) = (new CallRoom(TestAdmission.Create(), 1 << 20), new TaskCompletionSource());
+        var (room, ending) = (new CallBudget(TestAdmission.Create(), 1 << 20), new TaskCompletionSource());
         List<string> reset = [];
         Task[] calls = [Serve("quiet"), Serve("busy"), Serve("busy")];
 
@@ -576,7 +576,7 @@ public sealed class AgentLimitsTests
 
     [Fact]
     public Task A_long_answer_counts_while_it_waits_for_a_place() =>
-        new CallRoom(TestAdmission.Create(), 2 * (CallRoom.CallBytes + LongAnswers.ShortBytes)).ServeAsync(
+        new CallBudget(TestAdmission.Create(), 2 * (CallBudget.CallBytes + LongAnswers.ShortBytes)).ServeAsync(
             new DefaultHttpContext { Connection = { Id = "one" } },
             async _ =>
             {
@@ -588,11 +588,11 @@ public sealed class AgentLimitsTests
                     prefixes.Add(answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadAsync(new byte[5], Stop).AsTask());
                 }
 
-                Assert.False(CallRoom.Current!.TryHoldViews(LongAnswers.ShortBytes));
+                Assert.False(CallBudget.Current!.TryHoldViews(LongAnswers.ShortBytes));
 
                 time.Advance(LongAnswers.TurnMax);
                 await Task.WhenAll(prefixes);
-                Assert.True(CallRoom.Current.TryHoldViews(LongAnswers.ShortBytes));
+                Assert.True(CallBudget.Current.TryHoldViews(LongAnswers.ShortBytes));
             }
         );
 
@@ -656,9 +656,9 @@ public sealed class AgentLimitsTests
         return bodies;
     }
 
-    private static CallRoom.Call Begin(CallRoom room)
+    private static CallBudget.Call Begin(CallBudget room)
     {
-        var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
+        var call = new CallBudget.Call(room, new DefaultHttpContext { Connection = { Id = "one" } });
         Assert.True(call.TryHoldRequest(0));
         return call;
     }

@@ -93,7 +93,7 @@ public sealed class AgentPortTests : IAsyncLifetime
         const byte MaxConcurrentStreams = 3;
         using var first = await ConnectAsync();
         var setting = (await GreetAsync(first)).Chunk(6).Single(static one => one[1] == MaxConcurrentStreams);
-        Assert.Equal(CallRoom.StreamsMax(CallBytesMax), BinaryPrimitives.ReadInt32BigEndian(setting.AsSpan(2)));
+        Assert.Equal(CallBudget.StreamsMax(CallBytesMax), BinaryPrimitives.ReadInt32BigEndian(setting.AsSpan(2)));
         using var second = await ConnectAsync();
         await GreetAsync(second);
 
@@ -185,7 +185,7 @@ public sealed class AgentPortTests : IAsyncLifetime
     [Fact]
     public async Task A_configuration_stream_counts_its_window_from_the_start()
     {
-        const int Fitting = CallBytesMax / 2 / (CallRoom.CallBytes + LongAnswers.ShortBytes);
+        const int Fitting = CallBytesMax / 2 / (CallBudget.CallBytes + LongAnswers.ShortBytes);
         using var channel = GrpcChannel.ForAddress($"http://{_agent.Address}");
         var configs = new ConfigsClient(channel);
         var view = await PublishAsync(configs, keys: 1);

@@ -112,8 +112,8 @@ public sealed class ServerCallsTests
     [Fact]
     public async Task A_long_request_counts_until_its_call_ends()
     {
-        var room = new CallRoom(TestAdmission.Create(), 4 * CallRoom.CallBytes);
-        const int Longest = (CallRoom.CallBytes + CallRoom.IncludedBytes) / CallRoom.RequestCopies;
+        var room = new CallBudget(TestAdmission.Create(), 4 * CallBudget.CallBytes);
+        const int Longest = (CallBudget.CallBytes + CallBudget.IncludedBytes) / CallBudget.RequestCopies;
 
         await ReadAsync(Longest);
         await Assert.ThrowsAsync<RpcException>(() => ReadAsync(Longest + 1));
@@ -133,7 +133,7 @@ public sealed class ServerCallsTests
     {
         var folder = Directory.CreateTempSubdirectory("concord-agent-");
         await using var server = await AuthServer.StartAsync();
-        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 16 * CallRoom.CallBytes))
+        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 16 * CallBudget.CallBytes))
         {
             // A call that has ended may still count for a moment, so these use the agent's own client.
             var servers = agent.Services.GetRequiredService<ConcordClient>().Invoker;

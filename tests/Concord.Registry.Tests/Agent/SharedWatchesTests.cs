@@ -22,12 +22,12 @@ namespace Concord.Tests.Agent;
 /// <summary>The limits of watches and reads. The tests write the stream of the server themselves.</summary>
 public sealed class SharedWatchesTests : IAsyncDisposable
 {
-    private const int EmptyWatchBytes = LongAnswers.ShortBytes + CallRoom.IncludedBytes;
+    private const int EmptyWatchBytes = LongAnswers.ShortBytes + CallBudget.IncludedBytes;
 
     private readonly AgentFolder _folder = new();
     private readonly CancellationTokenSource _patience = new(Wait.Bound);
     private readonly Pipe _stream = new(new(pauseWriterThreshold: 0));
-    private readonly TaskCompletionSource<CallRoom.Call?> _caller = new(
+    private readonly TaskCompletionSource<CallBudget.Call?> _caller = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private readonly LongAnswers _answers = new(TestAdmission.Create(), 0, new FakeTimeProvider());
@@ -77,7 +77,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
     [Fact]
     public Task A_watch_does_not_run_as_the_call_of_its_first_follower() =>
-        new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(
+        new CallBudget(TestAdmission.Create(), 1 << 20).ServeAsync(
             new DefaultHttpContext { Connection = { Id = "one" } },
             async _ =>
             {
@@ -106,7 +106,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     [Fact]
     public async Task Followers_of_a_small_view_need_no_room_when_it_grows_or_moves()
     {
-        var room = new CallRoom(TestAdmission.Create(), 1 << 20);
+        var room = new CallBudget(TestAdmission.Create(), 1 << 20);
         var (oldest, next) = (Begin("oldest"), Begin("next"));
         var refusals = 0;
         var leaving = Follow(oldest);
@@ -126,14 +126,14 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         closed.SetResult();
         await connections;
 
-        CallRoom.Call Begin(string connection)
+        CallBudget.Call Begin(string connection)
         {
-            var call = new CallRoom.Call(room, new DefaultHttpContext { Connection = { Id = connection } });
+            var call = new CallBudget.Call(room, new DefaultHttpContext { Connection = { Id = connection } });
             Assert.True(call.TryHoldRequest(0));
             return call;
         }
 
-        SharedWatches.Reader Follow(CallRoom.Call call) =>
+        SharedWatches.Reader Follow(CallBudget.Call call) =>
             _watches.Open(new(), tryHold: bytes => call.TryHoldViews(bytes) || ++refusals < 0, move: call.MoveViews);
     }
 
@@ -161,12 +161,12 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
         Task WriteAsync<T>(T message, bool isKept)
             where T : class, IMessage<T> =>
-            new CallRoom(TestAdmission.Create(), 1 << 20).ServeAsync(
+            new CallBudget(TestAdmission.Create(), 1 << 20).ServeAsync(
                 new DefaultHttpContext { Connection = { Id = "one" } },
                 async _ =>
                 {
                     var (whole, answers) = (message.Clone(), new Messages<T>());
-                    var writing = new CountedAnswers.Writer<T>(answers, CallRoom.Current!, false).WriteAsync(
+                    var writing = new CountedAnswers.Writer<T>(answers, CallBudget.Current!, false).WriteAsync(
                         message,
                         Stop
                     );
@@ -224,7 +224,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         await AnnounceAsync(20 << 20);
 
         var refusal = await Assert.ThrowsAsync<RpcException>(() => reader.NextAsync(Stop));
-        Assert.Equal(CallRoom.NoRoom().Status, refusal.Status);
+        Assert.Equal(CallBudget.NoRoom().Status, refusal.Status);
     }
 
     [Theory]
@@ -283,7 +283,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         await SendAsync(new() { Full = new() { Instances = { new ServiceInstance { Id = new('i', 9_000) } } } });
 
         var refusal = await Assert.ThrowsAsync<RpcException>(() => reader.NextAsync(Stop));
-        Assert.Equal((CallRoom.NoRoom().Status, 0), (refusal.Status, _watches.Count));
+        Assert.Equal((CallBudget.NoRoom().Status, 0), (refusal.Status, _watches.Count));
     }
 
     [Fact]
@@ -295,7 +295,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         using var reader = _watches.Open(new());
 
         var refusal = await Assert.ThrowsAsync<RpcException>(() => reader.NextAsync(Stop));
-        Assert.Equal(CallRoom.NoRoom().Status, refusal.Status);
+        Assert.Equal(CallBudget.NoRoom().Status, refusal.Status);
     }
 
     [Theory]
@@ -307,7 +307,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         using var second = _watches.Open(new());
         await SendAsync(new() { Full = new() { Instances = { new ServiceInstance { Id = new('i', characters) } } } });
         await first.NextAsync(Stop);
-        var room = new CallRoom(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
+        var room = new CallBudget(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
         await room.Encoding.OccupyAsync("other", Stop);
 
         var http = new DefaultHttpContext { Connection = { Id = "one" } };
@@ -329,7 +329,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         using var newer = _watches.Open(new());
         await SendAsync(view);
         await older.NextAsync(Stop);
-        var room = new CallRoom(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
+        var room = new CallBudget(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
         await room.Encoding.OccupyAsync("other", Stop);
 
         // The test keeps each place that it gets, so the follower can only have had its turn before.
@@ -427,7 +427,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         {
             ReadTimeout = Wait.Bound,
         };
-        var (room, answer) = (new CallRoom(TestAdmission.Create(), 1 << 30), new TaskCompletionSource<ViewId>());
+        var (room, answer) = (new CallBudget(TestAdmission.Create(), 1 << 30), new TaskCompletionSource<ViewId>());
         var asked = Channel.CreateUnbounded<string>();
         FairScheduler? places = null;
         var reads = Enumerable.Range(0, WorkClass.AgentCall.Concurrency + 1).Select(_ => ReadAsync("busy")).ToList();
@@ -443,7 +443,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
             var http = new DefaultHttpContext { Connection = { Id = peer } };
             return room.ServeAsync(http, async _ =>
             {
-                places = CallRoom.Current!.Reads;
+                places = CallBudget.Current!.Reads;
                 await (
                     isSaved
                         ? upstream.ReadAsync("Read", new ViewId(), ViewId.Parser, Ask, new TestCallContext(peer))
@@ -520,7 +520,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
             CancellationToken cancellationToken
         )
         {
-            if (!test._caller.TrySetResult(CallRoom.Current))
+            if (!test._caller.TrySetResult(CallBudget.Current))
             {
                 await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
             }

@@ -5,6 +5,7 @@ using Concord.Client.Registry;
 using Concord.Client.Users;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
+using Concord.Tests.Configs.Rest;
 using Grpc.Core;
 using V1 = Concord.Protocol.V1;
 
@@ -57,7 +58,7 @@ public sealed class RegistryAccessTests : IAsyncLifetime
         await DeniedAsync(() => Alice.SetZoneMaintenanceAsync("eu-1", true, cancellationToken: Patience));
         await DeniedAsync(() => Alice.SetPanicPercentAsync("orders", 0, Patience));
 
-        using var http = new HttpClient { BaseAddress = new(_server!.Url) };
+        using var http = new HttpClient(new DescribedResponses()) { BaseAddress = new(_server!.Url) };
         Assert.Equal(
             HttpStatusCode.Unauthorized,
             (await http.GetAsync(new Uri("/v1/services", UriKind.Relative), Patience)).StatusCode

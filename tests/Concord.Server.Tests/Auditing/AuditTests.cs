@@ -12,6 +12,7 @@ using Concord.Store;
 using Concord.Tests.Auth;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
+using Concord.Tests.Configs.Rest;
 using Concord.Tests.Store;
 using Concord.Tests.Tls;
 using Concord.Tests.WebConsole;
@@ -73,7 +74,10 @@ public sealed class AuditTests
     public async Task The_registry_records_operators_but_not_instances()
     {
         await using var server = await AuthServer.StartAsync();
-        using var http = new HttpClient { BaseAddress = new($"{server.Url}/v1/services/orders/instances/") };
+        using var http = new HttpClient(new DescribedResponses())
+        {
+            BaseAddress = new($"{server.Url}/v1/services/orders/instances/"),
+        };
         await SendAsync(HttpMethod.Put, "a", """{"endpoints": [{"scheme": "http", "host": "127.0.0.1", "port": 1}]}""");
         await SendAsync(HttpMethod.Put, "a/state", """{"state": "warning"}""");
         await SendAsync(HttpMethod.Put, "a/state", """{"state": "draining", "reason": "move"}""");

@@ -195,7 +195,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         )
         {
             await Wait.UntilAsync(
-                () => alone.Replica.View.Get(Encoding.UTF8.GetBytes(EngineRecords.WishKey)) is null,
+                () => alone.Replica.View.Get(Encoding.UTF8.GetBytes(EngineRecords.MoveKey)) is null,
                 "nothing leads back to the store"
             );
             await PutAsync(alone, "b", "2");
@@ -224,8 +224,8 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
                     [],
                     [
                         new PutOperation(
-                            Encoding.UTF8.GetBytes(EngineRecords.WishKey),
-                            EngineRecords.Encode(new EngineWish(redis.Url))
+                            Encoding.UTF8.GetBytes(EngineRecords.MoveKey),
+                            EngineRecords.Encode(new EngineMove(redis.Url))
                         ),
                         new PutOperation(Encoding.UTF8.GetBytes(EngineRecords.StateKey), EngineRecords.Encode(state)),
                     ],
@@ -236,7 +236,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         );
 
         await Wait.UntilAsync(
-            () => copy.Replica.View.Get(Encoding.UTF8.GetBytes(EngineRecords.WishKey)) is null,
+            () => copy.Replica.View.Get(Encoding.UTF8.GetBytes(EngineRecords.MoveKey)) is null,
             "the wish of the original is gone"
         );
         using var store = new EngineAddress(redis.Url).Open(copy.Options.InitialClusterToken, static _ => { });
@@ -432,8 +432,8 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
         [
             new PutOperation(key, before!.Items[0].Value),
             new PutOperation(
-                Encoding.UTF8.GetBytes(EngineRecords.WishKey),
-                EngineRecords.Encode(new EngineWish(redis.Url))
+                Encoding.UTF8.GetBytes(EngineRecords.MoveKey),
+                EngineRecords.Encode(new EngineMove(redis.Url))
             ),
         ];
         await server.Replica.ProposeAsync(new WriteCommand(new TransactionOperation([], writes, [])), Cancellation);
@@ -469,7 +469,7 @@ public sealed class EngineFaultTests(SharedZooKeeper zooKeeper) : EngineServers
     }
 
     private static Task WishAsync(ConcordServer server, string url) =>
-        PutAsync(server, EngineRecords.WishKey, Encoding.UTF8.GetString(EngineRecords.Encode(new EngineWish(url))));
+        PutAsync(server, EngineRecords.MoveKey, Encoding.UTF8.GetString(EngineRecords.Encode(new EngineMove(url))));
 
     private static async Task MoveAsync(ConcordServer server, string url)
     {

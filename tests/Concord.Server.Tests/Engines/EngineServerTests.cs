@@ -131,8 +131,8 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
         {
             await PutAsync(
                 server,
-                EngineRecords.WishKey,
-                Encoding.UTF8.GetString(EngineRecords.Encode(new EngineWish(url)))
+                EngineRecords.MoveKey,
+                Encoding.UTF8.GetString(EngineRecords.Encode(new EngineMove(url)))
             );
             await Wait.UntilAsync(
                 async () =>

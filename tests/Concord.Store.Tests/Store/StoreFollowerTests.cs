@@ -25,6 +25,34 @@ public sealed class StoreFollowerTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
+    public async Task No_exception_ends_a_loop_and_a_stopped_store_does()
+    {
+        var steps = 0;
+        var loop = _follower.TickAsync(
+            TimeSpan.FromSeconds(1),
+            _ =>
+                Task.FromException(
+                    ++steps < 3
+                        ? new FormatException($"step {steps}")
+                        : new StoreException(StoreFailure.Stopped, "stopped")
+                ),
+            Stop
+        );
+
+        await Client.Wait.UntilAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                return loop.IsCompleted;
+            },
+            "the loop ends"
+        );
+
+        await loop;
+        Assert.Equal(["step 1", "step 2"], _failures);
+    }
+
+    [Fact]
     public async Task After_a_failure_it_begins_again()
     {
         _isBroken = true;

@@ -4,6 +4,7 @@ using System.Text;
 using Concord.Settings;
 using Concord.Tests.Auth;
 using Concord.Tests.Cli;
+using Concord.Tests.Configs.Rest;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Approvals;
@@ -94,7 +95,7 @@ internal sealed class Team(AuthServer server) : IAsyncDisposable
         string body = ""
     )
     {
-        using var http = new HttpClient();
+        using var http = new HttpClient(new DescribedResponses());
         using var request = new HttpRequestMessage(new(method), server.Url + path)
         {
             Content = new StringContent(body, Encoding.UTF8, "application/json"),

@@ -57,8 +57,11 @@ internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger
         var started = store.Time.GetTimestamp();
         using var timer = new PeriodicTimer(policy.Interval, store.Time);
         policy.Look(store.View.Revision);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+        await Runner.RepeatAsync(RoundAsync, stop).ConfigureAwait(false);
+
+        async Task RoundAsync(CancellationToken _)
         {
+            await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);
             var sinceStart = store.Time.GetElapsedTime(started);
             if (
                 Leads
@@ -73,10 +76,12 @@ internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger
         }
     }
 
-    private async Task WatchSizeAsync(CancellationToken stop)
+    private Task WatchSizeAsync(CancellationToken stop)
     {
         var pressure = new HistoryPressure(options.QuotaBackendBytes);
-        while (true)
+        return Runner.RepeatAsync(RoundAsync, stop);
+
+        async Task RoundAsync(CancellationToken _)
         {
             await store.Time.NextTickAsync(pressure.Interval, stop).ConfigureAwait(false);
             var view = store.View;
@@ -93,6 +98,8 @@ internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger
     }
 
     private bool Leads => store.Status.Leads;
+
+    private StoreFollower Runner => new(store, store.Time, _log.Failed);
 
     /// <summary>False if it must be tried again.</summary>
     private async Task<bool> TryCompactAsync(long revision, CancellationToken stop)

@@ -27,4 +27,7 @@ internal sealed partial class CompactionLog(ILogger logger)
         "The key space has {SizeBytes} bytes, and its quota is {QuotaBytes}: history is compacted early"
     )]
     public partial void ShortOfRoom(long sizeBytes, long quotaBytes);
+
+    [LoggerMessage(1314, LogLevel.Error, "The automatic compaction has failed; trying again")]
+    public partial void Failed(Exception error);
 }

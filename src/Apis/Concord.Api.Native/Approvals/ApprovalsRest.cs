@@ -6,6 +6,7 @@ using Concord.Api.Native.Rest;
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Reviews;
 using Microsoft.AspNetCore.Http.HttpResults;
+using PublishPolicy = Concord.Api.Native.Rest.Released.PublishPolicy;
 
 namespace Concord.Api.Native.Approvals;
 
@@ -49,7 +50,11 @@ internal static class ApprovalsRest
     }
 
     private static async Task<Ok<PolicyListBody>> ListPoliciesAsync(ConfigAccess access, HttpContext http) =>
-        TypedResults.Ok(new PolicyListBody(await access.Policies(http).ListAsync(http.RequestAborted)));
+        TypedResults.Ok(
+            new PolicyListBody([
+                .. (await access.Policies(http).ListAsync(http.RequestAborted)).Select(PublishPolicy.Of),
+            ])
+        );
 
     private static async Task<Ok<PublishPolicy>> SetPolicyAsync(
         string app,
@@ -59,7 +64,9 @@ internal static class ApprovalsRest
     )
     {
         var edit = await RestRequests.JsonAsync(http.Request, ApprovalsJson.Default.PolicyEdit, http.RequestAborted);
-        return TypedResults.Ok(await access.Policies(http).SetAsync($"{app}/{env}", edit, http.RequestAborted));
+        return TypedResults.Ok(
+            PublishPolicy.Of(await access.Policies(http).SetAsync($"{app}/{env}", edit, http.RequestAborted))
+        );
     }
 
     private static async Task<Ok<PolicyListBody>> DeletePolicyAsync(

@@ -18,7 +18,10 @@ public static class ApprovalsSlice
             all.GetRequiredService<MachineDirectory>().HasExpired,
             all.GetRequiredService<TimeProvider>(),
             all.GetRequiredService<ILogger<ConfigReleases>>()
-        ));
+        )
+        {
+            Pipeline = all.GetRequiredService<ChangePipeline>(),
+        });
         services.AddSingleton<ApprovalsService>();
         services
             .AddGrpc()

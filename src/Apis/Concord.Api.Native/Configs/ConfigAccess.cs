@@ -7,7 +7,6 @@ using Concord.Configuration.Secrets;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Http;
-using Concord.Regions;
 
 namespace Concord.Api.Native.Configs;
 
@@ -18,14 +17,13 @@ namespace Concord.Api.Native.Configs;
 public sealed class ConfigAccess(
     ConfigStore store,
     ConfigReader reader,
+    ChangePipeline pipeline,
     FleetInstances fleet,
     SecretWarnings secrets,
     TimeProvider time,
     ILogger<ConfigReleases> logger
 )
 {
-    private static readonly ChangePipeline Pipeline = ChangePipeline.Default.With(new RegionDriftPolicy());
-
     public ConfigStore Store(HttpContext http) => store.For(http.Context());
 
     public ConfigReader Reader(HttpContext http) => reader.For(http.Context());
@@ -45,7 +43,7 @@ public sealed class ConfigAccess(
     public ConfigReleases Releases(HttpContext http) =>
         new(Store(http), time, logger)
         {
-            Pipeline = Pipeline,
+            Pipeline = pipeline,
             TakeCensus = fleet.TakeCensusAsync,
             WarnOfSecrets = secrets.OfAsync,
         };

@@ -2,7 +2,9 @@ using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Configs.Rpc;
 using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
+using Concord.Regions;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Concord.Api.Native.Configs;
@@ -14,6 +16,7 @@ public static class ConfigsSlice
     {
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ConfigStore>();
+        services.AddSingleton(ChangePipeline.Default.With(new RegionDriftPolicy()));
         services.AddSingleton<ConfigAccess>();
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<ConfigReader>();

@@ -1,4 +1,5 @@
 using Concord.Api.Errors;
+using Concord.Api.Native.Configs;
 using Concord.Api.Native.Rpc;
 using Concord.Documents.Model;
 using Concord.Http;
@@ -15,8 +16,9 @@ using Region = Concord.Regions.Region;
 namespace Concord.Api.Native.Regions;
 
 /// <summary>concord.v1's Regions service. Only the root role may use it.</summary>
-public sealed class RegionsService(
+public sealed partial class RegionsService(
     IStore store,
+    ConfigAccess access,
     RescueAudit auditLog,
     RegionDirectory regions,
     GlobalValues values,
@@ -137,19 +139,20 @@ public sealed class RegionsService(
         TryAsync(async () =>
         {
             await store.RequireRootAsync(context).ConfigureAwait(false);
-            await RecordAsync("region.publish", $"{request.Application}/{request.Environment}", context)
-                .ConfigureAwait(false);
-            var value = await releases
-                .SpreadAsync(request.Application, request.Environment, context.CancellationToken)
-                .ConfigureAwait(false);
+            var value = await SpreadAsync(request.Application, request.Environment, context, context.CancellationToken);
             return new Protocol.V1.GlobalValue { Version = value.Version };
         });
 
     /// <summary>Other clusters take part in these changes, so the request is recorded before it runs.</summary>
-    private Task RecordAsync(string action, string target, ServerCallContext call) =>
+    private Task RecordAsync(
+        string action,
+        string target,
+        ServerCallContext call,
+        CancellationToken? cancellation = null
+    ) =>
         auditLog.RecordChangeAsync(
             new AuditEvent(action, target) { Detail = "requested" }.By(call.Context()),
-            call.CancellationToken
+            cancellation ?? call.CancellationToken
         );
 
     /// <summary>
@@ -313,13 +316,9 @@ public sealed class RegionsService(
         {
             throw new RpcException(new(StatusCode.Unavailable, error.Message));
         }
-        catch (StoreException error)
+        catch (Exception error) when (ApiError.In(error) is { } known)
         {
-            throw RpcErrors.Of(error);
-        }
-        catch (ConfigException error)
-        {
-            throw RpcErrors.Of(error.Error);
+            throw RpcErrors.Of(known);
         }
     }
 }

@@ -87,6 +87,19 @@ internal sealed class JsonMethod
 
     private async Task AnswerAsync(HttpContext http)
     {
+        if (http.Request.Query.Count > 0)
+        {
+            // Otherwise ?dryRun=true would publish.
+            throw new ConfigException(
+                new(
+                    ConfigErrorCode.InvalidRequest,
+                    "This route has no query parameters.",
+                    "query",
+                    "Send each field in the body."
+                )
+            );
+        }
+
         var request = Parse(await RestRequests.BodyAsync(http.Request, http.RequestAborted));
         var service = ActivatorUtilities.GetServiceOrCreateInstance(http.RequestServices, _service);
         string json;

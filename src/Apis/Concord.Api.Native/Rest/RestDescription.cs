@@ -202,6 +202,11 @@ internal static class RestDescription
                     "If-None-Match",
                     "The ETag of an earlier answer. If it is still current, the answer is 304."
                 );
+                Redescribe(
+                    operation,
+                    "format",
+                    "Only keys, the default, has the schema below. The others return a document."
+                );
                 DescribeRendered(operation);
                 break;
             case "PollEffective":

@@ -2,7 +2,8 @@ using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Rest;
-using Concord.Configuration.Model;
+using Concord.Api.Native.Rest.Released;
+using RolloutPlan = Concord.Configuration.Model.RolloutPlan;
 
 namespace Concord.Api.Native.Rollouts;
 
@@ -29,7 +30,7 @@ internal sealed record RolloutPlanBody(
                 TimeoutMs,
                 TolerancePercent,
                 Service ?? "",
-                [.. JsonBody.NotNull(Gates, "plan.gates")]
+                [.. JsonBody.NotNull(Gates, "plan.gates").Select(static gate => gate.ToModel())]
             )
         );
 }

@@ -1,6 +1,6 @@
 using Concord.Api.Native.Configs.Rest;
 using Concord.Api.Native.Rest;
-using Concord.Configuration.Model;
+using Concord.Api.Native.Rest.Released;
 using Concord.Configuration.Rollouts;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -77,17 +77,17 @@ internal static class RolloutsRest
         var (page, more) = await access
             .For(http)
             .ListAsync(app ?? "", env ?? "", limit ?? 0, before ?? 0, http.RequestAborted);
-        return TypedResults.Ok(new RolloutList(page, more));
+        return TypedResults.Ok(new RolloutList([.. page.Select(Rollout.Of)], more));
     }
 
     private static async Task<Ok<Rollout>> GetAsync(long number, RolloutAccess access, HttpContext http) =>
-        TypedResults.Ok(await access.For(http).GetAsync(number, http.RequestAborted));
+        TypedResults.Ok(Rollout.Of(await access.For(http).GetAsync(number, http.RequestAborted)));
 
     private static async Task<Ok<DeliveryOutcome>> GetOutcomeAsync(
         long number,
         RolloutAccess access,
         HttpContext http
-    ) => TypedResults.Ok(await access.For(http).GetOutcomeAsync(number, http.RequestAborted));
+    ) => TypedResults.Ok(DeliveryOutcome.Of(await access.For(http).GetOutcomeAsync(number, http.RequestAborted)));
 
     private static async Task<Ok<Rollout>> ControlAsync(
         long number,
@@ -104,7 +104,9 @@ internal static class RolloutsRest
         );
         var author = RestRequests.Author(http.Request, body.Author);
         return TypedResults.Ok(
-            await access.For(http).ControlAsync(number, command, author, body.Reason ?? "", http.RequestAborted)
+            Rollout.Of(
+                await access.For(http).ControlAsync(number, command, author, body.Reason ?? "", http.RequestAborted)
+            )
         );
     }
 }

@@ -1,10 +1,10 @@
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Rpc;
 using Concord.Checks;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Rollouts;
+using Concord.Protocol;
 using Concord.Store;
 
 namespace Concord.Api.Native.Rollouts;
@@ -41,28 +41,14 @@ public static class RolloutsSlice
 
     /// <summary>Users name the addresses of gates, so the rules for the targets of health checks apply.</summary>
     private static SocketsHttpHandler Handler(CheckTargets targets) =>
-        new()
-        {
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            UseProxy = false,
-
-            // A certificate can name any address for its issuer, and .NET would load it without these rules.
-            SslOptions = new()
-            {
-                CertificateChainPolicy = new()
-                {
-                    RevocationMode = X509RevocationMode.NoCheck,
-                    DisableCertificateDownloads = true,
-                },
-                AllowRenegotiation = false,
-            },
-            ConnectCallback = async (to, cancellation) =>
+        OutgoingHttp.Handler(
+            async (to, cancellation) =>
                 new NetworkStream(
                     await targets.ConnectAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation),
                     ownsSocket: true
                 ),
-        };
+            resumes: false
+        );
 }
 
 /// <summary>Gives rollouts to a request, with the rights of its caller.</summary>

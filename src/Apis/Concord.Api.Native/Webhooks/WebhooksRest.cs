@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Rest;
-using Concord.Configuration.Webhooks;
+using Concord.Api.Native.Rest.Released;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Concord.Api.Native.Webhooks;
@@ -35,13 +35,20 @@ internal static class WebhooksRest
             .WithSummary("Sends a delivery again now");
     }
 
-    private static async Task<Ok<WebhookList>> ListAsync(ConfigAccess access, HttpContext http) =>
-        TypedResults.Ok(new WebhookList(await access.Webhooks(http).ListAsync(http.RequestAborted)));
+    private static async Task<Ok<WebhookList>> ListAsync(ConfigAccess access, HttpContext http)
+    {
+        var all = await access.Webhooks(http).ListAsync(http.RequestAborted);
+        return TypedResults.Ok(
+            new WebhookList([
+                .. all.Select(static one => new WebhookStatus(Webhook.Of(one.Webhook), one.Pending, one.Failed)),
+            ])
+        );
+    }
 
     private static async Task<Ok<AddedWebhook>> AddAsync(ConfigAccess access, HttpContext http)
     {
         var body = await RestRequests.JsonAsync(http.Request, WebhooksJson.Default.WebhookBody, http.RequestAborted);
-        var webhook = new Webhook(
+        var webhook = new Configuration.Webhooks.Webhook(
             body.Name ?? "",
             body.Url ?? "",
             body.Format ?? "",
@@ -62,11 +69,11 @@ internal static class WebhooksRest
     private static async Task<Ok<QueuedDelivery>> TestAsync(string webhook, ConfigAccess access, HttpContext http) =>
         TypedResults.Ok(new QueuedDelivery(await access.Webhooks(http).TestAsync(webhook, http.RequestAborted)));
 
-    private static async Task<Ok<DeliveryList>> DeliveriesAsync(
-        string webhook,
-        ConfigAccess access,
-        HttpContext http
-    ) => TypedResults.Ok(new DeliveryList(await access.Webhooks(http).DeliveriesAsync(webhook, http.RequestAborted)));
+    private static async Task<Ok<DeliveryList>> DeliveriesAsync(string webhook, ConfigAccess access, HttpContext http)
+    {
+        var all = await access.Webhooks(http).DeliveriesAsync(webhook, http.RequestAborted);
+        return TypedResults.Ok(new DeliveryList([.. all.Select(WebhookDelivery.Of)]));
+    }
 
     private static async Task<Ok<QueuedDelivery>> RedeliverAsync(
         string webhook,

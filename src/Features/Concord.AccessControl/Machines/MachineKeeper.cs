@@ -50,26 +50,23 @@ public sealed class MachineKeeper(IStore store, MachineDirectory directory, Auth
     }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        new StoreFollower(store, time, directory.Log.SweepFailed).RunAsync(KeepAsync, stoppingToken);
+        new StoreFollower(store, time, directory.Log.SweepFailed).RepeatAsync(KeepAsync, stoppingToken);
 
     private async Task KeepAsync(CancellationToken stoppingToken)
     {
-        while (true)
+        var change = store.AuthChange;
+        await (
+            directory.Current.ByUser.Count == 0
+                ? change.WaitAsync(stoppingToken)
+                : Task.Delay(Interval, time, stoppingToken)
+        );
+        try
         {
-            var change = store.AuthChange;
-            await (
-                directory.Current.ByUser.Count == 0
-                    ? change.WaitAsync(stoppingToken)
-                    : Task.Delay(Interval, time, stoppingToken)
-            );
-            try
-            {
-                await SweepAsync(stoppingToken);
-            }
-            catch (Exception error) when (error is StoreException or IdentityException)
-            {
-                directory.Log.NotWritten(error.Message);
-            }
+            await SweepAsync(stoppingToken);
+        }
+        catch (Exception error) when (error is StoreException or IdentityException)
+        {
+            directory.Log.NotWritten(error.Message);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Concord.Protocol;
 
 namespace Concord.Configuration.Encryption;
 
@@ -19,6 +20,9 @@ public sealed class VaultMasterKey(Uri key, Func<string> token) : IMasterKey
     /// <summary>Without the address, which may differ between members and after a restore.</summary>
     public string Id => "vault:" + key.Segments[^1];
 
+    /// <summary>A Vault that sends no intermediate certificates needs it.</summary>
+    public bool DownloadsIssuers { get; init; }
+
     public string Wrap(byte[] dataKey) => Call("encrypt", "plaintext", Convert.ToBase64String(dataKey), "ciphertext");
 
     public byte[] Unwrap(string wrapped) =>
@@ -28,8 +32,12 @@ public sealed class VaultMasterKey(Uri key, Func<string> token) : IMasterKey
     {
         var url = new Uri(key, $"../{operation}/{key.Segments[^1]}");
 
-        // A redirect would send the token and the data key to an address that nobody has configured.
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+        using var handler = OutgoingHttp.Handler();
+        if (DownloadsIssuers)
+        {
+            handler.SslOptions.CertificateChainPolicy = null;
+        }
+
         using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = ResponseBytesMax };
         using var request = new HttpRequestMessage(HttpMethod.Post, url);
         var body = new JsonObject { [field] = value };

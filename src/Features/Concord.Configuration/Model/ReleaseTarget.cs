@@ -20,6 +20,9 @@ public sealed record ReleaseTarget(
     long? ExpectedRelease
 )
 {
+    /// <summary>The environment may also be at an older release than the expected one, if that exists.</summary>
+    public bool OrOlder { get; init; }
+
     /// <summary>The drafted keys to publish, with groups and wildcards. Empty means all.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 

@@ -25,6 +25,9 @@ public sealed record ReleaseRequest(
     /// <summary>The reason for skipping approvals, freezes and required rollouts; otherwise empty.</summary>
     public string Emergency { get; init; } = "";
 
+    /// <summary>The other regions will get the release too.</summary>
+    public bool IsForAllRegions { get; init; }
+
     /// <summary>For an adoption: how the release has passed the policies of its own region.</summary>
     public Clearance? OriginClearance { get; init; }
 }

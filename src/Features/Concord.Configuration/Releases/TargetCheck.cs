@@ -33,7 +33,10 @@ internal static class TargetCheck
         {
             Known.RequireEnvironment(state, target.Application, target.Environment, "targets");
             var actual = state.LastRelease(target.Application, target.Environment);
-            if (target.ExpectedRelease is { } expected && expected != actual)
+            if (
+                target.ExpectedRelease is { } expected
+                && (expected < actual || expected > (target.OrOlder ? state.LastRelease().Number : actual))
+            )
             {
                 throw new ConfigException(
                     new ConfigError(

@@ -15,29 +15,17 @@ public sealed partial class RetentionService(
     /// <summary>It also gives services with a fixed release the time to reconnect after a restart.</summary>
     public static TimeSpan Interval { get; } = TimeSpan.FromHours(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        if (rule is null)
-        {
-            return;
-        }
-
-        using var timer = new PeriodicTimer(Interval, store.Time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            try
-            {
-                await PruneAsync(rule, stoppingToken);
-            }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
-            {
-                Failed(error);
-            }
-        }
-    }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        rule is null
+            ? Task.CompletedTask
+            : new StoreFollower(store, store.Time, Failed).RepeatAsync(
+                stopping => PruneAsync(rule, stopping),
+                stoppingToken
+            );
 
     private async Task PruneAsync(RetentionRule keep, CancellationToken stopping)
     {
+        await Task.Delay(Interval, store.Time, stopping);
         var request = new PruneRequest { Keep = keep.Versions, OlderThanSeconds = (long)keep.Age.TotalSeconds };
         var (versions, isDone) = (0, false);
         while (!isDone && store.Status.Leads)

@@ -1,4 +1,3 @@
-using Concord.Admission;
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
@@ -25,6 +24,8 @@ public sealed partial class ReviewScheduler(
     /// <summary>After an outage, a release must not come as a surprise hours later.</summary>
     private static readonly TimeSpan DelayMax = TimeSpan.FromMinutes(15);
 
+    public ChangePipeline Pipeline { get; init; } = ChangePipeline.Default;
+
     internal async Task PublishDueAsync(CancellationToken stopping)
     {
         var due = ApprovalRecords
@@ -43,17 +44,7 @@ public sealed partial class ReviewScheduler(
     }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        store.Follower(time, error => LogFailure(logger, error)).RunAsync(TickAsync, stoppingToken);
-
-    private async Task TickAsync(CancellationToken stopping)
-    {
-        while (true)
-        {
-            await time.NextTickAsync(Tick, stopping);
-            stopping.ThrowIfCancellationRequested();
-            await PublishDueAsync(stopping);
-        }
-    }
+        store.Follower(time, error => LogFailure(logger, error)).TickAsync(Tick, PublishDueAsync, stoppingToken);
 
     /// <summary>Returns why a person is needed, or null. A failure of the store is thrown, and tried again.</summary>
     private async Task<string?> TryPublishAsync(long number, ReviewSchedule schedule, CancellationToken stopping)
@@ -102,7 +93,8 @@ public sealed partial class ReviewScheduler(
         }
     }
 
-    private ConfigReviews Reviews(ConfigStore caller) => new(caller, time, new(caller, time, logger));
+    private ConfigReviews Reviews(ConfigStore caller) =>
+        new(caller, time, new(caller, time, logger) { Pipeline = Pipeline });
 
     [LoggerMessage(9802, LogLevel.Warning, "Scheduled reviews could not be published; trying again")]
     private static partial void LogFailure(ILogger logger, Exception error);

@@ -26,26 +26,23 @@ public sealed partial class SecretsKeeper(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var following = store
-            .Follower(store.Time, Failed)
-            .FollowAsync(
-                [new(SecretRecords.State)],
-                _ =>
-                    Interlocked
-                        .Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously))
-                        .SetResult(),
-                stoppingToken
-            );
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            var changed = Changed;
-            var isDone = store.View().Get(SecretRecords.Keys.Span) is null || await WorkAsync(stoppingToken);
-            await changed
-                .WaitAsync(isDone ? Timeout.InfiniteTimeSpan : PollInterval, store.Time, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        var follower = store.Follower(store.Time, Failed);
+        var following = follower.FollowAsync(
+            [new(SecretRecords.State)],
+            _ =>
+                Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult(),
+            stoppingToken
+        );
+        await Task.WhenAll(following, follower.RepeatAsync(RoundAsync, stoppingToken));
+    }
 
-        await following;
+    private async Task RoundAsync(CancellationToken stopping)
+    {
+        var changed = Changed;
+        var isDone = store.View().Get(SecretRecords.Keys.Span) is null || await WorkAsync(stopping);
+        await changed
+            .WaitAsync(isDone ? Timeout.InfiniteTimeSpan : PollInterval, store.Time, stopping)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <returns>True if nothing is left to do.</returns>

@@ -1,7 +1,7 @@
-using Concord.Admission;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Protocol;
 using Concord.Store;
 
 namespace Concord.Configuration.Webhooks;
@@ -50,17 +50,13 @@ public sealed partial class WebhookSender(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        await Retrying().RunAsync(TickAsync, stoppingToken);
+        await Retrying().TickAsync(Tick, BeginAsync, stoppingToken);
         await Task.WhenAll(_sending.Values);
-    }
 
-    private async Task TickAsync(CancellationToken stopping)
-    {
-        while (true)
+        Task BeginAsync(CancellationToken stopping)
         {
-            await time.NextTickAsync(Tick, stopping);
-            stopping.ThrowIfCancellationRequested();
             _ = SendDueAsync(stopping);
+            return Task.CompletedTask;
         }
     }
 
@@ -129,10 +125,7 @@ public sealed partial class WebhookSender(
         var tried = delivery with { Attempts = delivery.Attempts + 1, Result = result, NextAttempt = null };
         return isAccepted ? tried with { State = WebhookDelivery.Delivered }
             : now - delivery.Event.Time > RetryPeriod ? tried with { State = WebhookDelivery.Failed }
-            : tried with
-            {
-                NextAttempt = now.AddSeconds(Math.Min(Math.Pow(2, delivery.Attempts), BackoffMax.TotalSeconds)),
-            };
+            : tried with { NextAttempt = now + RetryDelay.After(tried.Attempts, Tick, BackoffMax) };
     }
 
     private async Task RecordAsync(string name, KeyVersion stored, WebhookDelivery outcome, CancellationToken stopping)

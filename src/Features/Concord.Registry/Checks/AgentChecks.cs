@@ -435,33 +435,20 @@ public sealed class AgentPresence(
     /// </summary>
     public Stream Begin(string node, string user) => new(this, new(node, user));
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await WriteAsync(stoppingToken);
-                await _news.WaitAsync(time, RenewalInterval, stoppingToken);
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                break;
-            }
-            catch (StoreException e) when (e.Failure == StoreFailure.Stopped)
-            {
-                break;
-            }
-            catch (Exception e)
-            {
-                if (e is not StoreException)
-                {
-                    _log.ChecksFailed(e);
-                }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        store.Follower(time, Failed).RepeatAsync(RoundAsync, stoppingToken);
 
-                await Task.Delay(TimeSpan.FromSeconds(1), time, stoppingToken)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+    private async Task RoundAsync(CancellationToken stopping)
+    {
+        await WriteAsync(stopping);
+        await _news.WaitAsync(time, RenewalInterval, stopping);
+    }
+
+    private void Failed(Exception error)
+    {
+        if (error is not StoreException)
+        {
+            _log.ChecksFailed(error);
         }
     }
 

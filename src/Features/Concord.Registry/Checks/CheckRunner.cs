@@ -37,7 +37,7 @@ public sealed class CheckRunner(
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly RegistryLog _log = new(logger);
-    private readonly RegistryWriter _desk = new(store, time);
+    private readonly RegistryWriter _writer = new(store, time);
     private readonly CheckOwnership _hosts = new(hosts, time, (node, user) => store.State().AgentsOf(node, user));
     private readonly CheckSchedule _pace = new(store.Admission, time, new RegistryLog(logger).ChecksFailed);
     private readonly Dictionary<
@@ -57,36 +57,26 @@ public sealed class CheckRunner(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await RunOnceAsync(stoppingToken);
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                break;
-            }
-            catch (StoreException e) when (e.Failure == StoreFailure.Stopped)
-            {
-                break;
-            }
-            catch (Exception e)
-            {
-                // The signals may be handled only in part, so the next round checks everything.
-                _scans = true;
-                if (e is not StoreException)
-                {
-                    _log.ChecksFailed(e);
-                }
-            }
-
-            await signals.Checks.WaitAsync(time, TickInterval, stoppingToken);
-        }
-
+        await store.Follower(time, Failed).RepeatAsync(RoundAsync, stoppingToken);
         foreach (var key in _running.Keys.ToList())
         {
             Stop(key);
+        }
+
+        async Task RoundAsync(CancellationToken stopping)
+        {
+            await RunOnceAsync(stopping);
+            await signals.Checks.WaitAsync(time, TickInterval, stopping);
+        }
+
+        void Failed(Exception error)
+        {
+            // The signals may be handled only in part, so the next round checks everything.
+            _scans = true;
+            if (error is not StoreException)
+            {
+                _log.ChecksFailed(error);
+            }
         }
     }
 
@@ -265,8 +255,8 @@ public sealed class CheckRunner(
         try
         {
             var write = checkId is null
-                ? _desk.CheckedAsync(service, id, entry.Generation, next, found.Reason, isForgotten, stop)
-                : _desk.CheckedOneAsync(service, id, entry.Generation, checkId, next, found.Reason, stop);
+                ? _writer.CheckedAsync(service, id, entry.Generation, next, found.Reason, isForgotten, stop)
+                : _writer.CheckedOneAsync(service, id, entry.Generation, checkId, next, found.Reason, stop);
             if (await write is not null)
             {
                 metrics?.Turned((HealthCheckKind)spec.Kind, next);

@@ -58,34 +58,22 @@ public sealed class ExpirySweeper(
     private HostView _hosts = HostView.Nothing;
     private long? _lastScan;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await RunOnceAsync(stoppingToken);
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (StoreException e) when (e.Failure == StoreFailure.Stopped)
-            {
-                return;
-            }
-            catch (StoreException)
-            {
-                // There is no leader, or a new one. The next round finds out and checks all instances.
-                _lastScan = null;
-            }
-            catch (Exception e)
-            {
-                _lastScan = null;
-                _log.SweepFailed(e, "all services");
-            }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        store.Follower(time, Failed).RepeatAsync(RoundAsync, stoppingToken);
 
-            await signals.Expiry.WaitAsync(time, TickInterval, stoppingToken);
+    private async Task RoundAsync(CancellationToken stopping)
+    {
+        await RunOnceAsync(stopping);
+        await signals.Expiry.WaitAsync(time, TickInterval, stopping);
+    }
+
+    /// <summary>The next round checks all instances. A failure of the store means no leader, or a new one.</summary>
+    private void Failed(Exception error)
+    {
+        _lastScan = null;
+        if (error is not StoreException)
+        {
+            _log.SweepFailed(error, "all services");
         }
     }
 

@@ -30,9 +30,76 @@ public sealed class JsonMethodTests(RestServer server) : IClassFixture<RestServe
         await server.OkAsync(HttpMethod.Get, "/v1/apps/misspelt/prod/effective");
     }
 
+    [Fact]
+    public Task A_query_is_refused() =>
+        server.RefusedAsync(
+            HttpStatusCode.BadRequest,
+            "invalid_request",
+            HttpMethod.Post,
+            "/v1/rpc/Regions/ListRegions?dryRun=true"
+        );
+
+    [Fact]
+    public async Task One_expected_release_serves_targets_that_were_released_apart()
+    {
+        await server.ReleaseAsync("apart/dev", "json", "{}");
+        await server.ReleaseAsync("apart/prod", "json", "{}");
+        var newest = (await server.OkAsync(HttpMethod.Get, "/v1/apps/apart/prod/effective"))
+            .GetProperty("release")
+            .GetInt64();
+        await server.OkAsync(
+            HttpMethod.Put,
+            "/v1/apps/apart/dev/configurations/application/draft?format=json",
+            """{"a":1}"""
+        );
+
+        foreach (var refused in (string[])[Body(newest, "false"), Body(newest - 2, "true"), Body(newest + 1, "true")])
+        {
+            await server.RefusedAsync(HttpStatusCode.Conflict, "conflict", HttpMethod.Post, Publish, refused);
+        }
+
+        await server.OkAsync(HttpMethod.Post, Publish, Body(newest, "true"));
+
+        static string Body(long expected, string orOlder) =>
+            $$"""{"targets": [{"application": "apart", "environment": "dev", "expectedRelease": {{expected}}, "orOlder": {{orOlder}} }]}""";
+    }
+
+    [Fact]
+    public async Task Of_overlapping_mirrors_that_are_added_at_once_only_one_succeeds()
+    {
+        await server.ReleaseAsync("mirrored/default", "json", "{}");
+        var url = $"etcd://ann:secret@127.0.0.1:{Tests.Mirrors.ReservedPorts.Next()}";
+
+        var statuses = await Task.WhenAll(Enumerable.Range(0, 12).Select(AddAsync));
+
+        Assert.Equal([HttpStatusCode.OK], statuses.Where(static one => one != HttpStatusCode.Conflict));
+        var listed = await server.OkAsync(HttpMethod.Post, "/v1/rpc/Stores/ListMirrors");
+        var mirror = Assert.Single(listed.GetProperty("entries").EnumerateArray()).GetProperty("mirror");
+        Assert.DoesNotContain("secret", mirror.GetProperty("url").GetString(), StringComparison.Ordinal);
+        var removal = $$"""{"name": "{{mirror.GetProperty("name")}}"}""";
+        await server.OkAsync(HttpMethod.Post, "/v1/rpc/Stores/RemoveMirror", removal);
+        await server.RefusedAsync(
+            HttpStatusCode.NotFound,
+            "unknown_mirror",
+            HttpMethod.Post,
+            "/v1/rpc/Stores/RemoveMirror",
+            removal
+        );
+
+        async Task<HttpStatusCode> AddAsync(int depth)
+        {
+            var key = string.Join('/', Enumerable.Repeat("a", depth + 1));
+            var body = $$"""{"name": "m{{depth}}", "url": "{{url}}", "application": "mirrored", "key": "{{key}}"}""";
+            using var answer = await server.SendAsync(HttpMethod.Post, "/v1/rpc/Stores/AddMirror", body);
+            return answer.StatusCode;
+        }
+    }
+
     [Theory]
     [InlineData("Configs/GetRelease", """{"number": 999999}""", HttpStatusCode.NotFound, "unknown_release")]
     [InlineData("Regions/GetGlobal", """{"key": ""}""", HttpStatusCode.BadRequest, "invalid_request")]
+    [InlineData("Stores/MoveEngine", """{"target": ""}""", HttpStatusCode.BadRequest, "invalid_request")]
+    [InlineData("Regions/PublishEverywhere", "{}", HttpStatusCode.BadRequest, "invalid_request")]
     [InlineData("Configs/Watch", "{}", HttpStatusCode.NotFound, "unknown_path")]
     public Task Errors_are_problem_details(string method, string body, HttpStatusCode status, string code) =>
         server.RefusedAsync(status, code, HttpMethod.Post, $"/v1/rpc/{method}", body);

@@ -1,6 +1,10 @@
 using System.Net;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Concord.Api.Native.Rest;
+using Concord.Configuration.Model;
+using Concord.Registry.Records;
 
 namespace Concord.Tests.Configs.Rest;
 
@@ -145,6 +149,39 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
                 .GetProperty(field)
                 .GetProperty("description")
                 .GetString();
+    }
+
+    [Fact]
+    public async Task An_unknown_query_parameter_gets_a_warning()
+    {
+        using var answer = await server.SendAsync(HttpMethod.Get, "/v1/apps?LIMIT=1&limt=1&a%0Ab=1&access=1");
+
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        Assert.Equal(
+            ["Unknown query parameters are ignored: limt, a%0Ab, access"],
+            answer.Headers.GetValues("Concord-Warning")
+        );
+    }
+
+    /// <summary>A scope is only two names.</summary>
+    [Fact]
+    public void No_body_is_a_stored_record()
+    {
+        var stored = RecordsOf(typeof(Rollout)).Concat(RecordsOf(typeof(InstanceRecord))).ToList();
+
+        Assert.Contains(typeof(Rollout), stored);
+        Assert.Equal([typeof(Scope)], RecordsOf(typeof(RestDescription)).Intersect(stored));
+
+        static IEnumerable<Type> RecordsOf(Type member) =>
+            from context in member.Assembly.GetTypes()
+            where context.IsSubclassOf(typeof(JsonSerializerContext))
+            from property in context.GetProperties()
+            where property.PropertyType.IsSubclassOf(typeof(JsonTypeInfo))
+            let type = property.PropertyType.GenericTypeArguments[0]
+            where
+                type is { IsEnum: false, IsArray: false }
+                && type.FullName!.StartsWith("Concord", StringComparison.Ordinal)
+            select type;
     }
 
     /// <summary>A generator of the OpenAPI package copies them, unless the project file removes it.</summary>

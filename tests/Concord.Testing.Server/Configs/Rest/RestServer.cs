@@ -31,7 +31,7 @@ public sealed class RestServer : IAsyncLifetime
             Secrets = new() { Key = LocalMasterKey.Generate() },
         };
         _server = await ConcordServer.StartAsync(options);
-        Http = new() { BaseAddress = Url };
+        Http = new(new DescribedResponses()) { BaseAddress = Url };
     }
 
     public async ValueTask DisposeAsync()

@@ -11,6 +11,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
+using Released = Concord.Api.Native.Rest.Released;
 
 namespace Concord.Api.Native.Configs.Rest;
 
@@ -312,7 +313,7 @@ internal sealed record ReleaseBody(
     DateTimeOffset Time,
     string Message,
     long RollbackTo,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Clearance? Clearance,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Released.Clearance? Clearance,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Commit,
     [property: Description("Set if it is being rolled out, was aborted, or was rejected by instances.")] string? Status,
     [property: Description("The release whose keys it has taken back.")] long? Reverts,
@@ -329,7 +330,7 @@ internal sealed record ReleaseBody(
             DateTimeOffset.FromUnixTimeMilliseconds(record.TimeUnixMs),
             record.Message ?? "",
             record.RollbackTo,
-            record.Clearance,
+            record.Clearance is var (review, approvers, emergency) ? new(review, approvers, emergency) : null,
             record.Commit,
             record.Status,
             record.Reverts == 0 ? null : record.Reverts,

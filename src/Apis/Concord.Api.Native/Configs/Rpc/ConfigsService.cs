@@ -488,7 +488,10 @@ public static class Requests
                     target.Name,
                     target.Selector,
                     target.HasExpectedRelease ? target.ExpectedRelease : null
-                )
+                ) with
+                {
+                    OrOlder = target.OrOlder,
+                }
             )
             .ToList();
 

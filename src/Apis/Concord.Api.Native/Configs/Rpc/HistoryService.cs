@@ -10,7 +10,20 @@ namespace Concord.Api.Native.Configs.Rpc;
 
 internal sealed class HistoryService(ConfigAccess access, FleetInstances fleet) : History.HistoryBase
 {
-    public override async Task<UndoResponse> Undo(UndoRequest request, ServerCallContext context)
+    public override Task<UndoResponse> Undo(UndoRequest request, ServerCallContext context) =>
+        UndoAsync(
+            access.Releases(context.GetHttpContext()),
+            request,
+            isForAllRegions: false,
+            context.CancellationToken
+        );
+
+    public static async Task<UndoResponse> UndoAsync(
+        ConfigReleases releases,
+        UndoRequest request,
+        bool isForAllRegions,
+        CancellationToken cancellation
+    )
     {
         var order = new UndoOrder(Requests.Targets(request.Targets))
         {
@@ -24,12 +37,9 @@ internal sealed class HistoryService(ConfigAccess access, FleetInstances fleet) 
         {
             WithPreview = request.WithPreview,
             Emergency = request.Emergency,
+            IsForAllRegions = isForAllRegions,
         };
-        var outcome = await new ConfigUndo(access.Releases(context.GetHttpContext())).ApplyAsync(
-            order,
-            release,
-            context.CancellationToken
-        );
+        var outcome = await new ConfigUndo(releases).ApplyAsync(order, release, cancellation);
         return new()
         {
             Release = Messages.Outcome(outcome.Release),

@@ -12,7 +12,7 @@ public sealed record RoleRow(string Name, IReadOnlyList<Permission> Permissions)
 /// <summary>The answer to a question about a permission.</summary>
 /// <param name="By">The role that allows it; null if none does.</param>
 /// <param name="IsUser">There is a user with this name.</param>
-public sealed record Verdict(string User, string Deed, string Place, string? By, bool IsUser = true);
+public sealed record Verdict(string User, string RightName, string Place, string? By, bool IsUser = true);
 
 /// <param name="Total">Users that match the filter.</param>
 public sealed record AccessModel(
@@ -32,7 +32,7 @@ internal static class AccessPage
 {
     private const string Root = "root";
 
-    public static readonly IReadOnlyList<string> Deeds =
+    public static readonly IReadOnlyList<string> RightNames =
     [
         .. Protocol.V1.ConfigurationRight.All.Select(static right => right.Name),
     ];
@@ -118,15 +118,15 @@ internal static class AccessPage
 
     private static async Task<Verdict?> JudgeAsync(Auth.AuthClient auth, IReadOnlyList<RoleRow> roles, Visit visit)
     {
-        var (user, deed, place) = (visit.Query("user").Trim(), visit.Query("may"), visit.Query("place").Trim());
-        if (user.Length == 0 || place.Length == 0 || !Deeds.Contains(deed))
+        var (user, rightName, place) = (visit.Query("user").Trim(), visit.Query("may"), visit.Query("place").Trim());
+        if (user.Length == 0 || place.Length == 0 || !RightNames.Contains(rightName))
         {
             return null;
         }
 
         if (!(await auth.UserListAsync(new(), cancellationToken: visit.Aborted)).Users.Contains(user))
         {
-            return new(user, deed, place, null, IsUser: false);
+            return new(user, rightName, place, null, IsUser: false);
         }
 
         var own = await RolesAsync(auth, user, visit);
@@ -134,10 +134,10 @@ internal static class AccessPage
             ? Root
             : roles
                 .FirstOrDefault(role =>
-                    own.Contains(role.Name) && role.Permissions.Any(one => Right.Gives(one, deed, place))
+                    own.Contains(role.Name) && role.Permissions.Any(one => Right.Gives(one, rightName, place))
                 )
                 ?.Name;
-        return new(user, deed, place, by);
+        return new(user, rightName, place, by);
     }
 
     private static async Task<IReadOnlyList<string>> RolesAsync(Auth.AuthClient auth, string user, Visit visit) =>

@@ -40,10 +40,10 @@ internal static class Right
     }
 
     /// <param name="place">An application, or one environment of it.</param>
-    public static bool Gives(Permission permission, string deed, string place)
+    public static bool Gives(Permission permission, string rightName, string place)
     {
-        var (right, names) = (ConfigurationRight.Find(deed)!, place.ToLowerInvariant().TrimEnd('/').Split('/'));
-        var (key, writes) = Needed(deed, place);
+        var (right, names) = (ConfigurationRight.Find(rightName)!, place.ToLowerInvariant().TrimEnd('/').Split('/'));
+        var (key, writes) = Needed(rightName, place);
         return GrantOf(permission) is { } grant
             ? grant.Gives(right, names[0], names.ElementAtOrDefault(1) ?? NamePattern.Any)
             : right.FollowsFromKeys && !NamePattern.IsPattern(place) && Covers(permission, key, writes);
@@ -56,12 +56,12 @@ internal static class Right
 
     /// <summary>The keys that an action on a configuration needs, and whether it writes them.</summary>
     /// <param name="place">An application, or one environment of it.</param>
-    private static (ByteString Key, bool Writes) Needed(string deed, string place)
+    private static (ByteString Key, bool Writes) Needed(string rightName, string place)
     {
         // If the right includes writing, only the keys that it writes decide. The other keys are only read together
         // with those.
         var (begin, writes) = ConfigurationRight
-            .All.Single(right => right.Name == deed)
+            .All.Single(right => right.Name == rightName)
             .Keys.OrderByDescending(static keys => keys.Writes)
             .First();
         return (ByteString.CopyFromUtf8($"{begin}{place.ToLowerInvariant().TrimEnd('/')}/"), writes);

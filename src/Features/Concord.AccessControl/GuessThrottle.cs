@@ -6,7 +6,7 @@ namespace Concord.AccessControl;
 /// Slows down the attempts beyond the limit of <see cref="WrongPasswordDelay"/>. The server still compares them with
 /// the password that their address has used, so that guesses do not lock its user out. So each of them tests a guess.
 /// </summary>
-internal sealed class GuessPace(TimeProvider time)
+internal sealed class GuessThrottle(TimeProvider time)
 {
     /// <summary>A shorter password may be guessed. Longer ones need no pace, so nobody can delay their users.</summary>
     public const int LongPassword = 20;

@@ -9,10 +9,10 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Concord.Agent.Forwarding;
 
-internal sealed partial class CallRoom
+internal sealed partial class CallBudget
 {
     /// <summary>The memory of one call. Its requests count with the most bytes that a read has brought.</summary>
-    internal sealed class Call(CallRoom room, HttpContext http) : PipeReader, IRequestBodyPipeFeature
+    internal sealed class Call(CallBudget room, HttpContext http) : PipeReader, IRequestBodyPipeFeature
     {
         private const long NotWaiting = long.MinValue;
 

@@ -13,7 +13,7 @@ namespace Concord.Agent.Forwarding;
 /// watches would end the agent, and all instances of the host would become critical. A connection can use at most as
 /// much as it leaves for the others. Thread-safe.
 /// </summary>
-internal sealed partial class CallRoom(AdmissionControl admission, long bytesMax)
+internal sealed partial class CallBudget(AdmissionControl admission, long bytesMax)
 {
     /// <summary>The stream from the process, and the stream to the servers.</summary>
     internal const int CallBytes = 32 << 10;

@@ -2,7 +2,7 @@ using Concord.AccessControl;
 
 namespace Concord.Tests.Auth;
 
-public sealed class PasswordTurnsTests : IDisposable
+public sealed class PasswordQueueTests : IDisposable
 {
     private const string Useless = "useless";
 
@@ -93,7 +93,7 @@ public sealed class PasswordTurnsTests : IDisposable
     public async Task An_error_goes_to_its_own_attempt_and_not_to_the_turn_that_did_the_work()
     {
         var turns = Turns(waitingMax: 10);
-        List<PasswordTurns.Attempt<bool>> unknown = [Enter(turns, "a 1", false), Enter(turns, "a 2", false)];
+        List<PasswordQueue.Attempt<bool>> unknown = [Enter(turns, "a 1", false), Enter(turns, "a 2", false)];
         var failing = turns.RunAsync<bool>("a", static () => throw new FormatException());
 
         Assert.DoesNotContain(false, await FinishAsync(unknown));
@@ -105,13 +105,13 @@ public sealed class PasswordTurnsTests : IDisposable
     public async Task A_hash_does_not_take_a_thread_that_other_calls_need() =>
         Assert.False(await Turns(waitingMax: 10).RunAsync("a", static () => Thread.CurrentThread.IsThreadPoolThread));
 
-    private PasswordTurns Turns(int waitingMax) => new(places: 1, waitingMax, () => Work(Useless));
+    private PasswordQueue Turns(int waitingMax) => new(places: 1, waitingMax, () => Work(Useless));
 
     /// <param name="who">The address, a space and the name.</param>
-    private PasswordTurns.Attempt<bool> Enter(PasswordTurns turns, string who, bool exists = true) =>
+    private PasswordQueue.Attempt<bool> Enter(PasswordQueue turns, string who, bool exists = true) =>
         turns.Enter<bool>(who[..1], who[2..], exists ? () => Work(who) : null);
 
-    private Task<bool[]> FinishAsync(List<PasswordTurns.Attempt<bool>> attempts)
+    private Task<bool[]> FinishAsync(List<PasswordQueue.Attempt<bool>> attempts)
     {
         _gate.Set();
         return Task.WhenAll(attempts.Select(static one => one.Turn));

@@ -9,7 +9,7 @@ namespace Concord.AccessControl;
 /// invented names cannot keep real users waiting. The turn computes a useless hash only if no work waits.
 /// </remarks>
 /// <param name="useless">Takes as long as the check of a password.</param>
-internal sealed class PasswordTurns(int places, int waitingMax, Action useless)
+internal sealed class PasswordQueue(int places, int waitingMax, Action useless)
 {
     /// <summary>How long a refused attempt waits for another turn to do its work.</summary>
     public static readonly TimeSpan RefusedWait = TimeSpan.FromSeconds(5);
