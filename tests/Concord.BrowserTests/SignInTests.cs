@@ -129,7 +129,7 @@ public sealed partial class SignInTests : IAsyncLifetime
         return page;
     }
 
-    private static async Task SignInAsync(IPage page, string user = "ann")
+    internal static async Task SignInAsync(IPage page, string user = "ann")
     {
         await page.Locator("#user").FillAsync(user);
         await page.Locator("#password").FillAsync(user);

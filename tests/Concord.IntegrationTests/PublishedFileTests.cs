@@ -44,7 +44,16 @@ public sealed partial class PublishedFileTests
         var page = await http.GetStringAsync("", stop);
         var assets = Asset().Matches(page).Select(static match => match.Value).Distinct().ToList();
         Assert.Equal(
-            ["blazor.web.js", "concord.svg", "console.css", "console.js", "forms.js", "rows.js", "texts.js"],
+            [
+                "blazor.web.js",
+                "concord.svg",
+                "console.css",
+                "console.js",
+                "forms.js",
+                "palette.js",
+                "rows.js",
+                "texts.js",
+            ],
             assets.Select(Path.GetFileName).Order(StringComparer.Ordinal)
         );
         foreach (var asset in assets)

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { CacheFile, type Settings, type Snapshot } from "./cache.js";
-import { describe, RejectedError, UnavailableError } from "./errors.js";
+import { ConcordError, describe, RejectedError, UnavailableError } from "./errors.js";
 import type { Query } from "./transport.js";
 import { type Context, pollSeconds, Worker } from "./worker.js";
 
@@ -30,6 +30,9 @@ interface Answer extends Omit<Snapshot, "settings"> {
 
 /** The server keeps no more. */
 const reasonMax = 2000;
+
+/** An outage must not delay the end of a service. */
+const goodbyeMs = 1000;
 
 export function viewOf(scope: string, { names = [], labels = {} }: ViewOptions) {
   if (!/^[^/]+\/[^/]+$/.test(scope)) {
@@ -92,6 +95,20 @@ export class Subscription<T> extends Worker {
     }
     void this.run();
     return this;
+  }
+
+  /** Ends the subscription, and tells the servers, which would otherwise list the instance as lost. */
+  override async close(): Promise<void> {
+    if (this.signal.aborted) return;
+    await super.close();
+    try {
+      const call = { query: this.#query, timeoutMs: goodbyeMs };
+      await this.context.transport.request("POST", this.#path.with(-1, "goodbye"), call);
+    } catch (error) {
+      // An older server does not know the route, and lists no lost instances either.
+      const isAnswered = error instanceof ConcordError && !(error instanceof UnavailableError);
+      if (!isAnswered) this.warn(`cannot say goodbye: ${describe(error)}`);
+    }
   }
 
   protected async step(): Promise<void> {

@@ -6,6 +6,7 @@ using Concord.WebConsole.Pages.Auditing;
 using Concord.WebConsole.Pages.Configurations;
 using Concord.WebConsole.Pages.Documents;
 using Concord.WebConsole.Pages.FeatureFlags;
+using Concord.WebConsole.Pages.Feed;
 using Concord.WebConsole.Pages.Home;
 using Concord.WebConsole.Pages.Keys;
 using Concord.WebConsole.Pages.Members;
@@ -49,6 +50,8 @@ public static class ConsoleMap
         ChangesPage.Map(pages);
         HistoryPage.Map(pages);
         InstancesPage.Map(pages);
+        UsesPage.Map(pages);
+        FeedPage.Map(pages);
         SchemaPage.Map(pages);
         KeyPage.Map(pages);
         DocumentPage.Map(pages);
@@ -63,6 +66,8 @@ public static class ConsoleMap
         RollbackPage.Map(pages);
         RolloutsPage.Map(pages);
         FlagsPage.Map(pages);
+        AllFlagsPage.Map(pages);
+        SwitchPage.Map(pages);
         ServicesPage.Map(pages);
         ServicePage.Map(pages);
         InstancePage.Map(pages);

@@ -50,7 +50,7 @@ internal sealed class AuditFilterOptions
     private static Option<string?> Text(string name, string helpName, string description) =>
         new(name) { HelpName = helpName, Description = description };
 
-    private static DateTimeOffset? TimeOf(Invocation call, Option<string?> option)
+    public static DateTimeOffset? TimeOf(Invocation call, Option<string?> option)
     {
         if (call.Get(option) is not { } text)
         {

@@ -1,10 +1,33 @@
 using System.Globalization;
 using Concord.Client.Configs;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Config;
 
 /// <summary>The JSON form of the list of instances.</summary>
-internal sealed record InstanceList(IReadOnlyList<InstanceJson> Instances);
+/// <param name="Instances">Only the connected ones, because scripts wait until all of these have a release.</param>
+/// <param name="Absent">Those that are lost or refused.</param>
+/// <param name="Registered">Those that only the registry knows.</param>
+internal sealed record InstanceList(
+    IReadOnlyList<InstanceJson> Instances,
+    IReadOnlyList<InstanceJson> Absent,
+    IReadOnlyList<RegisteredJson> Registered
+)
+{
+    public static InstanceList Of(IEnumerable<V1.FleetInstance> fleet)
+    {
+        var byState = fleet
+            .Where(static one => one.Subscriber is not null)
+            .ToLookup(static one => one.State is "lost" or "refused", InstanceJson.Of);
+        var registered =
+            from one in fleet
+            where one.Subscriber is null
+            select new RegisteredJson(one.Registered.Service, one.Registered.Id, one.Registered.Health, one.State);
+        return new([.. byState[false]], [.. byState[true]], [.. registered]);
+    }
+}
+
+internal sealed record RegisteredJson(string Service, string Id, string Health, string State);
 
 internal enum ReleaseStatus
 {
@@ -16,6 +39,10 @@ internal enum ReleaseStatus
 
     /// <summary>It has not reported yet about what the server sent last.</summary>
     Pending,
+
+    Lost,
+
+    Refused,
 }
 
 internal sealed record InstanceJson
@@ -52,7 +79,25 @@ internal sealed record InstanceJson
 
     public required DateTimeOffset? Reported { get; init; }
 
-    public static InstanceJson Of(ConnectedInstance instance) =>
+    public DateTimeOffset? LastContact { get; init; }
+
+    /// <summary>Null unless the registry has the instance.</summary>
+    public string? Health { get; init; }
+
+    public static InstanceJson Of(V1.FleetInstance one)
+    {
+        var json = Of(one.Subscriber.ToRecord()) with { Health = one.Registered?.Health };
+        return one.State is not ("lost" or "refused")
+            ? json
+            : json with
+            {
+                State = one.State == "lost" ? ReleaseStatus.Lost : ReleaseStatus.Refused,
+                Reason = one.Subscriber.AbsenceReason,
+                LastContact = one.Subscriber.LastContactUnixMs is > 0 and var time ? FleetText.Time(time) : null,
+            };
+    }
+
+    private static InstanceJson Of(ConnectedInstance instance) =>
         new()
         {
             Id = instance.Id,

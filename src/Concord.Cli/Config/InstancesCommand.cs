@@ -1,78 +1,114 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Client;
 using Concord.Client.Configs;
+using Grpc.Core;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Config;
 
 internal sealed class InstancesCommand : CliCommand
 {
     private readonly Argument<Scope> _scope = ConfigArguments.Scope();
+    private readonly Option<bool> _behind = new("--behind")
+    {
+        Description = "Only those that are pending, lost or refused, or have rejected a release. Includes importers",
+    };
 
     public InstancesCommand()
-        : base("instances", "List the connected instances with the release that each applied or rejected.")
+        : base("instances", "List instances with their release and health, also those that were lost a moment ago.")
     {
         Add(_scope);
+        Add(_behind);
         Add(OutputOption.TableOrJson());
     }
 
     public override IReadOnlyList<string> Examples { get; } =
-    ["concord config instances orders/prod", "concord config instances -o json"];
+    ["concord config instances orders/prod", "concord config instances --behind", "concord config instances -o json"];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var scope = call.GetOptional(_scope);
-        var instances = await call.Client.Configs.ListInstancesAsync(scope.Application, scope.Environment, stop);
+        var fleet = await ReadAsync(call, call.GetOptional(_scope), call.Get(_behind), stop);
         if (call.WantsJson)
         {
-            call.WriteJson(new InstanceList([.. instances.Select(InstanceJson.Of)]), OutputJson.Pretty.InstanceList);
+            call.WriteJson(InstanceList.Of(fleet.Instances), OutputJson.Pretty.InstanceList);
         }
-        else if (instances.Count == 0)
+        else if (fleet.Instances.Count == 0)
         {
-            call.Screen.Line("No connected instances.");
+            call.Screen.Line(call.Get(_behind) ? "No instance is behind." : "No connected instances.");
         }
         else
         {
-            call.Screen.Table(TableOf(call, instances));
+            call.Screen.Table(TableOf(call, fleet.Instances));
         }
 
+        FleetText.WarnOfSilent(call, fleet.Silent);
         return ExitCode.Ok;
     }
 
-    private static TableView TableOf(Invocation call, IReadOnlyList<ConnectedInstance> instances)
+    private static async Task<V1.ListFleetResponse> ReadAsync(
+        Invocation call,
+        Scope scope,
+        bool isBehind,
+        CancellationToken stop
+    )
     {
-        var table = new TableView(
+        var (application, environment) = (scope.Application ?? "", scope.Environment ?? "");
+        try
+        {
+            return await new V1.Overview.OverviewClient(call.Client.Invoker).ListFleetAsync(
+                new()
+                {
+                    Application = application,
+                    Environment = environment,
+                    BehindOnly = isBehind,
+                    WithImporters = isBehind,
+                    WithRegistry = true,
+                },
+                cancellationToken: stop
+            );
+        }
+        catch (ConcordServerException error) when (error.Status == StatusCode.Unimplemented && !isBehind)
+        {
+            // An older server and an agent know only the connected instances.
+            var listed = await new V1.Configs.ConfigsClient(call.Client.Invoker).ListInstancesAsync(
+                new() { Application = application, Environment = environment },
+                cancellationToken: stop
+            );
+            return new()
+            {
+                Instances = { listed.Entries.Select(static one => new V1.FleetInstance { Subscriber = one }) },
+                Silent = { listed.Silent },
+            };
+        }
+    }
+
+    private static TableView TableOf(Invocation call, IReadOnlyList<V1.FleetInstance> instances)
+    {
+        var hasHealth = instances.Any(static one => one.Registered is not null);
+        var table = new TableView([
             new("INSTANCE"),
             new("PID", KeepWidth: true, Right: true, Dispensable: true),
             new("CONFIGURATION"),
             new("STATE"),
             new("CONNECTED", KeepWidth: true),
-            new("SERVER", Dispensable: true)
-        );
-        foreach (var instance in instances)
+            new("SERVER", Dispensable: true),
+            .. hasHealth ? (Column[])[new("HEALTH", KeepWidth: true)] : [],
+        ]);
+        foreach (var one in instances)
         {
-            table.Row(
-                Ink.Strong(Visible.Of(instance.Host)),
-                instance.ProcessId == 0 ? "" : $"{instance.ProcessId}",
-                Visible.Of(InstanceJson.ViewOf(instance.View)),
-                StateOf(instance),
-                Moment.Since(instance.Connected, call.Host.Time),
-                Visible.Of(instance.Server)
-            );
+            var instance = one.Subscriber?.ToRecord();
+            table.Row([
+                Ink.Strong(Visible.Of(instance?.Host ?? one.Registered!.Id)),
+                instance is null or { ProcessId: 0 } ? "" : $"{instance.ProcessId}",
+                Visible.Of(instance is null ? one.Registered!.Service : InstanceJson.ViewOf(instance.View)),
+                FleetText.StateOf(one, call.Host.Time),
+                instance is null ? "" : Moment.Since(instance.Connected, call.Host.Time),
+                Visible.Of(instance?.Server ?? ""),
+                .. hasHealth ? (Ink[])[one.Registered?.Health ?? ""] : [],
+            ]);
         }
 
         return table;
     }
-
-    private static Ink StateOf(ConnectedInstance instance) =>
-        InstanceJson.StateOf(instance) switch
-        {
-            not ReleaseStatus.Rejected when instance.Reported is null => new($"delivered {instance.SentRelease}"),
-            ReleaseStatus.Applied => new($"applied {instance.AppliedRelease}", Palette.Added),
-            ReleaseStatus.Rejected => new(
-                $"rejected {instance.RejectedRelease}{(instance.AppliedRelease is { } kept ? $", keeps {kept}" : "")}: "
-                    + $"{Visible.Of(instance.Reason)}",
-                Palette.Removed
-            ),
-            _ => new($"sent {instance.SentRelease}, no report yet", Palette.Changed),
-        };
 }

@@ -13,6 +13,7 @@ internal static class FlagCommands
             "flag",
             "Feature flags: turn them on for everybody, for a percentage, or for some users.",
             new FlagListCommand(),
+            new FlagSearchCommand(),
             new FlagChangeCommand(
                 "on",
                 "Turn a flag on for its audience, and publish that. Creates a new flag.",

@@ -12,6 +12,7 @@ using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
 using Concord.Cli.Regions;
+using Concord.Cli.Rollouts;
 using Concord.Cli.Schemas;
 using Concord.Cli.Secrets;
 using Concord.Cli.Services;
@@ -65,6 +66,11 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(PruneResult))]
 [JsonSerializable(typeof(PinList))]
 [JsonSerializable(typeof(SearchResult))]
+[JsonSerializable(typeof(ChangeFeed))]
+[JsonSerializable(typeof(ActivityJson))]
+[JsonSerializable(typeof(UseList))]
+[JsonSerializable(typeof(FoundFlags))]
+[JsonSerializable(typeof(Redrafted))]
 [JsonSerializable(typeof(RolloutPage))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(Explanation))]

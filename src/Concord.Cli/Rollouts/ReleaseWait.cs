@@ -10,9 +10,12 @@ namespace Concord.Cli.Rollouts;
 /// <summary><c>--wait</c> of publish and rollback: follows a release until the instances have answered.</summary>
 internal sealed class ReleaseWait
 {
+    /// <summary>An instance that only moves to another member is back within this time.</summary>
+    private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(10);
+
     private readonly Option<bool> _wait = new("--wait")
     {
-        Description = "Wait until the connected instances have applied it. The exit code is 1 if one rejects it",
+        Description = "Wait until the instances have applied it. Exits with 1 if one rejects it, 5 if one is lost",
     };
 
     private readonly Option<TimeSpan?> _timeout = TimeOption.Create(
@@ -53,7 +56,7 @@ internal sealed class ReleaseWait
         }
 
         return outcome.Rejected > 0 ? ExitCode.Failure
-            : IsSettled(outcome) ? ExitCode.Ok
+            : IsSettled(outcome) && outcome.Lost == 0 ? ExitCode.Ok
             : ExitCode.Unavailable;
     }
 
@@ -61,13 +64,16 @@ internal sealed class ReleaseWait
     {
         var (started, limit) = (call.Host.Time.GetTimestamp(), call.Get(_timeout) ?? TimeSpan.FromSeconds(30));
         var shown = "";
+        long? lostSince = null;
         try
         {
             await foreach (
                 var outcome in Polling.EachAsync(call, () => call.Client.Rollouts.GetOutcomeAsync(release, stop), stop)
             )
             {
-                if (IsSettled(outcome) || call.Host.Time.GetElapsedTime(started) >= limit)
+                lostSince = outcome.Lost == 0 ? null : lostSince ?? call.Host.Time.GetTimestamp();
+                var mayReturn = lostSince is { } since && call.Host.Time.GetElapsedTime(since) < ReturnTime;
+                if ((IsSettled(outcome) && !mayReturn) || call.Host.Time.GetElapsedTime(started) >= limit)
                 {
                     return outcome;
                 }
@@ -107,6 +113,11 @@ internal sealed class ReleaseWait
         {
             screen.Line(new Ink("The wait has timed out", Palette.Warning), $": {Counts(outcome)}.");
         }
+        else if (outcome.Lost > 0)
+        {
+            screen.Line(new Ink("Not every instance has got it", Palette.Warning), $": {Counts(outcome)}.");
+            screen.Hint("See which:  concord config instances --behind");
+        }
         else
         {
             screen.Line(
@@ -123,6 +134,7 @@ internal sealed class ReleaseWait
         [
             (outcome.Rejected, "rejected"),
             (outcome.Pending, "pending"),
+            (outcome.Lost, "lost"),
             (outcome.Delivered, "delivered without a report"),
             (outcome.Superseded, "on a later release"),
         ];

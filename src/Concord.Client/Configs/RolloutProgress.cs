@@ -100,4 +100,8 @@ public sealed record ReleaseUptake(
     int Superseded,
     IReadOnlyList<InstanceReason> Rejections,
     IReadOnlyList<string> Silent
-);
+)
+{
+    /// <summary>Instances that were lost while they were pending. It is counted once none is pending.</summary>
+    public int Lost { get; init; }
+}

@@ -48,7 +48,10 @@ internal static class RolloutsMapping
             outcome.Superseded,
             [.. outcome.Rejections.Select(ToRecord)],
             [.. outcome.Silent]
-        );
+        )
+        {
+            Lost = outcome.Lost,
+        };
 
     private static V1.RolloutSpec.Types.Gate ToMessage(RolloutGate gate)
     {

@@ -15,6 +15,9 @@ internal static class FollowerPool
     private static readonly Dictionary<FollowerKey, Entry<ConfigFollower>> Followers = [];
     private static readonly Dictionary<ClientKey, Entry<ConcordClient>> Clients = [];
 
+    /// <summary>The subscriptions that are ending. The lock guards it.</summary>
+    private static Task? _ending;
+
     public static StartupLog Log { get; } = new();
 
     public static IReadOnlyList<ConfigFollower> All
@@ -79,7 +82,17 @@ internal static class FollowerPool
             client = ReleaseClient_NeedsGate(follower.Settings.Client);
         }
 
-        _ = EndAsync(follower, client);
+        var ending = EndAsync(follower, client);
+        lock (Gate)
+        {
+            if (_ending is null)
+            {
+                // A host ends right before its process. Without the goodbye, the instance would be listed as lost.
+                AppDomain.CurrentDomain.ProcessExit += static (_, _) => _ending!.Wait(TimeSpan.FromMilliseconds(200));
+            }
+
+            _ending = _ending is { IsCompleted: false } earlier ? Task.WhenAll(earlier, ending) : ending;
+        }
     }
 
     private static async Task EndAsync(ConfigFollower follower, ConcordClient? client)

@@ -9,7 +9,9 @@ using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
 using Concord.Connectors;
 using Concord.Http.InProcess;
+using Concord.Mvcc;
 using Concord.Operations;
+using Concord.Registry;
 using Concord.Settings;
 using Concord.Store;
 using Concord.WebConsole.Hosting;
@@ -192,6 +194,32 @@ internal sealed class ConsoleServer(
     }
 
     public IAsyncEnumerable<bool> ChangesAsync(CancellationToken cancellation) => news.FollowAsync(cancellation);
+
+    public Openable OpenableBy(string user)
+    {
+        var auth = store.View.Auth;
+        var caller = new Mvcc.Auth.Caller(user, auth.Revision);
+        if (auth.Identify(caller, out var rights) != StoreError.None)
+        {
+            return Openable.None;
+        }
+
+        var keys = (auth.User(user)?.Roles ?? [])
+            .SelectMany(role => auth.Role(role)?.Permissions ?? [])
+            .Select(static one => System.Text.Encoding.UTF8.GetString(one.Range.Start.Span))
+            .ToList();
+        return rights!.IsRoot
+            ? Openable.All
+            : If(new RegistryRights(rights, user).MayUseSome(), Openable.Services)
+                | If(keys.Exists(static key => !key.StartsWith("/concord/", StringComparison.Ordinal)), Openable.Keys)
+                | If(keys.Exists(IsOwnership), Openable.Access)
+                | If(AuditQuery.MayRead(auth, caller), Openable.Audit);
+
+        static Openable If(bool may, Openable page) => may ? page : Openable.None;
+
+        static bool IsOwnership(string key) =>
+            Protocol.V1.ConfigurationGrant.FromKey(key)?.Right == Protocol.V1.ConfigurationRight.Owner;
+    }
 
     public IReadOnlyList<string> Administrators() =>
         store.View.Auth is { IsEnabled: true } auth

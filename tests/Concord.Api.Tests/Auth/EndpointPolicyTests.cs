@@ -66,6 +66,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
     [
         "concord.v1.Configs",
         "concord.v1.History",
+        "concord.v1.Overview",
         "concord.v1.ConfigEnvironments",
         "concord.v1.BulkConfigs",
         "concord.v1.Schemas",

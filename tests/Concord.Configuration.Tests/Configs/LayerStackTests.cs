@@ -127,7 +127,7 @@ public sealed class LayerStackTests
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50_000);
         Assert.InRange(charged[1] - charged[0], 1, charged[0] / 10);
-        connection.Subscriptions.ToList().ForEach(centre.Hub.Unsubscribe);
+        connection.Subscriptions.ToList().ForEach(one => centre.Hub.Unsubscribe(one));
         Assert.Equal(0, budget.Used);
     }
 

@@ -182,23 +182,19 @@ public sealed class PageMemoryTests
         foreach (
             var (place, text) in ((string, string)[])
                 [
-                    ("", "too many connected instances"),
-                    ("apps", "instances are not known"),
+                    ("", $"0 of {ids.Count:N0} instances up to date"),
+                    ("apps", $"0 of {ids.Count} applied"),
                     ("apps/shop/prod/changes", "name=\"seen\""),
-                    ("apps/shop/prod/instances", "instances exceed the memory limit"),
-                    ("releases/1", "instances are not known"),
+                    ("apps/shop/prod/instances", $"100 of {ids.Count}"),
+                    ("releases/1", "applying release 1"),
                 ]
         )
         {
-            // The end of the refused call races with the next call of the page, so one try would seldom fail.
-            for (var i = 0; i < 50; i++)
-            {
-                Assert.Contains(
-                    text,
-                    await http.GetStringAsync($"/console/{place}", Cancellation),
-                    StringComparison.Ordinal
-                );
-            }
+            Assert.Contains(
+                text,
+                await http.GetStringAsync($"/console/{place}", Cancellation),
+                StringComparison.Ordinal
+            );
         }
 
         var (asked, listed) = (new ListInstancesRequest { Limit = 100 }, new List<string>());

@@ -25,10 +25,18 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
         await visitor.SubmitAsync(page.Form("apps/shop/prod/changes"), null, HttpStatusCode.OK, ("strategy", "canary"));
         Assert.Equal("/console/rollouts/2", visitor.Place.AbsolutePath);
         await Wait.UntilAsync(
-            async () => (page = await visitor.OpenAsync("rollouts/2")).QuerySelectorAll(".plot.good").Length == 4,
+            async () =>
+                (page = await visitor.OpenAsync("rollouts/2")).QuerySelectorAll(".gates .mark.good").Length == 4,
             "all gates pass"
         );
         Assert.Equal(["1", "2"], page.QuerySelectorAll("td.number").Select(static cell => cell.TextContent));
+
+        Assert.Single(page.QuerySelectorAll("[aria-label=Canaries] tbody tr"));
+        Assert.StartsWith(
+            "Rollout 2 is running: 1 of 3",
+            (await visitor.OpenAsync("apps/shop/prod")).GetElementById("going")!.TextContent.Trim(),
+            StringComparison.Ordinal
+        );
 
         page = await visitor.SubmitAsync(page.Form("rollouts/2"), "Abort", HttpStatusCode.OK);
         Assert.Equal("Rollout 2 aborted", page.QuerySelector("h1")!.TextContent);
@@ -37,5 +45,8 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
             "aborted",
             (await server.OkAsync(HttpMethod.Get, "/v1/rollouts/2")).GetProperty("state").GetString()
         );
+
+        page = await visitor.SubmitAsync(page.Form("rollouts/2"), "Edit and retry");
+        Assert.Contains("new", page.QuerySelector(".drafted")!.TextContent, StringComparison.Ordinal);
     }
 }

@@ -55,7 +55,7 @@ public sealed class SingleKeyPageTests(RestServer server) : IClassFixture<RestSe
 
         page = await _visitor.SubmitAsync(page.Form(Place), "Review or schedule…");
 
-        Assert.Equal(["pool"], Texts(page, "td.key"));
+        Assert.Equal(["pool"], Texts(page, ".diff td.key"));
     }
 
     private static IEnumerable<string> Texts(IDocument page, string selector) =>

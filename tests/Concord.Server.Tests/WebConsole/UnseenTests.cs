@@ -282,7 +282,7 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
     public void A_draft_that_is_saved_while_the_page_is_made_is_shown_with_the_others()
     {
         static ConfigurationId Id(string name) => new() { Name = name };
-        var head = new EnvironmentHead("a", "dev", [new() { Id = Id("listed"), HasDraft = true }], [], [], []);
+        var head = new EnvironmentHead("a", "dev", [new() { Id = Id("listed"), HasDraft = true }], new(), [], []);
 
         var plan = new PublishResponse { Changes = { new KeyChange { Id = Id("late") } } };
 

@@ -54,8 +54,7 @@ internal sealed class Visitor : IDisposable
         params (string Name, string Value)[] fields
     )
     {
-        var pressed = form.QuerySelectorAll("button")
-            .OfType<IHtmlButtonElement>()
+        var pressed = form.Elements.OfType<IHtmlButtonElement>()
             .FirstOrDefault(one => button is null || one.TextContent.Trim() == button)
             ?? throw new InvalidOperationException($"The form has no button '{button}'.");
         var values = form

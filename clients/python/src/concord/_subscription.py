@@ -1,3 +1,4 @@
+import atexit
 import contextlib
 import copy
 import dataclasses
@@ -15,6 +16,7 @@ Settings = dict[str, Any]
 T = TypeVar("T")
 
 _REASON_MAX = 2000  # The server keeps no more.
+_GOODBYE_SECONDS = 1  # An outage must not delay the end of a service.
 
 
 class View:
@@ -54,6 +56,8 @@ class Subscription(Worker, Generic[T]):
         self._start()
         self._on_change = on_change
         self._thread.start()
+        self._pid = os.getpid()
+        atexit.register(self._say_goodbye)
 
     @property
     def value(self) -> T:
@@ -64,6 +68,23 @@ class Subscription(Worker, Generic[T]):
     def release(self) -> int:
         """The release that `value` comes from."""
         return self._applied.release if self._applied else 0
+
+    def close(self) -> None:
+        """Ends the subscription, and tells the servers, which would otherwise list the instance as lost."""
+        super().close()
+        self._say_goodbye()
+
+    def _say_goodbye(self) -> None:
+        atexit.unregister(self._say_goodbye)
+        # A forked process inherits the handler, but must not speak for its parent.
+        if self._pid != os.getpid():
+            return
+        self._pid = 0
+        self._closed.set()
+        try:
+            self._transport.request("POST", [*self._path[:-1], "goodbye"], self._query, timeout=_GOODBYE_SECONDS)
+        except ConcordError as error:
+            log.info("%s: no server has taken the goodbye: %s", self._name, error)
 
     def _start(self) -> None:
         cached = self._cache.load() if self._cache else None

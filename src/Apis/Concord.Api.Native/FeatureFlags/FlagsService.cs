@@ -1,5 +1,6 @@
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Configs.Rpc;
+using Concord.Api.Native.Overview;
 using Concord.Api.Native.Rollouts;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.FeatureFlags;
@@ -12,7 +13,8 @@ using Grpc.Core;
 namespace Concord.Api.Native.FeatureFlags;
 
 /// <summary>Flags for people, who see masks instead of secrets.</summary>
-internal sealed class FlagsService(ConfigAccess access, RolloutAccess rollouts) : Flags.FlagsBase
+internal sealed class FlagsService(ConfigAccess access, RolloutAccess rollouts, OverviewService overview)
+    : Flags.FlagsBase
 {
     public override async Task<ListFlagsResponse> ListFlags(ListFlagsRequest request, ServerCallContext context)
     {
@@ -70,6 +72,9 @@ internal sealed class FlagsService(ConfigAccess access, RolloutAccess rollouts) 
             Draft = draft is null ? null : Messages.Draft(draft),
         };
     }
+
+    public override Task<FlagRules> GetFlagRules(ListFlagsRequest request, ServerCallContext context) =>
+        overview.For(context).FlagRulesAsync(Path(request.Id), context.CancellationToken);
 
     private static ConfigPath Path(ConfigurationId id) => FlagSet.PathOf(Requests.Path(id));
 

@@ -118,6 +118,7 @@ internal sealed record DeliveryOutcome(
     int Pending,
     int Delivered,
     int Superseded,
+    int Lost,
     IReadOnlyList<Finding> Rejections,
     IReadOnlyList<string> Silent
 )
@@ -129,6 +130,7 @@ internal sealed record DeliveryOutcome(
             one.Pending,
             one.Delivered,
             one.Superseded,
+            one.Lost,
             [.. one.Rejections.Select(Finding.Of)],
             one.Silent
         );

@@ -68,6 +68,7 @@ internal static class RolloutMessages
             Pending = outcome.Pending,
             Delivered = outcome.Delivered,
             Superseded = outcome.Superseded,
+            Lost = outcome.Lost,
             Rejections = { outcome.Rejections.Select(Finding) },
             Silent = { outcome.Silent },
         };

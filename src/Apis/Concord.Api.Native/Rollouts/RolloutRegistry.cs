@@ -45,7 +45,7 @@ internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals si
             .Instances.ToArray();
 
     /// <summary>The default id of a registration is HOST-PORT.</summary>
-    private static IEnumerable<string> HostsOf(RegistryInstance one)
+    public static IEnumerable<string> HostsOf(RegistryInstance one)
     {
         yield return one.Id;
         yield return one.Record.Node ?? one.Id;

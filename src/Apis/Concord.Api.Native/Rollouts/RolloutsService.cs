@@ -1,3 +1,4 @@
+using Concord.Api.Native.Configs;
 using Concord.Api.Native.Configs.Rpc;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Rollouts;
@@ -6,7 +7,7 @@ using Grpc.Core;
 
 namespace Concord.Api.Native.Rollouts;
 
-public sealed class RolloutsService(RolloutAccess access) : Protocol.V1.Rollouts.RolloutsBase
+public sealed class RolloutsService(RolloutAccess access, ConfigAccess configs) : Protocol.V1.Rollouts.RolloutsBase
 {
     public override async Task<PublishResponse> StartRollout(StartRolloutRequest request, ServerCallContext context)
     {
@@ -53,6 +54,16 @@ public sealed class RolloutsService(RolloutAccess access) : Protocol.V1.Rollouts
                     context.CancellationToken
                 )
         );
+
+    public override async Task<RedraftRolloutResponse> RedraftRollout(
+        RedraftRolloutRequest request,
+        ServerCallContext context
+    )
+    {
+        var store = configs.Store(context.GetHttpContext());
+        var paths = await RolloutRedraft.SaveAsync(store, request.Release, request.Author, context.CancellationToken);
+        return new() { Drafts = { paths.Select(Messages.Id) } };
+    }
 
     public override async Task<GetOutcomeResponse> GetOutcome(GetOutcomeRequest request, ServerCallContext context) =>
         RolloutMessages.Outcome(await For(context).GetOutcomeAsync(request.Release, context.CancellationToken));

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Concord.Api.Native.Configs;
+using Concord.Api.Native.Overview;
 using Concord.Api.Native.Rpc;
 using Concord.Checks;
 using Concord.Configuration.Delivery;
@@ -9,7 +10,7 @@ using Concord.Store;
 
 namespace Concord.Api.Native.Rollouts;
 
-/// <summary>Registers rollouts. They need the configuration centre and the registry.</summary>
+/// <summary>Registers rollouts and the overview. They need the configuration centre and the registry.</summary>
 public static class RolloutsSlice
 {
     public static IServiceCollection AddRollouts(this IServiceCollection services)
@@ -22,8 +23,10 @@ public static class RolloutsSlice
         services.AddHostedService<RolloutDriver>();
         services.AddSingleton<RolloutAccess>();
         services.AddSingleton<RolloutsService>();
+        services.AddSingleton<OverviewService>();
         services
             .AddGrpc()
+            .AddServiceOptions<OverviewService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>())
             .AddServiceOptions<RolloutsService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
         return services.ConfigureHttpJsonOptions(static json =>
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, RolloutRestJson.Default)
@@ -33,6 +36,7 @@ public static class RolloutsSlice
     public static void MapRollouts(this WebApplication app, LazyRoutes routes)
     {
         routes.AddService<RolloutsService>("Rollouts");
+        routes.AddService<OverviewService>("Overview");
         var census = app.Services.GetRequiredService<ClusterCensus>();
         var reports = app.Services.GetRequiredService<ReportRelay>();
         app.Services.GetRequiredService<ICluster>()
@@ -56,9 +60,10 @@ public sealed class RolloutAccess(
     ConfigAccess access,
     ReleaseOutcomes outcomes,
     IRolloutRegistry registry,
-    GateClient gates
+    GateClient gates,
+    FleetInstances fleet
 )
 {
     public ConfigRollouts For(HttpContext http) =>
-        new(access.Store(http), access.Releases(http), outcomes, registry, gates);
+        new(access.Store(http), access.Releases(http), outcomes, registry, gates, fleet);
 }

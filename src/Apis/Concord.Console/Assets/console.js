@@ -128,17 +128,6 @@
     }, 200);
   });
 
-  // --- Ctrl+K or Cmd+K opens the search. So does "/", except while the user types in a field. ------------------------
-  document.addEventListener("keydown", event => {
-    const isTyping = event.target.matches("input, textarea, select, [contenteditable]");
-    const isWanted = (event.key === "k" && (event.ctrlKey || event.metaKey)) || (event.key === "/" && !isTyping && !event.ctrlKey && !event.metaKey && !event.altKey);
-    const find = document.getElementById("find");
-    if (!isWanted || !find) return;
-    event.preventDefault();
-    find.focus();
-    find.select();
-  });
-
   // --- Menus close when the user leaves them. ------------------------------------------------------------------------
   document.addEventListener("click", event => each("details.menu[open]", menu => menu.contains(event.target) || (menu.open = false)));
   document.addEventListener("keydown", event => {

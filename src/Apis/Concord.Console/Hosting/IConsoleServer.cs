@@ -13,6 +13,19 @@ namespace Concord.WebConsole.Hosting;
 /// new.</param>
 public sealed record Visitor(bool IsAccessChecked, string? User, string? Renewed);
 
+/// <summary>The pages that need a right of their own.</summary>
+[Flags]
+public enum Openable
+{
+    None = 0,
+    Services = 1,
+    Keys = 2,
+    Access = 4,
+    Audit = 8,
+    Webhooks = 16,
+    All = Services | Keys | Access | Audit | Webhooks,
+}
+
 /// <summary>
 /// What the console needs of the server that it runs in. It does everything else through the public API, as any client
 /// does, so that there is one set of rules.
@@ -91,4 +104,7 @@ public interface IConsoleServer
 
     /// <summary>The users who can grant permissions. They are shown to a user who lacks one.</summary>
     IReadOnlyList<string> Administrators();
+
+    /// <summary>The pages on which a user would see something, while access control is on.</summary>
+    Openable OpenableBy(string user);
 }

@@ -30,6 +30,7 @@ public sealed class Visit
     private readonly ConsoleHost _host;
     private readonly string? _session;
     private string? _token;
+    private Openable? _openable;
     private long _renderingBytes;
     private RpcException? _refusal;
 
@@ -74,6 +75,8 @@ public sealed class Visit
     public Schemas.SchemasClient Schemas => field ??= new(Api);
 
     public Approvals.ApprovalsClient Approvals => field ??= new(Api);
+
+    public Overview.OverviewClient Overview => field ??= new(Api);
 
     public Theme Theme => Themes.Of(Http.Request);
 
@@ -122,15 +125,16 @@ public sealed class Visit
     /// </summary>
     public bool IsBehind => Server.BehindSince is not null;
 
-    /// <summary>The page has no room for the connected instances, so it does not know whether there are any.</summary>
-    public bool LacksInstances { get; internal set; }
-
     /// <summary>
     /// The visitor may see everything, so an empty list means that there is nothing. For other visitors it may mean
     /// that they lack a right.
     /// </summary>
     public bool SeesEverything =>
         !Visitor.IsAccessChecked || (Visitor.User is { } user && Server.Administrators().Contains(user));
+
+    /// <summary>Decides what the navigation offers. Each page still has the API check the rights.</summary>
+    internal Openable Openable =>
+        _openable ??= Visitor.IsAccessChecked ? Server.OpenableBy(Visitor.User ?? "") : Openable.All;
 
     /// <exception cref="Microsoft.AspNetCore.Antiforgery.AntiforgeryValidationException">The form is not from a page of
     /// this visitor.</exception>

@@ -8,6 +8,8 @@ internal static class Environments
     /// <summary>No valid name has so many parts. The name in a refused form may have a million.</summary>
     private const int PartsMax = 65;
 
+    private const int ColumnsMax = 5;
+
     private static readonly string[] Production = ["prod", Live, "prd", "live"];
 
     private static readonly string[] Denials = ["pre", "non", "not"];
@@ -23,6 +25,27 @@ internal static class Environments
                 "stage" or "staging" or "uat" or "pre" or "preprod" => 3,
                 _ => 2,
             };
+
+    /// <summary>The columns of a table: the most common of the names, in the order of their stages.</summary>
+    public static List<string> Columns(IEnumerable<string> names) =>
+        [
+            .. names
+                .CountBy(Column)
+                .OrderByDescending(static one => one.Value)
+                .Take(ColumnsMax)
+                .Select(static one => one.Key)
+                .OrderBy(Stage)
+                .ThenBy(static name => name, StringComparer.Ordinal),
+        ];
+
+    /// <summary>Both names of an environment share a column.</summary>
+    public static string Column(string environment) =>
+        environment switch
+        {
+            Live => "prod",
+            "development" => "dev",
+            _ => environment,
+        };
 
     /// <summary>The usual names, also as a part: <c>prod-eu</c> and <c>eu-prod</c>, not <c>pre-prod</c>.</summary>
     public static bool IsProduction(string environment) =>

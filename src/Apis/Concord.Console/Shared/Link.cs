@@ -28,6 +28,20 @@ internal static class Link
             ("of", of == 0 ? "" : of.ToString(System.Globalization.CultureInfo.InvariantCulture))
         );
 
+    public static string Of(ChangeEntry entry) =>
+        entry.Kind switch
+        {
+            "review" => Review(entry.Number),
+            "rollout" => Pages.Rollouts.RolloutsPage.Address(entry.Number),
+            _ => Release(entry.Number),
+        };
+
+    public static string Uses(string application, string environment, string key = "") =>
+        With($"{Environment(application, environment)}/uses", ("key", key));
+
+    public static string Switch(string application, string environment, string flag, bool on) =>
+        With($"{Environment(application, environment)}/switch", ("name", flag), ("to", on ? "on" : "off"));
+
     public static string Undo(long release) => $"{Release(release)}/undo";
 
     /// <param name="page">A page of the document, such as <c>/edit</c>.</param>

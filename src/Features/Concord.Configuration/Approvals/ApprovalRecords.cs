@@ -25,6 +25,8 @@ internal static class ApprovalRecords
 
     private static readonly byte[] PoliciesKey = Encoding.UTF8.GetBytes(ConfigKeys.Prefix + "policies");
 
+    public static KeyRange Reviews { get; } = Under(AllReviews);
+
     public static IReadOnlyList<PublishPolicy> Policies(ConfigState state) =>
         state.Store.Get(PoliciesKey) is { } item
             ? VersionedRecord.Decode(item, ApprovalJson.Default.PolicyList).Policies
@@ -44,7 +46,7 @@ internal static class ApprovalRecords
     }
 
     public static long LastNumber(ConfigState state) =>
-        state.Newest(Under(AllReviews), 1).Select(ConfigKeys.NumberOf).FirstOrDefault();
+        state.Newest(Reviews, 1).Select(ConfigKeys.NumberOf).FirstOrDefault();
 
     /// <summary>Oldest first.</summary>
     public static IEnumerable<ReviewRecord> Open(ConfigState state) => Indexed(state, OpenIndex);

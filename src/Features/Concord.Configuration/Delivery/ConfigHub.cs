@@ -17,6 +17,8 @@ namespace Concord.Configuration.Delivery;
 /// </remarks>
 public sealed class ConfigHub : IDisposable
 {
+    private const string NoGoodbye = "Its connection has ended without a goodbye.";
+
     /// <summary>One timer serves all connections. They began at different times, so heartbeats are spread.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
@@ -36,7 +38,8 @@ public sealed class ConfigHub : IDisposable
         _time = time;
         Resolver = new(new(store.Admission.Budget(MemoryPool.ConfigViews).Open("")));
         CatchUp = new(store, time);
-        Polls = new(time, ended => Remove(ended.Connection));
+        Absent = new(store, time, Pushes.News);
+        Polls = new(time, ended => Remove(ended.Connection), silent => Absent.Ended(silent, "It has stopped polling."));
         Reads = new(time, _ => Pushes.News.Tell());
         _groups = new(store, Resolver, SignalChanged, (key, reason) => Failed?.Invoke(key, reason));
         _timer = time.CreateTimer(
@@ -79,6 +82,8 @@ public sealed class ConfigHub : IDisposable
     /// <summary>The answered polls whose instances are expected back.</summary>
     internal Lingering<ViewSubscription> Polls { get; }
 
+    internal Absences Absent { get; }
+
     /// <summary>The instances that read without subscribing.</summary>
     internal Lingering<ConnectedInstance> Reads { get; }
 
@@ -98,8 +103,10 @@ public sealed class ConfigHub : IDisposable
         }
     }
 
-    public void Unsubscribe(ViewSubscription subscription)
+    /// <param name="isGoodbye">False if the client only tries again after a refusal.</param>
+    public void Unsubscribe(ViewSubscription subscription, bool isGoodbye = true)
     {
+        Absent.Ended(subscription, isGoodbye ? null : NoGoodbye);
         _groups.Leave(subscription);
         Pushes.News.Tell();
 
@@ -108,8 +115,14 @@ public sealed class ConfigHub : IDisposable
     }
 
     /// <summary>Ends a connection; completes when nothing is written to it any more.</summary>
-    public Task RemoveAsync(WatchConnection connection)
+    public Task RemoveAsync(WatchConnection connection, bool isGoodbye = false)
     {
+        // This comes first, so that a census finds each instance either connected or absent.
+        foreach (var subscription in connection.Subscriptions)
+        {
+            Absent.Ended(subscription, isGoodbye ? null : NoGoodbye);
+        }
+
         Remove(connection);
         return connection.Completion;
     }
@@ -184,6 +197,11 @@ public sealed class ConfigHub : IDisposable
             SentVersion = knownVersion.Length > 0 ? knownVersion : null,
         };
         _groups.Join(subscription, view, caller.Context);
+        if (query.Instance is { } instance)
+        {
+            Absent.Returned(new(caller.User, instance.Id, query.Key));
+        }
+
         Pushes.News.Tell();
         Signal(connection);
         return subscription;
@@ -233,6 +251,7 @@ public sealed class ConfigHub : IDisposable
         CatchUp.Tick();
         Polls.Expire();
         Reads.Expire();
+        Absent.Expire();
         WatchEvent.Heartbeat? heartbeat = null;
         var now = _time.GetTimestamp();
         foreach (var connection in Connections(IsQuiet))

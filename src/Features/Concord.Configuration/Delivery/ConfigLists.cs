@@ -117,7 +117,7 @@ internal static class ConfigLists
     }
 
     /// <summary>The environments in which the caller may see something, in order.</summary>
-    private static IEnumerable<EnvironmentEntry> Environments(ConfigState state, string application, bool withDeleted)
+    public static IEnumerable<EnvironmentEntry> Environments(ConfigState state, string application, bool withDeleted)
     {
         foreach (var environment in state.EnvironmentsWithDrafts(application))
         {

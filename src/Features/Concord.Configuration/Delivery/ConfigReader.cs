@@ -224,6 +224,13 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         {
             throw Known.Uncertain(query.Key, e.Error);
         }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.PermissionDenied && query.Instance is { } named)
+        {
+            var mayBeNew = store.State().Rights.MayReadSome(query.Key.Application, query.Key.Environment);
+            var polled = hub.Polls.Find(new(store.User, named.Id, query.Key));
+            hub.Absent.Refused(store.User, query, e.Error.Message, polled, mayBeNew);
+            throw;
+        }
 
         ValueTask<bool> CatchUpAsync() => hub.CatchUp.TryCatchUpAsync(store, cancellation);
 
@@ -234,6 +241,14 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
             IsBehindClient() && query.VersionOf(view.Delivered) != known.Version
                 ? throw StoreFailures.BehindClient()
                 : hub.Join(connection, number, query, known.Version, view, store);
+    }
+
+    /// <summary>Says that a subscriber over HTTP has ended on purpose. Any member takes it.</summary>
+    public void SayGoodbye(ViewKey view, InstanceIdentity instance)
+    {
+        store.State().Rights.RequireSomeView(view.Application, view.Environment);
+        hub.Absent.Left(store.User, new(view, instance));
+        hub.Polls.Drop(new(store.User, instance.Id, view));
     }
 
     /// <summary>Reads from a state that the caller has chosen, such as that of a transaction.</summary>

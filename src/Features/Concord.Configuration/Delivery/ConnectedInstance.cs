@@ -15,13 +15,23 @@ public sealed record ConnectedInstance(
 )
 {
     /// <summary>The place in the list of all instances. It is the same on every member.</summary>
-    public string Place { get; } = $"{Status.View.Text} {Status.Instance.Id} {ConnectedUnixMs:D15} {Number}";
+    public string Place => field ??= $"{Status.View.Text} {Status.Instance.Id} {ConnectedUnixMs:D15} {Number}";
+
+    internal SubscriberKey Key => new(Status.User, Status.Instance.Id, Status.View.WithStaged(0).With(Labels));
 
     /// <summary>
     /// Its memory in a list and in the message for that list. Many instances share a view, but each entry repeats its
     /// name.
     /// </summary>
-    public long AnswerBytes => 1024L + (2 * sizeof(char) * Place.Length) + (256 * Labels.Count) + Status.Reason.Length;
+    public long AnswerBytes =>
+        1024L
+        + (2 * sizeof(char) * Place.Length)
+        + (256 * Labels.Count)
+        + Status.Reason.Length
+        + Status.AbsenceReason.Length
+        + (64 * Status.Imports.Count);
+
+    public ConnectedInstance With(InstanceStatus status) => new(status, Labels, ConnectedUnixMs, Number, Server);
 
     /// <param name="rights">As in <see cref="InstanceStatus.Of"/>.</param>
     public static ConnectedInstance Of(ViewSubscription subscription, string server, ConfigRights? rights) =>

@@ -3,10 +3,12 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Concord.Store;
 using Google.Protobuf;
+using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
 
 namespace Concord.Configuration.Delivery;
 
@@ -52,6 +54,8 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     public sealed record Others(IReadOnlyList<ConnectedInstance> Instances, IReadOnlyList<string> Silent, int Mark)
     {
         public IReadOnlyList<long> FixedReleases { get; init; } = [];
+
+        public IReadOnlyList<ConnectedInstance> Absent { get; init; } = [];
     }
 
     /// <summary>What this member answers to the others.</summary>
@@ -61,12 +65,20 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         var member = store.MemberName();
         var own = hub.Instances(store, null, null)
             .Select(one => ConnectedInstance.Of(one, member, null))
-            .Concat(hub.Reads.All())
-            .Take(ToldMax)
-            .TakeWhile(one => (room -= one.AnswerBytes) >= 0)
-            .Select(Messages.Instance)
-            .TakeWhile(one => (bytes += one.CalculateSize()) <= ToldBytesMax);
-        return new ListInstancesResponse { Entries = { own }, FixedReleases = { hub.FixedReleases() } }.ToByteArray();
+            .Concat(hub.Reads.All());
+        return new ListInstancesResponse
+        {
+            Entries = { Fitting(own) },
+            Absent = { Fitting(hub.Absent.All()) },
+            FixedReleases = { hub.FixedReleases() },
+        }.ToByteArray();
+
+        IEnumerable<ListInstancesResponse.Types.Entry> Fitting(IEnumerable<ConnectedInstance> instances) =>
+            instances
+                .Take(ToldMax)
+                .TakeWhile(one => (room -= one.AnswerBytes) >= 0)
+                .Select(Messages.Instance)
+                .TakeWhile(one => (bytes += one.CalculateSize()) <= ToldBytesMax);
     }
 
     /// <summary>As <see cref="LocalInstances.Instances"/>, but for all members.</summary>
@@ -109,16 +121,43 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
                 .SelectMany(same =>
                     MayRead(state, same.Key)
                         ? same
-                        : same.Select(one => new ConnectedInstance(
-                            one.Status.WithoutContent(state.Rights),
-                            one.Labels,
-                            one.ConnectedUnixMs,
-                            one.Number,
-                            one.Server
-                        ))
+                        : same.Select(one => one.With(one.Status.WithoutContent(state.Rights)))
                 );
             return (First(Merge(own.Concat(told)), page ?? Page.All, asker.Context), others.Silent);
         }
+    }
+
+    /// <summary>The instances that have vanished while a release was waiting for them.</summary>
+    /// <param name="withRefused">False if the refused ones are counted as rejections already.</param>
+    public async Task<int> CountLostAsync(long release, bool withRefused)
+    {
+        // An answer of a moment ago may still list such an instance as connected.
+        await AskAsync();
+        return WithAbsent(static (_, _) => true)
+            .All.Select(static one => one.Status)
+            .Where(one => one.Presence == Presence.Lost || (withRefused && one.Presence == Presence.Refused))
+            .Where(one => one.DueRelease == release && one.AppliedRelease != release && one.RejectedRelease != release)
+            .DistinctBy(static one => one.Instance.Id)
+            .Count();
+    }
+
+    /// <summary>Connected and absent instances as of the last <see cref="OthersAsync"/>. It checks no rights.</summary>
+    internal (List<ConnectedInstance> All, IReadOnlyList<string> Silent) WithAbsent(
+        Func<ViewKey, IReadOnlyList<Import>, bool> isWanted
+    )
+    {
+        var (others, member) = (_last!, store.MemberName());
+        var own = hub.Find(null, null)
+            .Where(one => isWanted(one.Key, one.Group.Published.View.Layers.FoundImports))
+            .Select(one => ConnectedInstance.Of(one, member, null));
+        var all = Merge(own.Concat(hub.Reads.All().Concat(others.Instances).Where(IsWanted))).ToList();
+
+        // A goodbye and a refusal may not know the imports, and must not be left out for that.
+        var absent = Absences.Among([.. hub.Absent.All(), .. others.Absent], all).Where(IsWanted).ToList();
+        all.AddRange(absent);
+        return (all, others.Silent);
+
+        bool IsWanted(ConnectedInstance one) => isWanted(one.Status.View, one.Status.Imports);
     }
 
     /// <summary>
@@ -174,6 +213,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         var mark = default(HashCode);
         var instances = new List<ConnectedInstance>();
         var releases = new List<long>();
+        var absent = new List<ConnectedInstance>();
         foreach (var (member, bytes) in told)
         {
             mark.Add(member);
@@ -181,6 +221,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             var answer = ListInstancesResponse.Parser.ParseFrom(bytes.GetValueOrDefault().Span);
             instances.AddRange(answer.Entries.Select(Messages.Instance));
             releases.AddRange(answer.FixedReleases);
+            absent.AddRange(answer.Absent.Select(Messages.Instance));
         }
 
         return _last = new(
@@ -190,6 +231,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         )
         {
             FixedReleases = releases,
+            Absent = absent,
         };
     }
 
@@ -206,7 +248,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
                 continue;
             }
 
-            var key = new SubscriberKey(status.User, status.Instance.Id, status.View.WithStaged(0).With(one.Labels));
+            var key = one.Key;
             if (!polls.TryGetValue(key, out var other) || other.Status.PolledUntilUnixMs < status.PolledUntilUnixMs)
             {
                 polls[key] = one;
@@ -270,6 +312,6 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         return family.GroupBy(one => plain.KeyFor(new(family.Key.With(one.Labels), one.Status.Instance)));
     }
 
-    private static bool MayRead(ConfigState state, ViewKey view) =>
+    internal static bool MayRead(ConfigState state, ViewKey view) =>
         ViewLayers.Of(state, view).Access.IsGrantedTo(state.Rights);
 }

@@ -1,6 +1,8 @@
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
 
 namespace Concord.Configuration.Delivery;
 
@@ -34,6 +36,19 @@ public sealed record InstanceStatus(
     /// <summary>When its last poll or read has ended, or will end. 0 for a stream.</summary>
     public long PolledUntilUnixMs { get; init; }
 
+    public Presence Presence { get; init; }
+
+    /// <summary>Why it is lost or refused.</summary>
+    public string AbsenceReason { get; init; } = "";
+
+    /// <summary>0 for an open stream.</summary>
+    public long LastContactUnixMs { get; init; }
+
+    /// <summary>The release of its view. If it is absent: the one at that time.</summary>
+    public long DueRelease { get; init; }
+
+    public IReadOnlyList<Import> Imports { get; init; } = [];
+
     /// <param name="rights">The rights of the caller; null may see everything.</param>
     public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
@@ -59,6 +74,11 @@ public sealed record InstanceStatus(
         {
             User = subscription.User,
             PolledUntilUnixMs = (subscription.Connection as PollConnection)?.UntilUnixMs ?? 0,
+            Presence = subscription.IsRefused ? Presence.Refused : Presence.Connected,
+            AbsenceReason = subscription.Refusal ?? "",
+            LastContactUnixMs = subscription.Connection is PollConnection ? subscription.StartedUnixMs : 0,
+            DueRelease = current.Release,
+            Imports = current.Layers.FoundImports,
         };
         return rights is null || current.Layers.Access.IsGrantedTo(rights) ? status : status.WithoutContent(rights);
     }
@@ -83,6 +103,8 @@ public sealed record InstanceStatus(
                 : AppliedVersion == SentVersion ? HiddenVersion
                 : OtherHiddenVersion,
             Reason = Reason.Length == 0 ? "" : Hidden,
+            AbsenceReason = Presence == Presence.Refused ? Hidden : AbsenceReason,
+            Imports = [],
         };
 
     private bool MayKnow(ConfigRights rights, string name) =>

@@ -8,7 +8,8 @@ internal readonly record struct SubscriberKey(string User, string Instance, View
 
 /// <summary>Keeps instances listed between their requests. Thread-safe.</summary>
 /// <param name="dropped">Gets each item that expires, is replaced or does not fit.</param>
-internal sealed class Lingering<T>(TimeProvider time, Action<T> dropped)
+/// <param name="expired">Gets an item that expires, while it is still listed.</param>
+internal sealed class Lingering<T>(TimeProvider time, Action<T> dropped, Action<T>? expired = null)
     where T : class
 {
     /// <summary>
@@ -71,6 +72,7 @@ internal sealed class Lingering<T>(TimeProvider time, Action<T> dropped)
             {
                 if (time.GetElapsedTime(entry.Since, now) >= entry.Duration && entry.IsConnected?.Invoke() != true)
                 {
+                    expired?.Invoke(entry.Item);
                     Remove(key);
                 }
             }

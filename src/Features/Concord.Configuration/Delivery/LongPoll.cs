@@ -90,7 +90,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
         await _connection.Completion.WaitAsync(cancellation);
     }
 
-    /// <summary>A client that has closed its connection during the poll is gone at once.</summary>
+    /// <summary>A client that has closed its connection during the poll is absent at once.</summary>
     private void Leave(ViewSubscription? subscription)
     {
         if (_key is { } key && subscription is not null && store.Context?.Cancellation.IsCancellationRequested != true)
@@ -100,7 +100,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
         }
         else
         {
-            hub.Remove(_connection);
+            _ = hub.RemoveAsync(_connection);
         }
     }
 }

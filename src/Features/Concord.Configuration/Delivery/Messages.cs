@@ -270,6 +270,11 @@ public static class Messages
             Subscription = instance.Number,
             User = status.User,
             PolledUntilUnixMs = status.PolledUntilUnixMs,
+            Presence = status.Presence,
+            AbsenceReason = status.AbsenceReason,
+            LastContactUnixMs = status.LastContactUnixMs,
+            DueRelease = status.DueRelease,
+            Imports = { status.Imports.Select(static one => $"{one.Application}/{one.Name}") },
         };
     }
 
@@ -292,6 +297,16 @@ public static class Messages
             {
                 User = entry.User,
                 PolledUntilUnixMs = entry.PolledUntilUnixMs,
+                Presence = entry.Presence,
+                AbsenceReason = entry.AbsenceReason,
+                LastContactUnixMs = entry.LastContactUnixMs,
+                DueRelease = entry.DueRelease,
+                Imports =
+                [
+                    .. entry
+                        .Imports.Select(static one => one.Split('/', 2))
+                        .Select(static one => new Import(one[0], one[1])),
+                ],
             },
             labels,
             entry.ConnectedUnixMs,

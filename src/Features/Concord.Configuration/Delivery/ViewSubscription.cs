@@ -30,7 +30,7 @@ public sealed class ViewSubscription(
     private volatile ApplyReport? _report;
     private long _changed;
     private volatile ApplyReport? _lastApplied;
-    private volatile bool _isRefused;
+    private volatile string? _refusal;
     private volatile bool _hasEnded;
     private volatile SentSecrets? _secrets;
     private bool _sentStaged;
@@ -63,6 +63,9 @@ public sealed class ViewSubscription(
 
     public long ConnectedUnixMs { get; internal set; } = connectedUnixMs;
 
+    /// <summary>The start of this stream or poll. A poller is connected since the first of its polls.</summary>
+    internal long StartedUnixMs { get; } = connectedUnixMs;
+
     /// <summary>The group of its present view. Each release in its scopes moves it to another one.</summary>
     internal ViewGroup Group
     {
@@ -88,7 +91,10 @@ public sealed class ViewSubscription(
     /// <summary>
     /// True if the client got the refusal that it may no longer see the view. Nothing else is sent then.
     /// </summary>
-    public bool IsRefused => _isRefused;
+    public bool IsRefused => _refusal is not null;
+
+    /// <summary>The message of that refusal.</summary>
+    internal string? Refusal => _refusal;
 
     /// <summary>True if it has not reported, and nothing shows that it will.</summary>
     internal bool IsSilent => _report is null && (query.Instance is null || !connection.CarriesReports);
@@ -140,14 +146,14 @@ public sealed class ViewSubscription(
     public WatchEvent? Next()
     {
         var published = Group.Published;
-        if (_isRefused || _hasEnded)
+        if (IsRefused || _hasEnded)
         {
             return null;
         }
 
         if (authorization.Refusal(published.View) is { } refusal)
         {
-            _isRefused = true;
+            _refusal = refusal.Message;
             return new WatchEvent.Refusal(refusal);
         }
 

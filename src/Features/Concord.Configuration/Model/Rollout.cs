@@ -122,4 +122,9 @@ public sealed record DeliveryOutcome(
     int Superseded,
     IReadOnlyList<Finding> Rejections,
     IReadOnlyList<string> Silent
-);
+)
+{
+    /// <summary>Instances that were lost while they were pending. They may come back, so it is not stored.</summary>
+    [JsonIgnore]
+    public int Lost { get; init; }
+}

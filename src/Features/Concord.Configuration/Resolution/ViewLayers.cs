@@ -93,6 +93,19 @@ public sealed class ViewLayers
         return layers;
     }
 
+    /// <summary>Lists must still show a view with an unreadable head, so that people can repair it.</summary>
+    internal static long ReleaseOf(ConfigState state, ViewKey key)
+    {
+        try
+        {
+            return Of(state, key).Release;
+        }
+        catch (InvalidDataException)
+        {
+            return 0;
+        }
+    }
+
     /// <summary>A service that has only shared settings needs no empty document of its own.</summary>
     internal bool IsServedByImports(string name) =>
         name == ConfigNames.DefaultName && _imports.Count > 0 && !_hasOwnHeads && !_isUnknownEnvironment;

@@ -120,6 +120,10 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
         return refusals.Contains(null) ? null : refusals[0];
     }
 
+    /// <summary>True if the caller's approval is missing. Where nobody signs in, it may be anybody's.</summary>
+    public bool AwaitsApproval() =>
+        !state.Rights.IsSignedIn || (RefusesApproval() is null && Check.Approvers.All(one => one.User != actor.User));
+
     public ReviewSummary Summary()
     {
         try

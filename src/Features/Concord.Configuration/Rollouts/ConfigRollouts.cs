@@ -29,7 +29,8 @@ public sealed class ConfigRollouts(
     ConfigReleases releases,
     ReleaseOutcomes outcomes,
     IRolloutRegistry registry,
-    GateClient gates
+    GateClient gates,
+    FleetInstances fleet
 )
 {
     private const int PageDefault = 20;
@@ -191,7 +192,11 @@ public sealed class ConfigRollouts(
         var rights = await store.ReadAsync(Authorize, cancellation);
         store.Context?.ReleasePermit();
         var outcome = await outcomes.MeasureAsync(release, cancellation);
-        return outcome with { Rejections = Visible(rights, outcome.Rejections) };
+        return outcome with
+        {
+            Rejections = Visible(rights, outcome.Rejections),
+            Lost = outcome.Pending > 0 ? 0 : await fleet.CountLostAsync(release, withRefused: outcome.Rejected == 0),
+        };
 
         ConfigRights Authorize(ConfigState state)
         {
@@ -250,7 +255,7 @@ public sealed class ConfigRollouts(
         }
     }
 
-    private static Rollout Require(ConfigState state, long release)
+    internal static Rollout Require(ConfigState state, long release)
     {
         var rollout = state.Rollout(release)
             ?? throw new ConfigException(
@@ -337,13 +342,17 @@ public sealed class ConfigRollouts(
             },
         };
 
+    internal static Finding Visible(ConfigRights rights, Finding finding) =>
+        finding.Sources.All(source => rights.MayRead(ConfigPath.Parse(source)))
+            ? finding
+            : new("an instance", InstanceStatus.Hidden, []);
+
     private List<Finding> Visible(ConfigRights rights, IReadOnlyList<Finding> findings) =>
         [
             .. findings.Select(one =>
                 one.Service is { } service && !registry.MaySee(store.Context, service)
                     ? new Finding("an instance", "(hidden: you may not see this service)", [])
-                : one.Sources.All(source => rights.MayRead(ConfigPath.Parse(source))) ? one
-                : new("an instance", InstanceStatus.Hidden, [])
+                    : Visible(rights, one)
             ),
         ];
 }

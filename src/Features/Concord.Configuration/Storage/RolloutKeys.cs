@@ -27,6 +27,8 @@ internal static class RolloutKeys
 
     public static KeyRange All { get; } = KeyRange.Prefix(Encoding.UTF8.GetBytes(Prefix));
 
+    public static KeyRange AllRecords { get; } = KeyRange.Prefix(Encoding.UTF8.GetBytes(Prefix + "records/"));
+
     public static KeyRange AllActive { get; } = KeyRange.Prefix(Encoding.UTF8.GetBytes(Prefix + "active/"));
 
     public static ReadOnlyMemory<byte> Active(long release) => Key("active", release);

@@ -222,7 +222,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
             foreach (var document in change.Documents)
             {
                 batch.RequireEdit(document.Path);
-                batch.Put(document.Path, OnDraft(state, document));
+                batch.Put(document.Path, OnPresent(state, document));
             }
 
             var context = new ChangeContext(state, change, request, store.Time.GetUtcNow());
@@ -238,28 +238,27 @@ public sealed class ConfigUndo(ConfigReleases releases)
         }
     }
 
-    private static ConfigDocument? OnDraft(ConfigState state, DocumentChange change)
+    /// <summary>The draft, or else the published document, with a change.</summary>
+    internal static ConfigDocument? OnPresent(ConfigState state, DocumentChange change)
     {
-        if (state.Draft(change.Path) is not { } draft)
+        var rebased = state.Draft(change.Path) is { } draft ? DraftRebase.Of(state, draft) : null;
+        var present = rebased is null ? state.PublishedDocument(change.Path) : rebased.Document;
+        if (rebased is null && present == change.Before)
         {
             return change.After;
         }
 
         return
-            DraftRebase.Of(state, draft) is { Collisions.Count: 0 } present
-            && DocumentMerge.Merge(
-                change.Path,
-                change.Before,
-                present.Document,
-                change.After,
-                checkpoint: state.Checkpoint
-            )
+            rebased is null or { Collisions.Count: 0 }
+            && DocumentMerge.Merge(change.Path, change.Before, present, change.After, checkpoint: state.Checkpoint)
                 is { Collisions.Count: 0 } merged
             ? merged.Document
             : throw Refusal.Of(
                 ConfigErrorCode.Conflict,
-                $"The draft of {change.Path} changes the same keys.",
-                $"Look at it with 'concord config diff {change.Path}', and publish or discard it first.",
+                $"{(rebased is null ? "A later release" : "The draft")} of {change.Path} changes the same keys.",
+                rebased is null
+                    ? "Set the values yourself."
+                    : $"Look at it with 'concord config diff {change.Path}', and publish or discard it first.",
                 "targets"
             );
     }

@@ -195,6 +195,7 @@ internal static class WaysInData
 
         // Every user may learn that there is no such rollout. RolloutRightsTests has one.
         ["concord.v1.Rollouts/GetRollout"] = ("grep", static _ => new GetRolloutRequest { Release = 1 }),
+        ["concord.v1.Rollouts/RedraftRollout"] = ("grep", static _ => new RedraftRolloutRequest { Release = 1 }),
         ["concord.v1.Rollouts/ControlRollout"] = ("grep", static _ => new ControlRolloutRequest { Release = 1 }),
         ["concord.v1.Configs/Rollback"] = ("p", static _ => new RollbackRequest
         {
@@ -270,6 +271,13 @@ internal static class WaysInData
         ["concord.v1.Schemas/DeleteSchema"] = ("", static _ => new DeleteSchemaRequest { Application = "shop" }),
 
         ["concord.v1.Flags/ListFlags"] = ("rep", static _ => new ListFlagsRequest { Id = Shop }),
+        ["concord.v1.Overview/GetActivity"] = ("grep", static _ => new GetActivityRequest()),
+        ["concord.v1.Overview/ListChanges"] = ("grep", static _ => new ListChangesRequest()),
+        ["concord.v1.Overview/ListFleet"] = ("rep", static _ => new ListFleetRequest { Application = "shop" }),
+        ["concord.v1.Overview/ListMatrix"] = ("grep", static _ => new ListMatrixRequest()),
+        ["concord.v1.Overview/FindUses"] = ("rep", static _ => new FindUsesRequest { Application = "shop" }),
+        ["concord.v1.Overview/SearchFlags"] = ("grep", static _ => new SearchFlagsRequest()),
+        ["concord.v1.Flags/GetFlagRules"] = ("rep", static _ => new ListFlagsRequest { Id = Shop }),
         ["concord.v1.Flags/EvaluateFlags"] = ("rep", static _ => new EvaluateFlagsRequest { Id = Shop }),
         ["concord.v1.Flags/ChangeFlag"] = ("", static _ => new ChangeFlagRequest
         {
@@ -340,6 +348,7 @@ internal static class WaysInData
         ["WatchEffective"] = ("rep", "", null),
         ["PollEffective"] = ("rep", "", null),
         ["ReportEffective"] = ("rep", "?instance=a", """{"applied":{"version":"1","release":1}}"""),
+        ["LeaveEffective"] = ("rep", "?instance=a", null),
         ["ExplainEffective"] = ("rep", "", null),
         ["ListInstances"] = ("rep", "", null),
         ["Diff"] = ("ep", "", null),

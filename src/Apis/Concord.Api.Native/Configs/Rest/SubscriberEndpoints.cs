@@ -41,6 +41,11 @@ internal static class SubscriberEndpoints
             .WithSummary("Says what an instance has done with the last event of its stream. Any member takes it")
             .Accepts<ReportBody>("application/json", RestDescription.AnyType)
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+        app.MapPost("/effective/goodbye", SayGoodbye)
+            .WithName("LeaveEffective")
+            .WithMetadata(NativeApi.Rest)
+            .WithTags("Views")
+            .WithSummary("Says that an instance has ended on purpose, so that it is not listed as lost");
         app.MapPost("/effective/poll", PollAsync)
             .WithName("PollEffective")
             .WithMetadata(NativeApi.Rest with { IsSubscription = true })
@@ -116,6 +121,15 @@ internal static class SubscriberEndpoints
         var report = await ReadReportAsync(http, time)
             ?? throw Invalid("The report is empty.", "body", "Send 'applied', 'rejected' or both.");
         await relay.ReportAsync(access.Store(http), view, InstanceIdentity.From(instance, "", 0, "").Id, report);
+        return TypedResults.NoContent();
+    }
+
+    private static NoContent SayGoodbye([AsParameters] SubscriberRequest request, ConfigAccess access)
+    {
+        var (view, instance) = request.Query();
+        instance = instance
+            ?? throw Invalid("A goodbye needs the name of its instance.", "instance", "Add ?instance=NAME.");
+        access.Reader(request.Http).SayGoodbye(view, instance);
         return TypedResults.NoContent();
     }
 

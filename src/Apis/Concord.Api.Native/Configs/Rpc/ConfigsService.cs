@@ -386,7 +386,7 @@ public sealed class ConfigsService(
             {
                 await reading;
 
-                // The client sends nothing more, but may still listen.
+                // The client has said goodbye by ending its side, but may still listen.
                 await connection.Completion.WaitAsync(ending.Token);
             }
         }
@@ -408,7 +408,7 @@ public sealed class ConfigsService(
         finally
         {
             // The reading must not outlive the call. Nothing would count it, and its context serves other calls then.
-            var removing = hub.RemoveAsync(connection);
+            var removing = hub.RemoveAsync(connection, isGoodbye: reading.IsCompletedSuccessfully && await reading);
             await ending.CancelAsync();
             await Task.WhenAll(removing, reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -432,7 +432,8 @@ public sealed class ConfigsService(
         }
     }
 
-    private static async Task ReadAsync(
+    /// <returns>True if the client has ended its side.</returns>
+    private static async Task<bool> ReadAsync(
         RequestStream<WatchConfigRequest> requests,
         GrpcWatchConnection connection,
         CancellationToken cancellation
@@ -442,6 +443,8 @@ public sealed class ConfigsService(
         {
             await connection.TakeAsync(request, cancellation);
         }
+
+        return !cancellation.IsCancellationRequested;
     }
 }
 

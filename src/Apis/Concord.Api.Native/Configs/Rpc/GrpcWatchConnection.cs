@@ -107,7 +107,7 @@ internal sealed class GrpcWatchConnection(
     {
         if (Find(subscribe.Subscription) is { } replaced)
         {
-            hub.Unsubscribe(replaced);
+            hub.Unsubscribe(replaced, isGoodbye: !replaced.IsRefused);
         }
 
         try

@@ -54,7 +54,7 @@ internal static class AccessPage
         if (visit.Form("do") == "add-role")
         {
             var role = visit.Form("role-name").Trim();
-            await auth.RoleAddAsync(new() { Name = role }, cancellationToken: visit.Aborted);
+            await RolePage.AddAsync(visit, role);
             await visit.GoTo(RolePage.Of(role));
             return;
         }

@@ -1,4 +1,5 @@
 using Concord.Protocol.Etcd;
+using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
 using Concord.WebConsole.Pages.Keys;
 using Concord.WebConsole.Shared;
@@ -18,6 +19,52 @@ internal static class RolePage
 
     public static void Map(PageRoutes pages) => AccessForms.Map(pages, Place, ShowAsync, ChangeAsync);
 
+    /// <summary>Adds a role, with the permissions of the template in the form.</summary>
+    public static async Task AddAsync(Visit visit, string role)
+    {
+        var (auth, (grants, keys)) = (new Auth.AuthClient(visit.Api), Template(visit));
+        await auth.RoleAddAsync(new() { Name = role }, cancellationToken: visit.Aborted);
+        foreach (var grant in grants)
+        {
+            var right = new RoleRight
+            {
+                Role = role,
+                Right = grant.Right.Name,
+                Target = grant.Target,
+            };
+            await visit.Identities().GrantRightAsync(right, cancellationToken: visit.Aborted);
+        }
+
+        foreach (var (key, isPrefix, writes) in keys)
+        {
+            await auth.RoleGrantPermissionAsync(
+                new() { Name = role, Perm = PermissionOf(key, isPrefix, writes) },
+                cancellationToken: visit.Aborted
+            );
+        }
+    }
+
+    private static (IReadOnlyList<ConfigurationGrant>, IReadOnlyList<(string, bool, bool)>) Template(Visit visit)
+    {
+        try
+        {
+            var (name, target) = (visit.Form("template"), visit.Form("target").Trim());
+            return name + target == "" ? ([], []) : RoleTemplate.Named(name).For(target.Length > 0 ? target : "*");
+        }
+        catch (FormatException error)
+        {
+            throw AccessForms.Invalid(error.Message);
+        }
+    }
+
+    private static Permission PermissionOf(string key, bool isPrefix, bool writes) =>
+        new()
+        {
+            PermType = writes ? Permission.Types.Type.Readwrite : Permission.Types.Type.Read,
+            Key = ByteString.CopyFromUtf8(key),
+            RangeEnd = isPrefix ? KeyLevel.After(ByteString.CopyFromUtf8(key)) : ByteString.Empty,
+        };
+
     private static async Task ShowAsync(Visit visit) => await visit.ShowFormAsync<RoleView>(await ReadAsync(visit));
 
     private static async Task ChangeAsync(Visit visit)
@@ -29,16 +76,7 @@ internal static class RolePage
                 await visit.Identities().GrantRightAsync(RightsPage.Sent(visit), cancellationToken: visit.Aborted);
                 break;
             case "grant-keys" when visit.Form("prefix") is { Length: > 0 } text:
-                var prefix = ByteString.CopyFromUtf8(text);
-                var permission = new Permission
-                {
-                    PermType =
-                        visit.Form("access") == "readwrite"
-                            ? Permission.Types.Type.Readwrite
-                            : Permission.Types.Type.Read,
-                    Key = prefix,
-                    RangeEnd = KeyLevel.After(prefix),
-                };
+                var permission = PermissionOf(text, isPrefix: true, writes: visit.Form("access") == "readwrite");
                 await auth.RoleGrantPermissionAsync(
                     new() { Name = role.Name, Perm = permission },
                     cancellationToken: visit.Aborted

@@ -7,14 +7,14 @@ namespace Concord.WebConsole.Pages.Configurations;
 
 /// <summary>What every page about an application in an environment shows on top.</summary>
 /// <param name="Configurations">Published or drafted there, as far as the visitor may see them.</param>
-/// <param name="Instances">The instances that get settings from this environment.</param>
+/// <param name="Instances">The instances that get settings from this environment, those of importers included.</param>
 /// <param name="Silent">Servers that did not report which instances are connected to them.</param>
 /// <param name="Others">The other environments of the application, as far as the visitor may see them.</param>
 public sealed record EnvironmentHead(
     string Application,
     string Environment,
     IReadOnlyList<ListConfigurationsResponse.Types.Entry> Configurations,
-    IReadOnlyList<ListInstancesResponse.Types.Entry> Instances,
+    FleetCounts Instances,
     IReadOnlyList<string> Silent,
     IReadOnlyList<string> Others
 )
@@ -26,6 +26,11 @@ public sealed record EnvironmentHead(
 
     /// <summary>True if the application may have environments that are not in <see cref="Others"/>.</summary>
     public bool HasMore { get; init; }
+
+    /// <summary>The active rollouts and the open reviews that reach it.</summary>
+    public Activity Activity { get; init; } = new();
+
+    public int Connected => Instances.Total - Instances.Lost - Instances.Refused;
 
     public string Place => Link.Environment(Application, Environment);
 
@@ -42,9 +47,17 @@ public sealed record EnvironmentHead(
     {
         var (application, environment) = (visit.Route("app"), visit.Route("env"));
         var connected = await InstancesAsync(visit, application, environment, mayBeMissing);
+        var activity = await visit.Overview.GetActivityAsync(
+            new() { Application = application, Environment = environment },
+            cancellationToken: visit.Aborted
+        );
         var listed = await ConfigurationsAsync(visit, application);
         var (all, hasMore) = (listed.Entries, listed.Next.Length > 0);
-        var others = all.Select(static one => one.Id.Environment).Distinct().Where(one => !IsSame(one)).ToList();
+        var others = all.Select(static one => one.Id.Environment)
+            .Distinct()
+            .Where(one => !IsSame(one))
+            .OrderBy(Environments.Stage)
+            .ToList();
         var own = hasMore ? [] : all.Where(one => IsSame(one.Id.Environment)).ToList();
         if (hasMore)
         {
@@ -65,19 +78,22 @@ public sealed record EnvironmentHead(
                             cancellationToken: visit.Aborted
                         )
                     ).Entries;
-            return new(application, environment, found, connected.Entries, connected.Silent, others)
+            return new(application, environment, found, connected.Counts, connected.Silent, others)
             {
                 HasMore = hasMore,
+                Activity = activity,
                 Release = await NewestAsync(visit, application, environment),
             };
         }
         catch (RpcException e)
-            when (e.StatusCode == StatusCode.NotFound
-                && (mayBeMissing || connected.Entries.Count > 0 || visit.LacksInstances)
-            )
+            when (e.StatusCode == StatusCode.NotFound && (mayBeMissing || connected.Counts.Total > 0))
         {
             // An environment without documents of its own: its instances get the defaults.
-            return new(application, environment, [], connected.Entries, connected.Silent, others) { HasMore = hasMore };
+            return new(application, environment, [], connected.Counts, connected.Silent, others)
+            {
+                HasMore = hasMore,
+                Activity = activity,
+            };
         }
 
         bool IsSame(string other) => other.Equals(environment, StringComparison.OrdinalIgnoreCase);
@@ -114,7 +130,16 @@ public sealed record EnvironmentHead(
         }
     }
 
-    private static async Task<ListInstancesResponse> InstancesAsync(
+    /// <summary>The defaults reach the instances of all environments.</summary>
+    internal static ListFleetRequest FleetOf(string application, string environment) =>
+        new()
+        {
+            Application = application,
+            Environment = environment == Default ? "" : environment,
+            WithImporters = true,
+        };
+
+    private static async Task<ListFleetResponse> InstancesAsync(
         Visit visit,
         string application,
         string environment,
@@ -123,11 +148,13 @@ public sealed record EnvironmentHead(
     {
         try
         {
-            return await ConnectedInstances.ReadAsync(visit, application, environment);
+            var request = FleetOf(application, environment);
+            request.Limit = 1;
+            return await visit.Overview.ListFleetAsync(request, cancellationToken: visit.Aborted);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound && mayBeMissing)
         {
-            return new();
+            return new() { Counts = new() };
         }
     }
 }

@@ -3,52 +3,43 @@ using Concord.WebConsole.Hosting;
 
 namespace Concord.WebConsole.Pages.Configurations;
 
-/// <param name="Rows">The instances of this page. Those with a problem come first.</param>
-public sealed record InstancesModel(
-    EnvironmentHead Head,
-    string Filter,
-    int Page,
-    IReadOnlyList<ListInstancesResponse.Types.Entry> Rows,
-    int Total
-)
+/// <param name="Head">Null for the whole fleet.</param>
+/// <param name="Found">The instances of this page. Those with a problem come first.</param>
+public sealed record InstancesModel(EnvironmentHead? Head, int Page, ListFleetResponse Found)
 {
     public const int RowsPerPage = 100;
 }
 
-/// <summary>The release of each instance, and why an instance has rejected one.</summary>
+/// <summary>The release and the health of each instance, for one environment or for all.</summary>
 internal static class InstancesPage
 {
-    public static void Map(PageRoutes pages) => pages.Get("apps/{app}/{env}/instances", ShowAsync);
-
-    private static async Task ShowAsync(Visit visit)
+    public static void Map(PageRoutes pages)
     {
-        var head = await EnvironmentHead.ReadAsync(visit);
-        var filter = visit.Query("q");
-        var words = visit.FilterWords();
-        var found = head
-            .Instances.Where(one => words.Length == 0 || HasAll(Text(one), words))
-            .OrderBy(static one =>
-                one.RejectedRelease > 0 ? 0
-                : one.ReportedUnixMs > 0 && one.AppliedVersion != one.SentVersion ? 1
-                : 2
-            )
-            .ToList();
-        var page = Shared.Paging.Clamp(visit.Number("page"), found.Count, InstancesModel.RowsPerPage);
-        await visit.ShowAsync<Instances>(
-            new InstancesModel(
-                head,
-                filter,
-                page,
-                [.. found.Skip((page - 1) * InstancesModel.RowsPerPage).Take(InstancesModel.RowsPerPage)],
-                found.Count
-            )
+        pages.Get("apps/{app}/{env}/instances", static async visit =>
+            await ShowAsync(visit, await EnvironmentHead.ReadAsync(visit))
         );
+        pages.Get("instances", static visit => ShowAsync(visit, null));
     }
 
-    private static bool HasAll(string text, string[] words) =>
-        Array.TrueForAll(words, word => Shared.Filters.Has(text, word));
+    private static async Task ShowAsync(Visit visit, EnvironmentHead? head)
+    {
+        var request = EnvironmentHead.FleetOf(head?.Application ?? "", head?.Environment ?? "");
+        request.Text = string.Join(' ', visit.FilterWords());
+        request.BehindOnly = visit.Query("show") == "behind";
+        (request.WithRegistry, request.WorstFirst, request.Limit) = (true, true, InstancesModel.RowsPerPage);
+        var (page, found) = await ReadAsync(int.MaxValue);
+        if (found is { Instances.Count: 0, Found: > 0 })
+        {
+            (page, found) = await ReadAsync(found.Found);
+        }
 
-    private static string Text(ListInstancesResponse.Types.Entry one) =>
-        $"{one.Instance.Host} {one.View.Environment} {string.Join(' ', one.View.Labels)} "
-        + $"{one.Instance.Client} {one.Reason} {one.Server}";
+        await visit.ShowAsync<Instances>(new InstancesModel(head, page, found));
+
+        async Task<(int, ListFleetResponse)> ReadAsync(int total)
+        {
+            var number = Shared.Paging.Clamp(visit.Number("page"), total, request.Limit);
+            request.Skip = (number - 1) * request.Limit;
+            return (number, await visit.Overview.ListFleetAsync(request, cancellationToken: visit.Aborted));
+        }
+    }
 }

@@ -18,6 +18,8 @@ public sealed record FlagsModel(
 )
 {
     public const int RowsPerPage = 100;
+
+    public required FlagRules Rules { get; init; }
 }
 
 /// <param name="Flag">What the form shows. It has no version if it is new.</param>
@@ -60,6 +62,9 @@ internal static class FlagsPage
                 found.Count,
                 results.Results.ToDictionary(static one => one.Name)
             )
+            {
+                Rules = await SwitchPage.RulesAsync(visit),
+            }
         );
     }
 
@@ -100,18 +105,7 @@ internal static class FlagsPage
                     },
                     cancellationToken: visit.Aborted
                 );
-            var isOverridden = answer.Release?.Warnings.Any(static one => Filters.Has(one, "stays on in")) == true;
-            var place = Link.Environment(visit.Route("app"), visit.Route("env"));
-            await visit.GoTo(
-                answer.Draft is not null
-                    ? $"{place}/changes"
-                    : Link.With(
-                        $"{place}/flags",
-                        ("published", $"{answer.Release?.Release}"),
-                        ("overridden", isOverridden ? "1" : ""),
-                        ("aborted", answer.AbortedRollouts is [var aborted, ..] ? $"{aborted}" : "")
-                    )
-            );
+            await visit.GoTo(ResultOf(visit, answer));
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
@@ -123,7 +117,22 @@ internal static class FlagsPage
         }
     }
 
-    private static async Task<FlagInfo> FindAsync(Visit visit, string name) =>
+    /// <summary>The page that shows what a change has done.</summary>
+    public static string ResultOf(Visit visit, ChangeFlagResponse answer)
+    {
+        var isOverridden = answer.Release?.Warnings.Any(static one => Filters.Has(one, "stays on in")) == true;
+        var place = Link.Environment(visit.Route("app"), visit.Route("env"));
+        return answer.Draft is not null
+            ? $"{place}/changes"
+            : Link.With(
+                $"{place}/flags",
+                ("published", $"{answer.Release?.Release}"),
+                ("overridden", isOverridden ? "1" : ""),
+                ("aborted", answer.AbortedRollouts is [var aborted, ..] ? $"{aborted}" : "")
+            );
+    }
+
+    public static async Task<FlagInfo> FindAsync(Visit visit, string name) =>
         (await ReadAsync(visit)).Flags.FirstOrDefault(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
         ?? new() { Name = name, Percent = 100 };
 
@@ -140,8 +149,8 @@ internal static class FlagsPage
         }
     }
 
-    private static ConfigurationId Id(Visit visit) =>
+    public static ConfigurationId Id(Visit visit) =>
         new() { Application = visit.Route("app"), Environment = visit.Route("env") };
 
-    private static Flags.FlagsClient Client(Visit visit) => new(visit.Api);
+    public static Flags.FlagsClient Client(Visit visit) => new(visit.Api);
 }

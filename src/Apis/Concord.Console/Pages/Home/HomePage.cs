@@ -25,34 +25,30 @@ public enum NeedKind
 {
     Cluster,
     Service,
-    Rejection,
+    Instances,
+    Rollout,
     Background,
-    Draft,
 }
 
-/// <param name="Silent">Servers that did not report which instances are connected to them.</param>
 /// <param name="KnowsServices">False if there are more instances than can be checked for a page.</param>
 public sealed record HomeModel(
     IReadOnlyList<Need> Needs,
-    IReadOnlyList<string> Silent,
+    Activity Activity,
     bool KnowsServices,
-    IReadOnlyList<Release> Releases
+    ListChangesResponse Feed
 );
 
-/// <summary>What needs attention, and the latest releases.</summary>
+/// <summary>What needs attention, what is in progress, and the latest changes.</summary>
 internal static class HomePage
 {
-    private const int ReleasesShown = 10;
+    private const int ChangesShown = 20;
 
     public static void Map(PageRoutes pages) => pages.Get("", ShowAsync);
 
     private static async Task ShowAsync(Visit visit)
     {
-        var applications = visit.Configs.ListApplicationsAsync(new(), cancellationToken: visit.Aborted);
-        var releases = visit.Configs.ListReleasesAsync(
-            new() { Limit = ReleasesShown },
-            cancellationToken: visit.Aborted
-        );
+        var activity = visit.Overview.GetActivityAsync(new(), cancellationToken: visit.Aborted);
+        var feed = visit.Overview.ListChangesAsync(new() { Limit = ChangesShown }, cancellationToken: visit.Aborted);
         var cluster = new Protocol.V1.Cluster.ClusterClient(visit.Api);
         var problems = cluster.ListProblemsAsync(new(), cancellationToken: visit.Aborted);
         var members = cluster.ListMembersAsync(new(), cancellationToken: visit.Aborted);
@@ -60,18 +56,18 @@ internal static class HomePage
 
         // A long list can take all the room for a moment, so the other calls of the page must end first.
         await Task.WhenAll(
-            applications.ResponseAsync,
-            releases.ResponseAsync,
+            activity.ResponseAsync,
+            feed.ResponseAsync,
             members.ResponseAsync,
             problems.ResponseAsync,
             alarms.ResponseAsync
         );
         var known = await ServicesAsync(visit);
-        var connected = await ConnectedInstances.ReadAsync(visit);
+        var now = await activity;
         await visit.ShowAsync<Home>(
             new HomeModel(
                 [
-                    .. OfCluster(await members, (await alarms).Alarms, connected.Silent),
+                    .. OfCluster(await members, (await alarms).Alarms, now.Silent),
                     .. (known ?? [])
                         .Where(static one => one is { Total: > 0, Healthy: 0 })
                         .Select(static one => new Need(
@@ -82,31 +78,27 @@ internal static class HomePage
                                 ? "Its only instance is not healthy."
                                 : $"None of its {one.Total} instances is healthy."
                         )),
-                    .. connected
-                        .Entries.Where(static one => one.RejectedRelease > 0)
-                        .GroupBy(static one => (one.View.Application, one.View.Environment))
-                        .Select(OfRejections),
+                    .. now.Troubles.Select(OfTrouble),
+                    .. now
+                        .Rollouts.Where(static one => one.State == "aborted")
+                        .Select(static one => new Need(
+                            NeedKind.Rollout,
+                            $"Rollout {one.Number} was aborted",
+                            Link.Of(one),
+                            one.Scopes[0].Application,
+                            one.Scopes[0].Environment,
+                            one.Detail
+                        )),
                     .. (await problems).Problems.Select(static one => new Need(
                         NeedKind.Background,
                         one.Summary,
                         "",
                         Text: one.Detail
                     )),
-                    .. (await applications).Applications.SelectMany(static application =>
-                        application
-                            .Environments.Where(static one => one.Drafts > 0)
-                            .Select(one => new Need(
-                                NeedKind.Draft,
-                                $"{Counted.Of(one.Drafts, "draft")} to publish",
-                                Link.Environment(application.Name, one.Name) + "/changes",
-                                application.Name,
-                                one.Name
-                            ))
-                    ),
                 ],
-                connected.Silent,
+                now,
                 known is not null,
-                (await releases).Releases
+                await feed
             )
         );
     }
@@ -167,22 +159,23 @@ internal static class HomePage
         }
     }
 
-    private static Need OfRejections(
-        IGrouping<(string Application, string Environment), ListInstancesResponse.Types.Entry> found
-    )
+    private static Need OfTrouble(Activity.Types.Trouble trouble)
     {
-        var first = found.First();
-        var title =
-            found.Count() == 1
-                ? $"{first.Instance.Host} rejected release {first.RejectedRelease}"
-                : $"{found.Count()} instances rejected release {first.RejectedRelease}";
+        var (one, counts) = (trouble.Example.Subscriber, trouble.Instances);
+        var (count, what, text) = trouble.Example.State switch
+        {
+            "rejected" => (counts.Rejected, $"rejected release {one.RejectedRelease}", one.Reason),
+            "refused" => (counts.Refused, "may not read the settings", one.AbsenceReason),
+            "lost" => (counts.Lost, $"went missing without release {one.DueRelease}", one.AbsenceReason),
+            _ => (counts.Pending, $"did not apply release {one.DueRelease} yet", ""),
+        };
         return new(
-            NeedKind.Rejection,
-            title,
-            Link.Environment(found.Key.Application, found.Key.Environment) + "/instances",
-            found.Key.Application,
-            found.Key.Environment,
-            first.Reason
+            NeedKind.Instances,
+            $"{(count > 1 ? Counted.Of(count, "instance") : one.Instance.Host)} {what}",
+            Link.Environment(one.View.Application, one.View.Environment) + "/instances",
+            one.View.Application,
+            one.View.Environment,
+            text
         );
     }
 }

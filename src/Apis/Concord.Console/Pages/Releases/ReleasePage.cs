@@ -1,17 +1,15 @@
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
-using Grpc.Core;
 
 namespace Concord.WebConsole.Pages.Releases;
 
-/// <param name="Instances">The instances that the release reached. Empty if a later release has replaced it.</param>
-/// <param name="Silent">Servers that did not report which instances are connected to them.</param>
+/// <param name="Fleet">The instances that it reaches, and the first of those that lack it. Null for a failed or active
+/// rollout.</param>
 /// <param name="IsCurrent">No later release has changed the same environments.</param>
 public sealed record ReleaseModel(
     Release Release,
     IReadOnlyList<KeyChange> Changes,
-    IReadOnlyList<ListInstancesResponse.Types.Entry> Instances,
-    IReadOnlyList<string> Silent,
+    ListFleetResponse? Fleet,
     bool IsCurrent
 )
 {
@@ -28,7 +26,9 @@ public sealed record ReleaseModel(
 /// <summary>One release: what it changed, who published it and why, and which instances have it.</summary>
 internal static class ReleasePage
 {
-    /// <summary>Each environment costs two calls.</summary>
+    private const int InstancesShown = 50;
+
+    /// <summary>Each environment costs a call.</summary>
     private const int PlacesFollowed = 8;
 
     public static void Map(PageRoutes pages) => pages.Get("releases/{number:long}", ShowAsync);
@@ -42,24 +42,26 @@ internal static class ReleasePage
             .Distinct()
             .Take(PlacesFollowed)
             .ToList();
-        var (isCurrent, connected) = (places.Count > 0, new ListInstancesResponse());
+        var isCurrent = places.Count > 0;
         foreach (var (application, environment) in places)
         {
-            if (await NewestAsync(visit, application, environment) != number)
-            {
-                (isCurrent, connected) = (false, new());
-                break;
-            }
-
-            connected.MergeFrom(await InstancesAsync(visit, application, environment));
+            isCurrent = isCurrent && await NewestAsync(visit, application, environment) == number;
         }
 
+        var behind = new ListFleetRequest
+        {
+            Release = number,
+            BehindOnly = true,
+            WorstFirst = true,
+            Limit = InstancesShown,
+        };
         await visit.ShowAsync<ReleaseView>(
             new ReleaseModel(
                 found.Release,
                 found.Changes,
-                [.. connected.Entries.DistinctBy(static one => (one.Instance.Id, one.ConnectedUnixMs, one.View))],
-                [.. connected.Silent.Distinct()],
+                found.Release.Status is "rolling out" or "aborted"
+                    ? null
+                    : await visit.Overview.ListFleetAsync(behind, cancellationToken: visit.Aborted),
                 isCurrent
             )
             {
@@ -79,17 +81,4 @@ internal static class ReleasePage
                 cancellationToken: visit.Aborted
             )
         ).Releases.FirstOrDefault()?.Number ?? 0;
-
-    private static async Task<ListInstancesResponse> InstancesAsync(Visit visit, string application, string environment)
-    {
-        try
-        {
-            return await Shared.ConnectedInstances.ReadAsync(visit, application, environment);
-        }
-        catch (RpcException e) when (e.StatusCode is StatusCode.NotFound or StatusCode.PermissionDenied)
-        {
-            // The application has been removed since, or the visitor may not see its instances.
-            return new();
-        }
-    }
 }

@@ -7,16 +7,23 @@ using RolloutsClient = Concord.Protocol.V1.Rollouts.RolloutsClient;
 
 namespace Concord.WebConsole.Pages.Rollouts;
 
+/// <param name="Canaries">The first ones, while it is active.</param>
+public sealed record RolloutModel(RolloutStatus Status, ListFleetResponse Canaries, IReadOnlyList<KeyChange> Changes);
+
 /// <summary>The list of rollouts, and the live page of one with its buttons.</summary>
 internal static class RolloutsPage
 {
     public const string StrategyField = "strategy";
 
+    private const int CanariesShown = 20;
+
     public static void Map(PageRoutes pages)
     {
         pages.Get("rollouts", ListAsync);
         pages.Get("rollouts/{number:long}", ShowAsync);
-        pages.Post("rollouts/{number:long}", ControlAsync);
+        pages.Post("rollouts/{number:long}", static visit =>
+            visit.Form("command") == "Redraft" ? RedraftAsync(visit) : ControlAsync(visit)
+        );
     }
 
     public static string Address(long release) => FormattableString.Invariant($"rollouts/{release}");
@@ -43,10 +50,35 @@ internal static class RolloutsPage
                 .ListRolloutsAsync(new() { Before = visit.Number("before") }, cancellationToken: visit.Aborted)
         );
 
-    private static async Task ShowAsync(Visit visit) =>
-        await visit.ShowAsync<RolloutView>(
-            await Api(visit).GetRolloutAsync(new() { Release = Number(visit) }, cancellationToken: visit.Aborted)
+    private static async Task ShowAsync(Visit visit)
+    {
+        var number = Number(visit);
+        var status = await Api(visit).GetRolloutAsync(new() { Release = number }, cancellationToken: visit.Aborted);
+        var release = await visit.Configs.GetReleaseAsync(new() { Number = number }, cancellationToken: visit.Aborted);
+        var canaries = status.State is RolloutStatus.Types.State.Running or RolloutStatus.Types.State.Paused
+            ? await visit.Overview.ListFleetAsync(
+                new()
+                {
+                    Release = number,
+                    WorstFirst = true,
+                    Limit = CanariesShown,
+                },
+                cancellationToken: visit.Aborted
+            )
+            : new();
+        await visit.ShowAsync<RolloutView>(new RolloutModel(status, canaries, release.Changes));
+    }
+
+    private static async Task RedraftAsync(Visit visit)
+    {
+        var request = new RedraftRolloutRequest { Release = Number(visit), Author = Authors.Of(visit) };
+        var drafts = (await Api(visit).RedraftRolloutAsync(request, cancellationToken: visit.Aborted)).Drafts;
+        await visit.GoTo(
+            drafts is [var first, ..]
+                ? Link.Environment(first.Application, first.Environment)
+                : Address(request.Release)
         );
+    }
 
     private static async Task ControlAsync(Visit visit)
     {

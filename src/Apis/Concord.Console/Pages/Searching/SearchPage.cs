@@ -8,15 +8,13 @@ namespace Concord.WebConsole.Pages.Searching;
 /// <summary>A page that the search has found.</summary>
 public sealed record Hit(string Text, string Place, string About);
 
-/// <param name="Pages">Applications, services, releases and commands.</param>
+/// <param name="Pages">Applications, flags, services, hosts, releases and commands.</param>
 /// <param name="Values">Null if nothing was asked.</param>
 public sealed record SearchModel(string Text, IReadOnlyList<Hit> Pages, SearchResponse? Values);
 
 /// <summary>One box for names, keys, values and commands.</summary>
 internal static class SearchPage
 {
-    private const int PagesShown = 20;
-
     /// <summary>The commands that the search takes, and the page of the application for each.</summary>
     private static readonly (string Verb, string Page)[] Commands =
     [
@@ -30,6 +28,9 @@ internal static class SearchPage
 
     public static void Map(PageRoutes pages) => pages.Get("search", ShowAsync);
 
+    /// <summary>Of each kind. The palette has less space than the page.</summary>
+    private static int Most(Visit visit) => visit.Query("in") == "palette" ? 4 : 20;
+
     private static async Task ShowAsync(Visit visit)
     {
         var text = visit.Query("q").Trim();
@@ -40,7 +41,10 @@ internal static class SearchPage
             return;
         }
 
-        var values = visit.Configs.SearchAsync(new() { Text = text }, cancellationToken: visit.Aborted);
+        var values = visit.Configs.SearchAsync(
+            new() { Text = text, Limit = 5 * Most(visit) },
+            cancellationToken: visit.Aborted
+        );
         var hits = new List<Hit>();
         if (words is [var only] && long.TryParse(only, out var release) && release > 0)
         {
@@ -48,8 +52,11 @@ internal static class SearchPage
         }
 
         hits.AddRange(await ApplicationsAsync(visit, words));
-        hits.AddRange(await ServicesAsync(visit, words));
-        await visit.ShowAsync<Search>(new SearchModel(text, [.. hits.Take(PagesShown)], await values));
+        hits.AddRange(await FlagsAsync(visit, text));
+        hits.AddRange((await ServicesAsync(visit, words)).Take(Most(visit)));
+        hits.AddRange(await HostsAsync(visit, text));
+        hits.AddRange(await ReleasesAsync(visit, text));
+        await visit.ShowAsync<Search>(new SearchModel(text, hits, await values));
     }
 
     private static async Task<IEnumerable<Hit>> ServicesAsync(Visit visit, string[] words)
@@ -80,17 +87,51 @@ internal static class SearchPage
             words.Length > 1 && words[0].Equals(one.Verb, StringComparison.OrdinalIgnoreCase)
         );
         var names = command.Verb is null ? words : words[1..];
-        return (await visit.Configs.ListApplicationsAsync(new(), cancellationToken: visit.Aborted))
-            .Applications.SelectMany(static application =>
-                application.Environments.Select(environment =>
-                    (Application: application.Name, Environment: environment.Name)
-                )
-            )
-            .Where(one => names.All(word => Filters.Has($"{one.Application}/{one.Environment}", word)))
-            .Select(one => new Hit(
-                $"{(command.Verb is null ? "" : command.Verb + " ")}{one.Application}/{one.Environment}",
-                Link.Environment(one.Application, one.Environment) + command.Page,
+        var request = new ListMatrixRequest { Text = string.Join(' ', names), Limit = Most(visit) };
+        return (
+            from row in (await visit.Overview.ListMatrixAsync(request, cancellationToken: visit.Aborted)).Rows
+            from cell in row.Cells.OrderByDescending(static one => Environments.Stage(one.Environment))
+            select new Hit(
+                $"{(command.Verb is null ? "" : command.Verb + " ")}{row.Application}/{cell.Environment}",
+                Link.Environment(row.Application, cell.Environment) + command.Page,
                 "application"
-            ));
+            )
+        ).Take(Most(visit));
     }
+
+    private static async Task<IEnumerable<Hit>> FlagsAsync(Visit visit, string text) =>
+        (
+            await visit.Overview.SearchFlagsAsync(
+                new() { Text = text, Limit = Most(visit) },
+                cancellationToken: visit.Aborted
+            )
+        ).Rows.Select(static one => new Hit(
+            one.Name,
+            Link.With("flags", ("q", $"{one.Application} {one.Name}")),
+            $"flag of {one.Application}"
+        ));
+
+    private static async Task<IEnumerable<Hit>> HostsAsync(Visit visit, string text) =>
+        (
+            await visit.Overview.ListFleetAsync(
+                new() { Text = text, Limit = Most(visit) },
+                cancellationToken: visit.Aborted
+            )
+        )
+            .Instances.Select(static one => new Hit(
+                one.Subscriber.Instance.Host,
+                Link.With("instances", ("q", one.Subscriber.Instance.Host)),
+                $"host of {one.Subscriber.View.Application}/{one.Subscriber.View.Environment}, {one.State}"
+            ))
+            .Distinct();
+
+    private static async Task<IEnumerable<Hit>> ReleasesAsync(Visit visit, string text) =>
+        (
+            await visit.Overview.ListChangesAsync(
+                new() { Text = text, Limit = Most(visit) },
+                cancellationToken: visit.Aborted
+            )
+        )
+            .Entries.Select(static one => new Hit(ChangeItem.Title(one), Link.Of(one), one.Message))
+            .Distinct();
 }

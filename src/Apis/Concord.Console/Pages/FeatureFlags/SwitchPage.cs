@@ -1,0 +1,97 @@
+using Concord.Protocol.V1;
+using Concord.WebConsole.Hosting;
+using Concord.WebConsole.Pages.Configurations;
+using Concord.WebConsole.Shared;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+
+namespace Concord.WebConsole.Pages.FeatureFlags;
+
+/// <param name="IsOn">The state that the flag is to get.</param>
+public sealed record SwitchModel(EnvironmentHead Head, FlagInfo Flag, bool IsOn, FlagRules Rules, PageProblem? Problem)
+{
+    public bool IsHeld => IsOn ? Rules.HoldsOn : Rules.HoldsOff;
+}
+
+/// <summary>Turns one flag on or off. It offers only what the policies and the visitor's rights allow.</summary>
+internal static class SwitchPage
+{
+    public static void Map(PageRoutes pages)
+    {
+        pages.Get("apps/{app}/{env}/switch", static visit => ShowAsync(visit, null));
+        pages.Post("apps/{app}/{env}/switch", SwitchAsync);
+    }
+
+    public static async Task<FlagRules> RulesAsync(Visit visit) =>
+        await FlagsPage
+            .Client(visit)
+            .GetFlagRulesAsync(new() { Id = FlagsPage.Id(visit) }, cancellationToken: visit.Aborted);
+
+    private static async Task ShowAsync(Visit visit, PageProblem? problem)
+    {
+        var (head, flag) = (
+            await EnvironmentHead.ReadAsync(visit),
+            await FlagsPage.FindAsync(visit, visit.Query("name"))
+        );
+        if (flag.Version.Length == 0)
+        {
+            throw new RpcException(new(StatusCode.NotFound, $"There is no flag '{flag.Name}' here."));
+        }
+
+        await visit.ShowAsync<SwitchView>(
+            new SwitchModel(head, flag, visit.Query("to") == "on", await RulesAsync(visit), problem),
+            problem?.Status ?? StatusCodes.Status200OK
+        );
+    }
+
+    private static async Task SwitchAsync(Visit visit)
+    {
+        var (id, isOn, reason) = (FlagsPage.Id(visit), visit.Query("to") == "on", visit.Form("reason").Trim());
+        var request = new ChangeFlagRequest
+        {
+            Id = id,
+            Flag = new() { Name = visit.Query("name"), Enabled = isOn },
+            Fields = { "enabled" },
+
+            // Turning a flag on needs the audience that the page has shown. Turning it off must always work.
+            IfVersion = isOn ? visit.Form("version") : "",
+            Draft = PublishForm.AsksForReview(visit),
+            Author = Authors.Take(visit),
+            Emergency = PublishForm.Emergency(visit),
+        };
+        request.Message = $"Turn the flag {request.Flag.Name} {(isOn ? "on" : "off")}";
+        request.Message += reason.Length > 0 && request.Emergency.Length == 0 ? $": {reason}" : "";
+        try
+        {
+            var answer = await FlagsPage.Client(visit).ChangeFlagAsync(request, cancellationToken: visit.Aborted);
+            await visit.GoTo(request.Draft ? await ReviewAsync(visit, request) : FlagsPage.ResultOf(visit, answer));
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
+        {
+            await ShowAsync(visit, visit.ProblemOfWrite(e));
+        }
+    }
+
+    /// <summary>The review has only this flag, also if others have drafted changes of flags.</summary>
+    private static async Task<string> ReviewAsync(Visit visit, ChangeFlagRequest drafted)
+    {
+        var target = new Target
+        {
+            Application = drafted.Id.Application,
+            Environment = drafted.Id.Environment,
+            Name = "flags",
+        };
+        var request = new RequestReviewRequest
+        {
+            Selections =
+            {
+                new Selection { Target = target, Keys = { drafted.Flag.Name } },
+            },
+            Author = drafted.Author,
+            Message = drafted.Message,
+        };
+        return Link.Review(
+            (await visit.Approvals.RequestReviewAsync(request, cancellationToken: visit.Aborted)).Review.Number
+        );
+    }
+}

@@ -1,0 +1,33 @@
+using Concord.Protocol.V1;
+using Concord.WebConsole.Hosting;
+
+namespace Concord.WebConsole.Pages.Feed;
+
+/// <summary>All changes that the visitor may read, with filters.</summary>
+internal static class FeedPage
+{
+    public static IReadOnlyList<(string Value, string Text, TimeSpan Age)> Periods { get; } =
+    [
+        ("1h", "Last hour", TimeSpan.FromHours(1)),
+        ("24h", "Last 24 hours", TimeSpan.FromDays(1)),
+        ("7d", "Last 7 days", TimeSpan.FromDays(7)),
+    ];
+
+    public static void Map(PageRoutes pages) => pages.Get("changes", ShowAsync);
+
+    private static async Task ShowAsync(Visit visit)
+    {
+        var age = Periods.FirstOrDefault(one => one.Value == visit.Query("since")).Age;
+        var request = new ListChangesRequest
+        {
+            SinceUnixMs = age == default ? 0 : (DateTimeOffset.UtcNow - age).ToUnixTimeMilliseconds(),
+            Application = visit.Query("app").Trim(),
+            Environment = visit.Query("env").Trim(),
+            Author = visit.Query("by"),
+            Key = visit.Query("key"),
+            Text = visit.Query("q"),
+            After = visit.Query("after"),
+        };
+        await visit.ShowAsync<Feed>(await visit.Overview.ListChangesAsync(request, cancellationToken: visit.Aborted));
+    }
+}

@@ -1,0 +1,69 @@
+using System.CommandLine;
+using Concord.Cli.Output;
+using V1 = Concord.Protocol.V1;
+
+namespace Concord.Cli.FeatureFlags;
+
+internal sealed record FoundFlag(string Application, string Environment, string Name, bool Enabled, string Audience);
+
+internal sealed record FoundFlags(IReadOnlyList<FoundFlag> Flags);
+
+internal sealed class FlagSearchCommand : CliCommand
+{
+    private readonly Argument<string[]> _words = new("WORD")
+    {
+        Description = "A part of the application, the flag or its description. Default: all flags",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    public FlagSearchCommand()
+        : base("search", "Find flags in all applications, with their state in each environment.")
+    {
+        Add(_words);
+        Add(OutputOption.TableOrJson());
+    }
+
+    public override IReadOnlyList<string> Examples { get; } = ["concord flag search payment"];
+
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var request = new V1.SearchFlagsRequest { Text = string.Join(' ', call.GetOptional(_words) ?? []) };
+        var (overview, found) = (new V1.Overview.OverviewClient(call.Client.Invoker), new List<FoundFlag>());
+        do
+        {
+            var page = await overview.SearchFlagsAsync(request, cancellationToken: stop);
+            found.AddRange(
+                from row in page.Rows
+                from cell in row.Cells
+                select new FoundFlag(row.Application, cell.Environment, row.Name, cell.Enabled, cell.Audience)
+            );
+            request.After = page.Next;
+        } while (request.After.Length > 0);
+
+        if (call.WantsJson)
+        {
+            call.WriteJson(new(found), OutputJson.Pretty.FoundFlags);
+        }
+        else if (found.Count == 0)
+        {
+            call.Screen.Line("No flags.");
+        }
+        else
+        {
+            var table = new TableView(new("FLAG"), new("ENVIRONMENT"), new("STATE"), new("AUDIENCE"));
+            foreach (var (application, environment, name, isOn, audience) in found)
+            {
+                table.Row(
+                    Ink.Strong(Visible.Of(name)),
+                    $"{application}/{environment}",
+                    FlagCommands.State(isOn),
+                    Visible.Of(audience)
+                );
+            }
+
+            call.Screen.Table(table);
+        }
+
+        return ExitCode.Ok;
+    }
+}

@@ -1,0 +1,116 @@
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
+
+namespace Concord.Configuration.Delivery;
+
+/// <summary>
+/// The subscribers that have ended at this member. Their processes may still run with old settings, so they stay listed
+/// for a while. They may also have moved to another member, which only <see cref="Among"/> can tell. Thread-safe.
+/// </summary>
+internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceChangeSignal news)
+{
+    /// <summary>A goodbye is dated this much later, because it may overtake the end of its connection.</summary>
+    private const long GoodbyeLeadMs = 2_000;
+
+    private static readonly TimeSpan ListedFor = TimeSpan.FromMinutes(10);
+
+    private readonly Lingering<ConnectedInstance> _entries = new(time, _ => news.Tell());
+
+    private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>The absences that still hold: the instance is at no member, and has said no goodbye.</summary>
+    public static IEnumerable<ConnectedInstance> Among(List<ConnectedInstance> absent, List<ConnectedInstance> present)
+    {
+        var ids = absent.Select(static one => one.Status.Instance.Id).ToHashSet();
+        var back = present.Where(one => ids.Contains(one.Status.Instance.Id)).Select(static one => one.Key).ToHashSet();
+        return from one in absent
+            group one by one.Key into same
+            where !back.Contains(same.Key)
+            let last = same.MaxBy(static one => one.Status.LastContactUnixMs)!
+            where last.Status.Presence != Presence.Left
+            // A member that has only refused the instance does not know what it has.
+            select last.Status.AppliedRelease > 0
+                ? last
+                : last.With(last.Status with { AppliedRelease = same.Max(static one => one.Status.AppliedRelease) });
+    }
+
+    public List<ConnectedInstance> All() => _entries.All();
+
+    public void Expire() => _entries.Expire();
+
+    public void Returned(SubscriberKey key) => _entries.Drop(key);
+
+    /// <summary>
+    /// Clients that do not report cannot say goodbye either, and people who watch are no instances. So without a
+    /// report, a subscriber is missed only if a release was waiting for it.
+    /// </summary>
+    /// <param name="reason">Null if it has said goodbye.</param>
+    public void Ended(ViewSubscription subscription, string? reason)
+    {
+        if (subscription.Query.Instance is null)
+        {
+            return;
+        }
+
+        var one = ConnectedInstance.Of(subscription, store.MemberName(), null);
+        var status = one.Status;
+        var wasAwaited = subscription.IsSilent && status.AppliedRelease != status.DueRelease;
+        if (subscription.Report is not null || subscription.IsRefused || wasAwaited)
+        {
+            Keep(
+                one,
+                reason is null ? Presence.Left
+                    : subscription.IsRefused ? Presence.Refused
+                    : Presence.Lost,
+                subscription.Refusal ?? reason ?? "",
+                reason is null || status.LastContactUnixMs == 0 ? Now : status.LastContactUnixMs
+            );
+        }
+    }
+
+    public void Left(string user, ConfigQuery query) => Keep(Unknown(user, query), Presence.Left, "", Now);
+
+    /// <param name="polled">Its last poll, if that is still listed.</param>
+    /// <param name="mayBeNew">Otherwise any user could add instances to the lists of other teams.</param>
+    public void Refused(string user, ConfigQuery query, string reason, ViewSubscription? polled, bool mayBeNew)
+    {
+        var known = polled is null
+            ? _entries.Find(new(user, query.Instance!.Id, query.Key))
+            : ConnectedInstance.Of(polled, store.MemberName(), null);
+        if (known is not null || mayBeNew)
+        {
+            Keep(known ?? Unknown(user, query), Presence.Refused, reason, Now);
+        }
+    }
+
+    private ConnectedInstance Unknown(string user, ConfigQuery query) =>
+        new(
+            new(query.Instance!, query.Key, "", 0, "", 0, 0, "", 0) { User = user },
+            query.Key.Labels,
+            Now,
+            0,
+            store.MemberName()
+        );
+
+    private void Keep(ConnectedInstance one, Presence presence, string reason, long contactUnixMs)
+    {
+        contactUnixMs += presence == Presence.Left ? GoodbyeLeadMs : 0;
+        var key = one.Key;
+        if (_entries.Find(key)?.Status.LastContactUnixMs > contactUnixMs)
+        {
+            return;
+        }
+
+        one = one.With(
+            one.Status with
+            {
+                Presence = presence,
+                AbsenceReason = reason,
+                LastContactUnixMs = contactUnixMs,
+            }
+        );
+        _entries.Keep(key, one, one.AnswerBytes, ListedFor);
+        news.Tell();
+    }
+}

@@ -1,0 +1,212 @@
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
+
+namespace Concord.Configuration.Overview;
+
+/// <summary>The worst comes first.</summary>
+internal enum FleetState
+{
+    Rejected,
+    Refused,
+    Lost,
+    Pending,
+    NoSettings,
+    Unknown,
+    Delivered,
+    Applied,
+}
+
+/// <summary>The subscribers of all members that one caller may see, for the time of one request.</summary>
+internal sealed class FleetSnapshot
+{
+    private readonly ConfigState _state;
+    private readonly Dictionary<ViewKey, bool> _isReadable = [];
+    private readonly Dictionary<ViewKey, long> _releases = [];
+
+    /// <param name="isWanted">Gets the applications that a subscriber follows or imports. Null wants all.</param>
+    public FleetSnapshot(ConfigState state, FleetInstances fleet, Func<string, bool>? isWanted = null)
+    {
+        _state = state;
+        var isVisible = new Dictionary<Scope, bool>();
+        (All, Silent) = fleet.WithAbsent(
+            (view, imports) =>
+                (isWanted is null || isWanted(view.Application) || imports.Any(one => isWanted(one.Application)))
+                && (state.Rights.IsRoot || IsVisible(new(view.Application, view.Environment)))
+        );
+
+        bool IsVisible(Scope scope) =>
+            isVisible.TryGetValue(scope, out var known)
+                ? known
+                : isVisible[scope] = state.Rights.MayReadSome(scope.Application, scope.Environment);
+    }
+
+    public IReadOnlyList<ConnectedInstance> All { get; }
+
+    public IReadOnlyList<string> Silent { get; }
+
+    private ILookup<string, ConnectedInstance> Own => field ??= All.ToLookup(static one => one.Status.View.Application);
+
+    private ILookup<string, ConnectedInstance> Importers =>
+        field ??= All.SelectMany(
+                static one => one.Status.Imports.Select(static import => import.Application).Distinct(),
+                static (one, application) => (one, application)
+            )
+            .ToLookup(static pair => pair.application, static pair => pair.one);
+
+    public static FleetState StateOf(ConnectedInstance one) =>
+        one.Status switch
+        {
+            { Presence: Presence.Refused } => FleetState.Refused,
+            { Presence: Presence.Lost } => FleetState.Lost,
+            { RejectedRelease: > 0 } => FleetState.Rejected,
+            var status when status.AppliedVersion != status.SentVersion || status.AppliedRelease < status.DueRelease =>
+                FleetState.Pending,
+            { ReportedUnixMs: 0 } => FleetState.Delivered,
+            _ => FleetState.Applied,
+        };
+
+    public static string WordOf(FleetState state) =>
+        state == FleetState.NoSettings ? "no-settings" : state.ToString().ToLowerInvariant();
+
+    public static FleetCounts Count(IEnumerable<FleetState> states)
+    {
+        var counts = new int[(int)FleetState.Applied + 1];
+        foreach (var state in states)
+        {
+            counts[(int)state]++;
+        }
+
+        return new()
+        {
+            Total = counts.Sum(),
+            Applied = counts[(int)FleetState.Applied],
+            Delivered = counts[(int)FleetState.Delivered],
+            Pending = counts[(int)FleetState.Pending],
+            Rejected = counts[(int)FleetState.Rejected],
+            Lost = counts[(int)FleetState.Lost],
+            Refused = counts[(int)FleetState.Refused],
+        };
+    }
+
+    /// <param name="environment">Empty means any.</param>
+    public IEnumerable<ConnectedInstance> In(string application, string environment, bool withImporters) =>
+        (application.Length == 0 ? All : Own[application].Concat(withImporters ? Importers[application] : [])).Where(
+            one => environment.Length == 0 || Reach.AreSame(one.Status.View.Environment, environment)
+        );
+
+    /// <summary>The subscribers of the changed configurations, each with its state for this release.</summary>
+    public IEnumerable<(ConnectedInstance Instance, FleetState State)> Of(long release, IEnumerable<ConfigPath> paths)
+    {
+        var canaries = _state.Rollout(release) is { IsActive: true } ? _state.Canaries(release) : (CanarySet?)null;
+        var seen = new HashSet<ConnectedInstance>(ReferenceEqualityComparer.Instance);
+        foreach (var changed in paths.GroupBy(static path => path.Application))
+        {
+            _state.Checkpoint();
+            var (application, list) = (changed.Key, changed.ToList());
+            foreach (var one in Own[application].Concat(Importers[application]))
+            {
+                var (status, state) = (one.Status, StateOf(one));
+                var hasIt = status.AppliedRelease >= release;
+
+                // An instance that is up to date without the release does not get it after all.
+                if (
+                    (hasIt || state < FleetState.Delivered)
+                    && canaries?.Contains(CanarySet.KeyOf(release, status.Instance.Id)) != false
+                    && Follows(one, list)
+                    && seen.Add(one)
+                )
+                {
+                    yield return (
+                        one,
+                        !hasIt || canaries is not null ? state
+                        : status.ReportedUnixMs == 0 ? FleetState.Delivered
+                        : FleetState.Applied
+                    );
+                }
+            }
+        }
+    }
+
+    /// <summary>A lost instance that has the newest release may have been stopped without a goodbye.</summary>
+    public bool NeedsAttention(ConnectedInstance one) =>
+        StateOf(one) is <= FleetState.Pending and var state
+        && (state != FleetState.Lost || one.Status.AppliedRelease < DueRelease(one));
+
+    /// <summary>Hides the versions and the reasons of a view that the caller may not read.</summary>
+    public ConnectedInstance Shown(ConnectedInstance one)
+    {
+        var view = one.Status.View;
+        if (!_state.Rights.IsRoot && !_isReadable.ContainsKey(view))
+        {
+            // Another member does not say which of its instances have the layers of a rollout.
+            var rollout = RolloutOf(one);
+            _isReadable[view] =
+                FleetInstances.MayRead(_state, view)
+                && (rollout == 0 || FleetInstances.MayRead(_state, view.WithStaged(rollout)));
+        }
+
+        return _isReadable.GetValueOrDefault(view, true) ? one : one.With(one.Status.WithoutContent(_state.Rights));
+    }
+
+    public FleetInstance Message(ConnectedInstance one)
+    {
+        var entry = Messages.Instance(Shown(one));
+        entry.DueRelease = DueRelease(one);
+        return new()
+        {
+            State = WordOf(StateOf(one)),
+            Subscriber = entry,
+            IsCanary =
+                RolloutOf(one) is > 0 and var rollout
+                && _state.Canaries(rollout).Contains(CanarySet.KeyOf(rollout, one.Status.Instance.Id)),
+        };
+    }
+
+    private static bool Follows(ConnectedInstance one, List<ConfigPath> paths)
+    {
+        var (view, imports) = (one.Status.View, one.Status.Imports);
+        return view.Release == 0
+            && paths.Exists(path =>
+                (
+                    path.Environment == ConfigNames.DefaultEnvironment
+                    || Reach.AreSame(path.Environment, view.Environment)
+                )
+                && (
+                    path.Application == view.Application
+                        ? path.IsImports || view.Names.Contains(path.Name)
+                        : imports.Contains(new Import(path.Application, path.Name))
+                )
+                && (!path.IsOverlay || one.Labels.Match(path.Audience))
+            );
+    }
+
+    /// <summary>The active rollout that changes a scope of its view, or 0.</summary>
+    private long RolloutOf(ConnectedInstance one) =>
+        (
+            from application in one
+                .Status.Imports.Select(static import => import.Application)
+                .Prepend(one.Status.View.Application)
+            from environment in (string[])[one.Status.View.Environment, ConfigNames.DefaultEnvironment]
+            select _state.StagedIn(new(application, _state.Spelled(application, environment)))?.Release ?? 0
+        ).FirstOrDefault(static release => release > 0);
+
+    /// <summary>Releases go on while an instance is absent.</summary>
+    private long DueRelease(ConnectedInstance one)
+    {
+        var view = one.Status.View;
+        return one.Status.Presence == Presence.Connected
+            ? one.Status.DueRelease
+            : Math.Max(
+                one.Status.DueRelease,
+                _releases.TryGetValue(view, out var known)
+                    ? known
+                    : _releases[view] = ViewLayers.ReleaseOf(_state, view.WithStaged(0))
+            );
+    }
+}

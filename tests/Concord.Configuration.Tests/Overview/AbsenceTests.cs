@@ -1,0 +1,201 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Concord.Configuration.Delivery;
+using Concord.Protocol.V1;
+using Concord.Tests.Approvals;
+using Concord.Tests.Client;
+using Concord.Tests.Rollouts;
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Concord.Tests.Overviews;
+
+public sealed class AbsenceTests
+{
+    private const string Effective = "/v1/apps/shop/prod/effective";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_stream_that_breaks_is_lost_and_one_that_says_goodbye_is_gone()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 2);
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(cluster.Servers.ClientUrl(2));
+        using (await FollowAsync(channel.CreateCallInvoker(), "shop"))
+        {
+            await UntilAsync(cluster, "crashed applied", "shop-0 applied", "shop-1 applied");
+        }
+
+        await cluster.Fleet.Instances[1].Client.DisposeAsync();
+
+        await UntilAsync(cluster, "crashed lost", "shop-0 applied");
+        await cluster.RunAsync(0, "lost, keeps 1, last contact", "config instances shop/prod --behind");
+        await cluster.RunAsync(0, "Nothing needs attention", "config activity");
+
+        // It was lost before the release, so no deployment fails because of it.
+        await cluster.RunAsync(0, "", "config put shop/prod mode=new");
+        await cluster.RunAsync(0, "Instances: 1 applied.", "config publish shop/prod -m m --wait");
+        await cluster.RunAsync(0, "1 of 2 applied, 1 lost", "config activity");
+        await cluster.RunAsync(0, "1 of 2 applied, 1 lost", "config changes --limit 1");
+    }
+
+    [Fact]
+    public async Task Waiting_ends_with_5_if_a_pending_instance_vanishes()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 1);
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(cluster.Servers.ClientUrl(2));
+        using var frozen = await FollowAsync(channel.CreateCallInvoker(), "shop");
+        await UntilAsync(cluster, "crashed applied", "shop-0 applied");
+        await cluster.RunAsync(0, "", "config put shop/prod mode=new");
+
+        var waiting = cluster.RunAsync(
+            5,
+            "1 applied, 1 lost",
+            "config publish shop/prod -m m --wait --wait-timeout 4s"
+        );
+        Assert.True(await frozen.ResponseStream.MoveNext(Cancellation));
+        frozen.Dispose();
+
+        await waiting;
+    }
+
+    [Fact]
+    public async Task A_poller_is_listed_once_wherever_it_polls_and_any_member_takes_its_goodbye()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 0);
+        using var http = new HttpClient();
+        var first = await PollAsync(0, "wait=0", new { }, Cancellation);
+        var report = new { applied = new { version = first.GetProperty("version").GetString(), release = 1 } };
+        var waiting = $"instance=py&from={first.GetProperty("id")}";
+
+        await BreakAsync(1);
+        await UntilAsync(cluster, "py lost");
+        await PollAsync(2, $"{waiting}&wait=0", report, Cancellation);
+        await UntilAsync(cluster, "py applied");
+        await SayGoodbyeAsync(2);
+        await UntilAsync(cluster);
+
+        async Task BreakAsync(int member)
+        {
+            var hub = cluster.Servers.Server(member).Services.GetRequiredService<ConfigHub>();
+            using var broken = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+            var poll = PollAsync(member, waiting, report, broken.Token);
+            await Wait.UntilAsync(() => hub.Find(null, null).Any(one => one.Report is not null), "it polls");
+            await broken.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => poll);
+            await Wait.UntilAsync(() => hub.ConnectionCount == 0, "the member notices");
+        }
+
+        async Task SayGoodbyeAsync(int member)
+        {
+            var url = $"{cluster.Servers.ClientUrl(member)}{Effective}/goodbye?instance=py";
+            using var answer = await http.PostAsync(url, null, Cancellation);
+            Assert.Equal(HttpStatusCode.NoContent, answer.StatusCode);
+        }
+
+        async Task<JsonElement> PollAsync(int member, string query, object body, CancellationToken cancellation)
+        {
+            var url = $"{cluster.Servers.ClientUrl(member)}{Effective}/poll?{query}";
+            using var answer = await http.PostAsJsonAsync(url, body, cancellation);
+            return await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(cancellation);
+        }
+    }
+
+    [Fact]
+    public async Task A_refused_instance_stays_listed_with_its_release_and_its_reason()
+    {
+        await using var team = await Team.StartAsync();
+        await team.OkAsync("root", "role add app", "user add app:app --role app", "role grant-config app read orders");
+        using var stream = await FollowAsync(await team.Server.AsAsync("app"), "orders");
+        await Wait.UntilAsync(
+            async () => (await ListAsync()).Contains("applied 3", StringComparison.Ordinal),
+            "it reports"
+        );
+
+        await team.OkAsync("root", "role revoke-config app orders");
+        Assert.True(await stream.ResponseStream.MoveNext(Cancellation));
+        await stream.RequestStream.WriteAsync(Subscribe("orders"), Cancellation);
+        Assert.True(await stream.ResponseStream.MoveNext(Cancellation));
+
+        Assert.Matches("refused, keeps 3, last contact .*user app may not", await ListAsync());
+        var json = JsonDocument.Parse(await team.OkAsync("eve", "config instances -o json")).RootElement;
+        Assert.Equal(0, json.GetProperty("instances").GetArrayLength());
+        Assert.Equal("refused", json.GetProperty("absent")[0].GetProperty("state").GetString());
+
+        // A user without any right on an application cannot add to its list.
+        var (status, _) = await team.RestAsync(
+            "alice",
+            "POST",
+            "/v1/apps/orders/prod/effective/poll?instance=stranger"
+        );
+        Assert.Equal(HttpStatusCode.Forbidden, status);
+        Assert.DoesNotContain("stranger", await ListAsync(), StringComparison.Ordinal);
+
+        Task<string> ListAsync() => team.OkAsync("eve", "config instances orders/prod");
+    }
+
+    [Fact]
+    public async Task The_list_has_the_health_and_marks_a_registered_instance_without_settings()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);
+        await cluster.RunAsync(0, "", "service register shop --id legacy --address http://127.0.0.1:1");
+
+        var fleet = await ListAsync(cluster, new() { WithRegistry = true });
+
+        Assert.Equal(
+            ["legacy no-settings passing", "shop-0 applied passing"],
+            fleet.Instances.Select(one => $"{one.Registered.Id} {one.State} {one.Registered.Health}").Order()
+        );
+        await cluster.RunAsync(0, "follows no settings", "config instances shop");
+    }
+
+    private static WatchConfigRequest Subscribe(string application) =>
+        new()
+        {
+            Subscribe = new()
+            {
+                View = new() { Application = application, Environment = "prod" },
+                Instance = new() { Id = "crashed", Host = "crashed" },
+            },
+        };
+
+    /// <summary>A stream that has applied its first settings. Disposing of it resets it.</summary>
+    private static async Task<AsyncDuplexStreamingCall<WatchConfigRequest, WatchConfigResponse>> FollowAsync(
+        CallInvoker server,
+        string application
+    )
+    {
+        var stream = new Protocol.V1.Configs.ConfigsClient(server).Watch(cancellationToken: Cancellation);
+        await stream.RequestStream.WriteAsync(Subscribe(application), Cancellation);
+        Assert.True(await stream.ResponseStream.MoveNext(Cancellation));
+        var full = stream.ResponseStream.Current.Full;
+        var report = new WatchConfigRequest.Types.Report
+        {
+            Version = full.Version,
+            Release = full.Release,
+            Outcome = WatchConfigRequest.Types.Outcome.Applied,
+        };
+        await stream.RequestStream.WriteAsync(new() { Report = report }, Cancellation);
+        return stream;
+    }
+
+    private static async Task<ListFleetResponse> ListAsync(RolloutCluster cluster, ListFleetRequest request)
+    {
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(cluster.Servers.ClientUrl(0));
+        return await new Overview.OverviewClient(channel).ListFleetAsync(request, cancellationToken: Cancellation);
+    }
+
+    private static async Task<string[]> StatesAsync(RolloutCluster cluster) =>
+        [
+            .. (await ListAsync(cluster, new()))
+                .Instances.Select(one => $"{one.Subscriber.Instance.Host} {one.State}")
+                .Order(),
+        ];
+
+    private static Task UntilAsync(RolloutCluster cluster, params string[] states) =>
+        Wait.UntilAsync(
+            async () => (await StatesAsync(cluster)).SequenceEqual(states),
+            $"the list is [{string.Join(", ", states)}]"
+        );
+}
