@@ -157,6 +157,12 @@ public sealed class IncidentTests : IAsyncLifetime
             await Expect(dana.Locator("h1")).ToHaveTextAsync("Review 2");
         });
 
+        if (Pictures.Folder.Length > 0)
+        {
+            await amir.GotoAsync("");
+            await Pictures.ShootAsync(amir, "home", 860);
+        }
+
         await RunAsAsync("olga", "config put payments/prod mode=invalid");
         await RunAsAsync("olga", "rollout abort 6 -m \"Retries overload the bank\"");
         await RunAsAsync("olga", "config publish payments/prod -m \"Strict mode\" --emergency \"Fraud wave\"");

@@ -6,7 +6,7 @@ namespace Concord.BrowserTests;
 /// <summary>Makes the pictures of the documentation: docs/pictures/make runs it.</summary>
 public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixture>
 {
-    private static readonly string Folder = Environment.GetEnvironmentVariable("CONCORD_PICTURES") ?? "";
+    internal static readonly string Folder = Environment.GetEnvironmentVariable("CONCORD_PICTURES") ?? "";
 
     [Fact]
     public async Task Of_the_documentation()
@@ -34,11 +34,10 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         await page.GotoAsync("apps/orders");
         await page.GetByLabel("Pricing:Discount").CheckAsync();
         await ShootAsync(page, "compare", 800);
-        await page.GotoAsync("");
-        await ShootAsync(page, "home", 560);
+        
     }
 
-    private static async Task ShootAsync(IPage page, string name, int height)
+    internal static async Task ShootAsync(IPage page, string name, int height)
     {
         await page.SetViewportSizeAsync(1240, height);
         await page.EvaluateAsync("document.activeElement?.blur()");
