@@ -35,6 +35,11 @@ class Clients:
     def until(self, command, expected):
         until(lambda: self.ask(command), both(expected))
 
+    def kill(self):
+        while self._processes:
+            with self._processes.popitem()[1] as process:
+                process.kill()
+
     def stop(self):
         """Nothing may keep a process alive after it has closed everything."""
         while self._processes:
@@ -179,6 +184,20 @@ class Scenarios(unittest.TestCase):
             for file in self.caches.values():
                 file.write_bytes(damaged)
             clients.do("subscribe", self.scope, gives={"error": "rejected"})
+
+    def test_a_killed_process_is_listed_as_lost_and_a_closed_one_is_not(self):
+        def states():
+            listed = json.loads(self.cluster.run(f"config instances {self.scope} -o json"))
+            return sorted(one["state"] for one in listed["instances"] + listed["absent"] if one.get("reported"))
+
+        self.publish(size=1)
+        closed, killed = self.subscribe(), self.subscribe()
+        until(states, ["applied"] * 4)
+
+        closed.do("close", "shop")
+        killed.kill()
+
+        until(states, ["lost"] * 2)
 
     def test_instances_find_each_other_and_come_back_after_an_outage(self):
         found = ["node-81 http://[::1]:81", "python-81 http://[::1]:81"]

@@ -34,7 +34,6 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         await page.GotoAsync("apps/orders");
         await page.GetByLabel("Pricing:Discount").CheckAsync();
         await ShootAsync(page, "compare", 800);
-        
     }
 
     internal static async Task ShootAsync(IPage page, string name, int height)

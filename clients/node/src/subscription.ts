@@ -32,7 +32,7 @@ interface Answer extends Omit<Snapshot, "settings"> {
 const reasonMax = 2000;
 
 /** An outage must not delay the end of a service. */
-const goodbyeMs = 1000;
+const goodbyeMs = 500;
 
 export function viewOf(scope: string, { names = [], labels = {} }: ViewOptions) {
   if (!/^[^/]+\/[^/]+$/.test(scope)) {

@@ -93,6 +93,7 @@ export class Transport {
 /** Only a refusal by Concord is final. Anything else, such as the error page of a proxy, counts as an outage. */
 async function read(response: http.IncomingMessage): Promise<unknown> {
   const status = response.statusCode ?? 0;
+  if (status === 204) return void response.resume();
   const answer = await json(response).catch((error: unknown) => {
     throw error instanceof SyntaxError ? new Error(`HTTP ${status}, without JSON`) : error;
   });

@@ -5,6 +5,7 @@ using Concord.Http.Calls;
 using Concord.Http.Http2;
 using Concord.Http.InProcess;
 using Concord.Transport;
+using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace Concord.Api;
@@ -77,7 +78,9 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
             return;
         }
 
-        await using var body = memory.Count(http, request.IsGrpc(), _parsing);
+        // The content type alone must not decide: other endpoints read the body in a way that gRPC's count misses.
+        var isGrpc = request.IsGrpc() && http.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is not null;
+        await using var body = memory.Count(http, isGrpc, _parsing);
         http.Features.Set(memory);
         var response = CountedAnswer.Begin(http, memory, () =>
             _log.AnswerRefused(memory.Address, budget.Used, budget.Limit)

@@ -6,7 +6,7 @@ namespace Concord.Cli.Config;
 
 /// <summary>The JSON form of the list of instances.</summary>
 /// <param name="Instances">Only the connected ones, because scripts wait until all of these have a release.</param>
-/// <param name="Absent">Those that are lost or refused.</param>
+/// <param name="Absent">Those that are lost, or whose requests are refused.</param>
 /// <param name="Registered">Those that only the registry knows.</param>
 internal sealed record InstanceList(
     IReadOnlyList<InstanceJson> Instances,
@@ -18,7 +18,10 @@ internal sealed record InstanceList(
     {
         var byState = fleet
             .Where(static one => one.Subscriber is not null)
-            .ToLookup(static one => one.State is "lost" or "refused", InstanceJson.Of);
+            .ToLookup(
+                static one => one is { State: "lost" or "refused", Subscriber.LastContactUnixMs: > 0 },
+                InstanceJson.Of
+            );
         var registered =
             from one in fleet
             where one.Subscriber is null

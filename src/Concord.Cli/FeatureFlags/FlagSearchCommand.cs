@@ -4,7 +4,15 @@ using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.FeatureFlags;
 
-internal sealed record FoundFlag(string Application, string Environment, string Name, bool Enabled, string Audience);
+/// <param name="Exceptions">The labels of the overlays that turn it the other way.</param>
+internal sealed record FoundFlag(
+    string Application,
+    string Environment,
+    string Name,
+    bool Enabled,
+    string Audience,
+    IReadOnlyList<string> Exceptions
+);
 
 internal sealed record FoundFlags(IReadOnlyList<FoundFlag> Flags);
 
@@ -35,7 +43,14 @@ internal sealed class FlagSearchCommand : CliCommand
             found.AddRange(
                 from row in page.Rows
                 from cell in row.Cells
-                select new FoundFlag(row.Application, cell.Environment, row.Name, cell.Enabled, cell.Audience)
+                select new FoundFlag(
+                    row.Application,
+                    cell.Environment,
+                    row.Name,
+                    cell.Enabled,
+                    cell.Audience,
+                    cell.Exceptions
+                )
             );
             request.After = page.Next;
         } while (request.After.Length > 0);
@@ -51,13 +66,14 @@ internal sealed class FlagSearchCommand : CliCommand
         else
         {
             var table = new TableView(new("FLAG"), new("ENVIRONMENT"), new("STATE"), new("AUDIENCE"));
-            foreach (var (application, environment, name, isOn, audience) in found)
+            foreach (var (application, environment, name, isOn, audience, exceptions) in found)
             {
+                var but = string.Concat(exceptions.Select(labels => $"; {(isOn ? "off" : "on")} for {labels}"));
                 table.Row(
                     Ink.Strong(Visible.Of(name)),
                     $"{application}/{environment}",
                     FlagCommands.State(isOn),
-                    Visible.Of(audience)
+                    Visible.Of(audience + but)
                 );
             }
 

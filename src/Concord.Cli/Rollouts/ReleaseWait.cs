@@ -4,6 +4,7 @@ using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
+using Grpc.Core;
 
 namespace Concord.Cli.Rollouts;
 
@@ -55,6 +56,11 @@ internal sealed class ReleaseWait
             Write(call.Screen, result.Release, outcome);
         }
 
+        if (outcome is { Pending: 0, Lost: 0, Rejected: 0 })
+        {
+            await WarnOfAbsentAsync(call, result.Release, stop);
+        }
+
         return outcome.Rejected > 0 ? ExitCode.Failure
             : IsSettled(outcome) && outcome.Lost == 0 ? ExitCode.Ok
             : ExitCode.Unavailable;
@@ -94,6 +100,31 @@ internal sealed class ReleaseWait
         }
 
         throw new UnreachableException();
+    }
+
+    /// <summary>An instance that was lost before the release fails no deployment, but may still be running.</summary>
+    private static async Task WarnOfAbsentAsync(Invocation call, long release, CancellationToken stop)
+    {
+        try
+        {
+            var fleet = await new Protocol.V1.Overview.OverviewClient(call.Client.Invoker).ListFleetAsync(
+                new() { Release = release, Limit = 1 },
+                cancellationToken: stop
+            );
+            if (fleet.Counts.Lost + fleet.Counts.Refused is > 0 and var absent)
+            {
+                PublishReport.Warn(
+                    call,
+                    [$"Lost or refused before this release: {absent}. See 'concord config instances --behind'."]
+                );
+            }
+        }
+        catch (ConcordException error)
+        {
+            // Older servers and agents lack the method. The outcome is known, so the command has not failed.
+            var isOlder = error is ConcordServerException { Status: StatusCode.Unimplemented };
+            PublishReport.Warn(call, isOlder ? [] : [$"The lost instances are not known: {error.Message}"]);
+        }
     }
 
     private static bool IsSettled(ReleaseUptake outcome) => outcome is { Pending: 0, Silent.Count: 0 };

@@ -40,7 +40,7 @@ internal static class SecretsFlags
         new(
             "secrets-vault-sends-chain",
             "",
-            "Vault sends its intermediate certificates, so never download one from an address that a certificate names",
+            "Vault sends its intermediate certificates: download none that a certificate names, and never renegotiate",
             o => o.Secrets.VaultSendsChain ? "true" : "false",
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>

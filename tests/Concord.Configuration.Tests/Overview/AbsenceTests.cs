@@ -35,7 +35,7 @@ public sealed class AbsenceTests
 
         // It was lost before the release, so no deployment fails because of it.
         await cluster.RunAsync(0, "", "config put shop/prod mode=new");
-        await cluster.RunAsync(0, "Instances: 1 applied.", "config publish shop/prod -m m --wait");
+        await cluster.RunAsync(0, "Lost or refused before this release: 1", "config publish shop/prod -m m --wait");
         await cluster.RunAsync(0, "1 of 2 applied, 1 lost", "config activity");
         await cluster.RunAsync(0, "1 of 2 applied, 1 lost", "config changes --limit 1");
     }
@@ -148,6 +148,30 @@ public sealed class AbsenceTests
             fleet.Instances.Select(one => $"{one.Registered.Id} {one.State} {one.Registered.Health}").Order()
         );
         await cluster.RunAsync(0, "follows no settings", "config instances shop");
+    }
+
+    [Fact]
+    public async Task A_watcher_and_a_reader_raise_no_alarm_but_an_old_read_is_behind()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(cluster.Servers.ClientUrl(0));
+        using var watch = new Protocol.V1.Configs.ConfigsClient(channel).Watch(cancellationToken: Cancellation);
+        await watch.RequestStream.WriteAsync(Subscribe("shop"), Cancellation);
+        var reader = cluster.Servers.Server(0).Services.GetRequiredService<ConfigReader>();
+        reader.NoteRead(
+            new(new("shop", "prod", ["application"], Documents.Model.Labels.Empty), new("r", "redis", 0, "")),
+            "",
+            "v",
+            1
+        );
+        await UntilAsync(cluster, "crashed delivered", "redis delivered");
+
+        await cluster.RunAsync(0, "", "config put shop/prod mode=new");
+        await cluster.RunAsync(0, "", "config publish shop/prod -m m");
+
+        await UntilAsync(cluster, "crashed delivered", "redis pending");
+        await cluster.RunAsync(0, "Nothing needs attention", "config activity");
+        await cluster.RunAsync(0, "has not fetched 2", "config instances --behind");
     }
 
     private static WatchConfigRequest Subscribe(string application) =>

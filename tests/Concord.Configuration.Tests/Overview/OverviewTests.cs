@@ -228,6 +228,23 @@ public sealed class OverviewTests
         return team;
     }
 
+    [Fact]
+    public async Task A_flag_that_an_overlay_keeps_on_is_not_shown_as_simply_off()
+    {
+        await using var team = await SharingAsync();
+        await team.OkAsync(
+            "max",
+            "flag on stock/dev risky",
+            "flag off stock/dev risky",
+            "flag on stock/dev@zone=a risky"
+        );
+
+        Assert.Matches(
+            @"risky\s+stock/dev\s+off\s+everybody; on for zone=a",
+            await team.OkAsync("eve", "flag search RISK")
+        );
+    }
+
     private static async Task ImportAsync(Grpc.Core.CallInvoker server, params string[] applications)
     {
         foreach (var application in applications)

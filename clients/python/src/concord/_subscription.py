@@ -16,7 +16,7 @@ Settings = dict[str, Any]
 T = TypeVar("T")
 
 _REASON_MAX = 2000  # The server keeps no more.
-_GOODBYE_SECONDS = 1  # An outage must not delay the end of a service.
+_GOODBYE_SECONDS = 0.5  # An outage must not delay the end of a service.
 
 
 class View:
@@ -83,7 +83,7 @@ class Subscription(Worker, Generic[T]):
         self._closed.set()
         try:
             self._transport.request("POST", [*self._path[:-1], "goodbye"], self._query, timeout=_GOODBYE_SECONDS)
-        except ConcordError as error:
+        except Exception as error:  # The token may be gone too, and a service must still end cleanly.
             log.info("%s: no server has taken the goodbye: %s", self._name, error)
 
     def _start(self) -> None:

@@ -119,6 +119,8 @@ class Transport:
 
 def _read(response: http.client.HTTPResponse) -> Any:
     """Anything but JSON from Concord, such as the error page of a proxy, counts as an outage."""
+    if response.status == 204:
+        return None
     status = f"HTTP {response.status} {response.reason}"
     try:
         answer = json.loads(response.read())

@@ -22,13 +22,8 @@ public static class ApprovalsSlice
         {
             Pipeline = all.GetRequiredService<ChangePipeline>(),
         });
-        services.AddSingleton<ApprovalsService>();
-        services
-            .AddGrpc()
-            .AddServiceOptions<ApprovalsService>(static options => options.Interceptors.Add<NativeInterceptor>());
-        services.ConfigureHttpJsonOptions(static json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, ApprovalsJson.Default)
-        );
+        services.AddNative<ApprovalsService>();
+        services.AddJson(ApprovalsJson.Default);
     }
 
     public static void MapApprovals(this LazyRoutes routes) => routes.AddService<ApprovalsService>("Approvals");

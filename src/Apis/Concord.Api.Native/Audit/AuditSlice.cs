@@ -9,16 +9,13 @@ public static class AuditSlice
 {
     public static IServiceCollection AddAudit(this IServiceCollection services, ServerOptions options)
     {
-        services.AddGrpc().AddServiceOptions<AuditService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
-        services.AddSingleton<AuditService>();
+        services.AddNative<AuditService>();
         if (options.LogsAudit)
         {
             services.AddHostedService<AuditLogWriter>();
         }
 
-        return services.ConfigureHttpJsonOptions(static json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, AuditJson.Default)
-        );
+        return services.AddJson(AuditJson.Default);
     }
 
     public static void MapAudit(this LazyRoutes routes) => routes.AddService<AuditService>("Audit");

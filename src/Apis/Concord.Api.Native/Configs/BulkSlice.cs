@@ -12,13 +12,11 @@ internal static class BulkSlice
 
     public static void AddBulk(this IServiceCollection services) =>
         services
-            .AddSingleton<EnvironmentsService>()
-            .AddSingleton<BulkConfigsService>()
+            .AddNative<EnvironmentsService>()
+            .AddNative<BulkConfigsService>()
             .AddGrpc()
-            .AddServiceOptions<EnvironmentsService>(static options => options.Interceptors.Add<NativeInterceptor>())
             .AddServiceOptions<BulkConfigsService>(static options =>
             {
-                options.Interceptors.Add<NativeInterceptor>();
                 options.MaxReceiveMessageSize = RequestBytesMax;
             });
 

@@ -26,15 +26,9 @@ public static class ConfigsSlice
         services.AddBulk();
         services.AddHostedService<ConfigStoreFollower>();
 
-        services
-            .AddGrpc()
-            .AddServiceOptions<SchemasService>(static options => options.Interceptors.Add<NativeInterceptor>())
-            .AddServiceOptions<ConfigsService>(static options => options.Interceptors.Add<NativeInterceptor>());
-        services.AddSingleton<ConfigsService>();
-        services.AddSingleton<SchemasService>();
-        return services.ConfigureHttpJsonOptions(static json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default)
-        );
+        services.AddNative<SchemasService>().AddNative<ConfigsService>();
+
+        return services.AddJson(RestJson.Default);
     }
 
     public static void MapConfigs(this WebApplication app, LazyRoutes routes)

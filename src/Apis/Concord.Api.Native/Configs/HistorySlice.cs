@@ -13,10 +13,7 @@ internal static class HistorySlice
 {
     public static void AddHistory(this IServiceCollection services)
     {
-        services.AddSingleton<HistoryService>();
-        services
-            .AddGrpc()
-            .AddServiceOptions<HistoryService>(static options => options.Interceptors.Add<NativeInterceptor>());
+        services.AddNative<HistoryService>();
         services.AddHostedService(static provider => new RetentionService(
             RuleOf(provider.GetRequiredService<ServerOptions>()),
             provider.GetRequiredService<IStore>(),

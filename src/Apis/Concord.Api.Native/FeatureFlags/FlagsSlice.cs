@@ -7,11 +7,8 @@ public static class FlagsSlice
 {
     public static IServiceCollection AddFlags(this IServiceCollection services)
     {
-        services.AddSingleton<FlagsService>();
-        services.AddGrpc().AddServiceOptions<FlagsService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
-        return services.ConfigureHttpJsonOptions(static json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, OfrepJson.Default)
-        );
+        services.AddNative<FlagsService>();
+        return services.AddJson(OfrepJson.Default);
     }
 
     public static void MapFlags(this LazyRoutes routes) => routes.AddService<FlagsService>("Flags");

@@ -5,13 +5,8 @@ namespace Concord.Api.Native.Identity;
 /// <summary>Adds the API for tokens, trust rules and rights. Needs access control and configurations.</summary>
 public static class IdentitiesSlice
 {
-    public static IServiceCollection AddIdentities(this IServiceCollection services)
-    {
-        services
-            .AddGrpc()
-            .AddServiceOptions<IdentitiesService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
-        return services.AddSingleton<IdentitiesService>();
-    }
+    public static IServiceCollection AddIdentities(this IServiceCollection services) =>
+        services.AddNative<IdentitiesService>();
 
     public static void MapIdentities(this LazyRoutes routes) => routes.AddService<IdentitiesService>("Identities");
 }

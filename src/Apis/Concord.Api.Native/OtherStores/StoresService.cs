@@ -2,7 +2,6 @@ using System.Text;
 using Concord.Api.Errors;
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Rpc;
-using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Connectors;
@@ -185,11 +184,7 @@ internal sealed class StoresService(IStore store, ConfigAccess access) : Stores.
 public static class StoresSlice
 {
     public static void AddStores(this IServiceCollection services) =>
-        services
-            .AddHostedService<MirrorKeeper>()
-            .AddSingleton<StoresService>()
-            .AddGrpc()
-            .AddServiceOptions<StoresService>(static options => options.Interceptors.Add<NativeInterceptor>());
+        services.AddHostedService<MirrorKeeper>().AddNative<StoresService>();
 
     public static void MapStores(this LazyRoutes routes) => routes.AddService<StoresService>("Stores");
 }

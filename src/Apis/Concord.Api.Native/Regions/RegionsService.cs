@@ -1,7 +1,6 @@
 using Concord.Api.Errors;
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Rpc;
-using Concord.Documents.Model;
 using Concord.Http;
 using Concord.Mvcc;
 using Concord.Operations;

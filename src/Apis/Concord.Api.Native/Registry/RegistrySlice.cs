@@ -67,13 +67,8 @@ public static class RegistrySlice
         services.AddSingleton<AgentPresence>();
         services.AddHostedService(static provider => provider.GetRequiredService<AgentPresence>());
 
-        services
-            .AddGrpc()
-            .AddServiceOptions<RegistryService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
-        services.AddSingleton<RegistryService>();
-        services.ConfigureHttpJsonOptions(static json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, RegistryRestJson.Default)
-        );
+        services.AddNative<RegistryService>();
+        services.AddJson(RegistryRestJson.Default);
         return services;
     }
 

@@ -22,15 +22,9 @@ public static class RolloutsSlice
         services.AddHostedService(static all => all.GetRequiredService<ReleaseOutcomes>());
         services.AddHostedService<RolloutDriver>();
         services.AddSingleton<RolloutAccess>();
-        services.AddSingleton<RolloutsService>();
-        services.AddSingleton<OverviewService>();
-        services
-            .AddGrpc()
-            .AddServiceOptions<OverviewService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>())
-            .AddServiceOptions<RolloutsService>(static grpc => grpc.Interceptors.Add<NativeInterceptor>());
-        return services.ConfigureHttpJsonOptions(static json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, RolloutRestJson.Default)
-        );
+
+        services.AddNative<OverviewService>().AddNative<RolloutsService>();
+        return services.AddJson(RolloutRestJson.Default);
     }
 
     public static void MapRollouts(this WebApplication app, LazyRoutes routes)

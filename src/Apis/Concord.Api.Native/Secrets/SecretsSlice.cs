@@ -12,13 +12,8 @@ public static class SecretsSlice
         services.AddHostedService(static all => all.GetRequiredService<SecretsKeeper>());
         services.AddSingleton<SecretsAdministration>();
         services.AddSingleton<SecretWarnings>();
-        services.AddSingleton<SecretKeysService>();
-        services
-            .AddGrpc()
-            .AddServiceOptions<SecretKeysService>(static options => options.Interceptors.Add<NativeInterceptor>());
-        return services.ConfigureHttpJsonOptions(static json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, SecretsRestJson.Default)
-        );
+        services.AddNative<SecretKeysService>();
+        return services.AddJson(SecretsRestJson.Default);
     }
 
     public static void MapSecrets(this LazyRoutes routes) => routes.AddService<SecretKeysService>("SecretKeys");

@@ -18,13 +18,8 @@ public static class WebhooksSlice
             all.GetRequiredService<TimeProvider>(),
             all.GetRequiredService<ILogger<WebhookSender>>()
         ));
-        services.AddSingleton<WebhooksService>();
-        services
-            .AddGrpc()
-            .AddServiceOptions<WebhooksService>(static options => options.Interceptors.Add<NativeInterceptor>());
-        services.ConfigureHttpJsonOptions(static json =>
-            json.SerializerOptions.TypeInfoResolverChain.Insert(0, WebhooksJson.Default)
-        );
+        services.AddNative<WebhooksService>();
+        services.AddJson(WebhooksJson.Default);
     }
 
     public static void MapWebhooks(this LazyRoutes routes) => routes.AddService<WebhooksService>("Webhooks");

@@ -312,6 +312,6 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         return family.GroupBy(one => plain.KeyFor(new(family.Key.With(one.Labels), one.Status.Instance)));
     }
 
-    internal static bool MayRead(ConfigState state, ViewKey view) =>
+    private static bool MayRead(ConfigState state, ViewKey view) =>
         ViewLayers.Of(state, view).Access.IsGrantedTo(state.Rights);
 }

@@ -35,7 +35,7 @@ public sealed class VaultMasterKey(Uri key, Func<string> token) : IMasterKey
         using var handler = OutgoingHttp.Handler();
         if (DownloadsIssuers)
         {
-            handler.SslOptions.CertificateChainPolicy = null;
+            handler.SslOptions = new();
         }
 
         using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = ResponseBytesMax };

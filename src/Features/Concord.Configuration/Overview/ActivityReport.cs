@@ -40,7 +40,7 @@ internal sealed class ActivityReport(ConfigState state, Actor actor, DateTimeOff
             .TakeWhile(one => one.IsActive || one.EndedUnixMs >= since)
             .Where(static one => one.State == RolloutState.Aborted);
         var troubles = fleet
-            .All.Where(fleet.NeedsAttention)
+            .All.Where(FleetSnapshot.NeedsAttention)
             .GroupBy(static one => new Scope(one.Status.View.Application, one.Status.View.Environment))
             .Select(static same => (Scope: same.Key, Worst: same.MinBy(FleetSnapshot.StateOf)!))
             .OrderBy(static one => FleetSnapshot.StateOf(one.Worst))

@@ -63,7 +63,7 @@ internal sealed class ApplicationMatrix(
             return new()
             {
                 Environment = environment.Name,
-                Release = Math.Max(environment.Release, ViewLayers.ReleaseOf(state, key)),
+                Release = Math.Max(environment.Release, ViewLayers.Find(state, key)?.Release ?? 0),
                 Drafts = environment.Drafts,
                 Instances = FleetSnapshot.Count(
                     fleet.In(row.Name, environment.Name, withImporters: true).Select(FleetSnapshot.StateOf)

@@ -15,6 +15,7 @@ namespace Concord.Configuration.Overview;
 internal static class FlagSearch
 {
     private const int EnvironmentsMax = 50;
+    private const int OverlaysMax = 20;
 
     public static SearchFlagsResponse Of(ConfigState state, ViewResolver resolver, SearchFlagsRequest request)
     {
@@ -67,8 +68,20 @@ internal static class FlagSearch
             let selection = new ViewSelection(state, new(key))
             where
                 state.Rights.MayReadSome(application, environment) && selection.Layers.Access.IsGrantedTo(state.Rights)
+            let overlays = (
+                from labels in selection.Layers.Selectors.Distinct().Take(OverlaysMax)
+                let labelled = new ViewSelection(state, new(key.With(labels)))
+                where labelled.Layers.Access.IsGrantedTo(state.Rights)
+                select (labels.Text, Flags: FlagSet.Of(resolver.Inspect(state, labelled)))
+            ).ToList()
             from flag in FlagSet.Of(resolver.Inspect(state, selection)).All
-            select (Environment: environment, Flag: FlagSummary.Of(flag))
+            select (
+                Environment: environment,
+                Flag: FlagSummary.Of(flag),
+                Exceptions: overlays
+                    .Where(one => one.Flags.Find(flag.Name)?.IsEnabled != flag.IsEnabled)
+                    .Select(static one => one.Text)
+            )
         )
             .GroupBy(static one => one.Flag.Name, KeyText.Identity)
             .OrderBy(static same => same.Key, StringComparer.Ordinal)
@@ -84,6 +97,7 @@ internal static class FlagSearch
                         Environment = one.Environment,
                         Enabled = one.Flag.Enabled,
                         Audience = Asked.Cut(one.Flag.Audience),
+                        Exceptions = { one.Exceptions },
                     }),
                 },
             });

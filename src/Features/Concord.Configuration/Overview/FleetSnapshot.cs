@@ -34,11 +34,13 @@ internal sealed class FleetSnapshot
     {
         _state = state;
         var isVisible = new Dictionary<Scope, bool>();
-        (All, Silent) = fleet.WithAbsent(
+        (var all, Silent) = fleet.WithAbsent(
             (view, imports) =>
                 (isWanted is null || isWanted(view.Application) || imports.Any(one => isWanted(one.Application)))
                 && (state.Rights.IsRoot || IsVisible(new(view.Application, view.Environment)))
         );
+
+        All = all.ConvertAll(WithDueRelease);
 
         bool IsVisible(Scope scope) =>
             isVisible.TryGetValue(scope, out var known)
@@ -65,9 +67,13 @@ internal sealed class FleetSnapshot
             { Presence: Presence.Refused } => FleetState.Refused,
             { Presence: Presence.Lost } => FleetState.Lost,
             { RejectedRelease: > 0 } => FleetState.Rejected,
+
+            // People who watch never report.
+            { ReportedUnixMs: 0 } status => status.SentRelease < status.DueRelease
+                ? FleetState.Pending
+                : FleetState.Delivered,
             var status when status.AppliedVersion != status.SentVersion || status.AppliedRelease < status.DueRelease =>
                 FleetState.Pending,
-            { ReportedUnixMs: 0 } => FleetState.Delivered,
             _ => FleetState.Applied,
         };
 
@@ -112,7 +118,9 @@ internal sealed class FleetSnapshot
             foreach (var one in Own[application].Concat(Importers[application]))
             {
                 var (status, state) = (one.Status, StateOf(one));
-                var hasIt = status.AppliedRelease >= release;
+                var hasIt =
+                    status.AppliedRelease >= release
+                    || (state == FleetState.Delivered && status.SentRelease >= release);
 
                 // An instance that is up to date without the release does not get it after all.
                 if (
@@ -133,10 +141,17 @@ internal sealed class FleetSnapshot
         }
     }
 
-    /// <summary>A lost instance that has the newest release may have been stopped without a goodbye.</summary>
-    public bool NeedsAttention(ConnectedInstance one) =>
-        StateOf(one) is <= FleetState.Pending and var state
-        && (state != FleetState.Lost || one.Status.AppliedRelease < DueRelease(one));
+    /// <summary>
+    /// A lost instance that has the newest release may have been stopped without a goodbye. A client that only reads
+    /// is not expected to fetch each release.
+    /// </summary>
+    public static bool NeedsAttention(ConnectedInstance one) =>
+        StateOf(one) switch
+        {
+            FleetState.Lost => one.Status.AppliedRelease < one.Status.DueRelease,
+            FleetState.Pending => one.Status.ReportedUnixMs > 0,
+            var state => state < FleetState.Lost,
+        };
 
     /// <summary>Hides the versions and the reasons of a view that the caller may not read.</summary>
     public ConnectedInstance Shown(ConnectedInstance one)
@@ -145,10 +160,8 @@ internal sealed class FleetSnapshot
         if (!_state.Rights.IsRoot && !_isReadable.ContainsKey(view))
         {
             // Another member does not say which of its instances have the layers of a rollout.
-            var rollout = RolloutOf(one);
             _isReadable[view] =
-                FleetInstances.MayRead(_state, view)
-                && (rollout == 0 || FleetInstances.MayRead(_state, view.WithStaged(rollout)));
+                MayRead(view) && (RolloutOf(one) is not (> 0 and var rollout) || MayRead(view.WithStaged(rollout)));
         }
 
         return _isReadable.GetValueOrDefault(view, true) ? one : one.With(one.Status.WithoutContent(_state.Rights));
@@ -157,7 +170,6 @@ internal sealed class FleetSnapshot
     public FleetInstance Message(ConnectedInstance one)
     {
         var entry = Messages.Instance(Shown(one));
-        entry.DueRelease = DueRelease(one);
         return new()
         {
             State = WordOf(StateOf(one)),
@@ -196,17 +208,22 @@ internal sealed class FleetSnapshot
             select _state.StagedIn(new(application, _state.Spelled(application, environment)))?.Release ?? 0
         ).FirstOrDefault(static release => release > 0);
 
-    /// <summary>Releases go on while an instance is absent.</summary>
-    private long DueRelease(ConnectedInstance one)
+    private bool MayRead(ViewKey view) => ViewLayers.Find(_state, view)?.Access.IsGrantedTo(_state.Rights) == true;
+
+    /// <summary>Releases go on while an instance is absent, and after a client has read without subscribing.</summary>
+    private ConnectedInstance WithDueRelease(ConnectedInstance one)
     {
-        var view = one.Status.View;
-        return one.Status.Presence == Presence.Connected
-            ? one.Status.DueRelease
-            : Math.Max(
-                one.Status.DueRelease,
-                _releases.TryGetValue(view, out var known)
-                    ? known
-                    : _releases[view] = ViewLayers.ReleaseOf(_state, view.WithStaged(0))
-            );
+        var (status, view) = (one.Status, one.Status.View);
+        if (status.Presence == Presence.Connected && (status.DueRelease > 0 || status.SentRelease == 0))
+        {
+            return one;
+        }
+
+        if (!_releases.TryGetValue(view, out var newest))
+        {
+            _releases[view] = newest = ViewLayers.Find(_state, view.WithStaged(0))?.Release ?? 0;
+        }
+
+        return newest > status.DueRelease ? one.With(status with { DueRelease = newest }) : one;
     }
 }

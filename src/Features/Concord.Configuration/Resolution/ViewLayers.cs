@@ -93,16 +93,17 @@ public sealed class ViewLayers
         return layers;
     }
 
-    /// <summary>Lists must still show a view with an unreadable head, so that people can repair it.</summary>
-    internal static long ReleaseOf(ConfigState state, ViewKey key)
+    /// <summary>Null if a head is unreadable, or a fixed release is pruned. Lists must still show the others.</summary>
+    internal static ViewLayers? Find(ConfigState state, ViewKey key)
     {
         try
         {
-            return Of(state, key).Release;
+            return Of(state, key);
         }
-        catch (InvalidDataException)
+        catch (Exception e)
+            when (e is InvalidDataException or ConfigException { Error.Code: ConfigErrorCode.ReleasePruned })
         {
-            return 0;
+            return null;
         }
     }
 

@@ -166,7 +166,11 @@ internal static class HomePage
         {
             "rejected" => (counts.Rejected, $"rejected release {one.RejectedRelease}", one.Reason),
             "refused" => (counts.Refused, "may not read the settings", one.AbsenceReason),
-            "lost" => (counts.Lost, $"went missing without release {one.DueRelease}", one.AbsenceReason),
+            "lost" => (
+                1,
+                $"is lost, and lacks release {one.DueRelease}",
+                $"{one.AbsenceReason} Lost here: {counts.Lost} of {counts.Total}."
+            ),
             _ => (counts.Pending, $"did not apply release {one.DueRelease} yet", ""),
         };
         return new(

@@ -58,10 +58,6 @@ internal static class ReviewsPage
             Plan = visit.Form("seen"),
             Strategy = visit.Form(RolloutsPage.StrategyField),
         };
-        if (request.Action == "canary")
-        {
-            (request.Action, request.Strategy) = ("publish", "canary");
-        }
 
         if (request.Action == "publish" && visit.Form("at") is { Length: > 0 } text)
         {
