@@ -11,7 +11,17 @@ internal static class MachineCommands
             "Access tokens for services and pipelines.",
             new TokenCreateCommand(),
             new TokenListCommand(),
-            new TokenRevokeCommand()
+            new PlainCommand(
+                "concord token revoke orders-ci",
+                "Delete a token, and end its open streams and its leases.",
+                [("NAME", "The name of the token")],
+                static async (call, names, stop) =>
+                {
+                    await call.Client.Identities.RevokeTokenAsync(names[0], stop);
+                    var change = new MachineChanged(names[0], "revoked");
+                    return AccessReport.Write(call, change, $"The token {names[0]} is revoked.");
+                }
+            )
         );
 
     public static CommandGroup Trust() =>
@@ -20,7 +30,17 @@ internal static class MachineCommands
             "Let pods and CI jobs sign in with the JWTs of their platform.",
             new TrustAddCommand(),
             new TrustListCommand(),
-            new TrustDeleteCommand()
+            new PlainCommand(
+                "concord trust delete orders",
+                "Delete a rule, and end the open streams and the leases of its clients.",
+                [("NAME", "The rule")],
+                static async (call, names, stop) =>
+                {
+                    await call.Client.Identities.DeleteTrustRuleAsync(names[0], stop);
+                    var change = new MachineChanged(names[0], "deleted");
+                    return AccessReport.Write(call, change, $"The trust rule {names[0]} is deleted.");
+                }
+            )
         );
 
     public static Option<string[]> Roles() =>

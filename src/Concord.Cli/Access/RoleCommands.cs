@@ -1,3 +1,5 @@
+using Concord.Cli.Output;
+
 namespace Concord.Cli.Access;
 
 internal static class RoleCommands
@@ -14,6 +16,16 @@ internal static class RoleCommands
             new RoleGrantConfigCommand(),
             new RoleRevokeConfigCommand(),
             new RoleListConfigCommand(),
-            new RoleDeleteCommand()
+            new PlainCommand(
+                "concord role delete orders-reader",
+                "Delete a role and remove it from all users.",
+                [("ROLE", "The role")],
+                static async (call, names, stop) =>
+                {
+                    await call.Client.Users.DeleteRoleAsync(names[0], stop);
+                    var change = new AccessChanged { Role = names[0], Done = "deleted" };
+                    return AccessReport.Write(call, change, $"The role {Visible.Of(names[0])} is deleted.");
+                }
+            )
         );
 }

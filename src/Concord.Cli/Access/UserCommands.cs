@@ -1,3 +1,5 @@
+using Concord.Cli.Output;
+
 namespace Concord.Cli.Access;
 
 internal static class UserCommands
@@ -10,8 +12,48 @@ internal static class UserCommands
             new UserListCommand(),
             new UserShowCommand(),
             new UserPasswordCommand(),
-            new UserGrantCommand(),
-            new UserRevokeCommand(),
-            new UserDeleteCommand()
+            new PlainCommand(
+                "concord user grant orders orders-reader",
+                "Give a user a role.",
+                [("USER", "The user"), ("ROLE", "The role; 'root' may do everything")],
+                static async (call, names, stop) =>
+                {
+                    await call.Client.Users.GrantRoleAsync(names[0], names[1], stop);
+                    return Report(call, names[0], names[1], "granted", "has");
+                }
+            ),
+            new PlainCommand(
+                "concord user revoke orders orders-reader",
+                "Remove a role from a user.",
+                [("USER", "The user"), ("ROLE", "The role")],
+                static async (call, names, stop) =>
+                {
+                    await call.Client.Users.RevokeRoleAsync(names[0], names[1], stop);
+                    return Report(call, names[0], names[1], "revoked", "no longer has");
+                }
+            ),
+            new PlainCommand(
+                "concord user delete orders",
+                "Delete a user and end its sessions.",
+                [("USER", "The user")],
+                static async (call, names, stop) =>
+                {
+                    await call.Client.Users.DeleteUserAsync(names[0], stop);
+                    var change = new AccessChanged { User = names[0], Done = "deleted" };
+                    return AccessReport.Write(call, change, $"The user {Visible.Of(names[0])} is deleted.");
+                }
+            )
+        );
+
+    private static ExitCode Report(Invocation call, string user, string role, string done, string has) =>
+        AccessReport.Write(
+            call,
+            new AccessChanged
+            {
+                User = user,
+                Role = role,
+                Done = done,
+            },
+            $"The user {Visible.Of(user)} {has} the role {Visible.Of(role)}."
         );
 }

@@ -15,8 +15,20 @@ internal static class KeyringCommands
             new KeyringGenerateCommand(),
             new KeyringListCommand(),
             new KeyringAddCommand(),
-            new KeyringUseCommand(),
-            new KeyringRemoveCommand()
+            new PlainCommand(
+                "concord keyring use 5d41402abc4b2a76",
+                "Make every member encrypt with a key that all of them have.",
+                [("FINGERPRINT", "Fingerprint of a key that all members have")],
+                static async (call, names, stop) =>
+                    Report(call, names[0], await call.Client.Members.UseKeyAsync(names[0], stop))
+            ),
+            new PlainCommand(
+                "concord keyring remove 5d41402abc4b2a76",
+                "Remove a key from every member.",
+                [("FINGERPRINT", "Fingerprint of a key that no member uses")],
+                static async (call, names, stop) =>
+                    Report(call, names[0], await call.Client.Members.RemoveKeyAsync(names[0], stop))
+            )
         );
 
     /// <summary>Prints the answers of all members. Returns a failure if a member has not made the change.</summary>
@@ -160,52 +172,4 @@ internal sealed class KeyringAddCommand : CliCommand
 
         return exitCode;
     }
-}
-
-internal sealed class KeyringUseCommand : CliCommand
-{
-    private readonly Argument<string> _fingerprint = new("FINGERPRINT")
-    {
-        Description = "Fingerprint of a key that all members have",
-    };
-
-    public KeyringUseCommand()
-        : base("use", "Make every member encrypt with a key that all of them have.")
-    {
-        Add(_fingerprint);
-        Add(OutputOption.TableOrJson());
-    }
-
-    public override IReadOnlyList<string> Examples { get; } = ["concord keyring use 5d41402abc4b2a76"];
-
-    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop) =>
-        KeyringCommands.Report(
-            call,
-            call.Get(_fingerprint),
-            await call.Client.Members.UseKeyAsync(call.Get(_fingerprint), stop)
-        );
-}
-
-internal sealed class KeyringRemoveCommand : CliCommand
-{
-    private readonly Argument<string> _fingerprint = new("FINGERPRINT")
-    {
-        Description = "Fingerprint of a key that no member uses",
-    };
-
-    public KeyringRemoveCommand()
-        : base("remove", "Remove a key from every member.")
-    {
-        Add(_fingerprint);
-        Add(OutputOption.TableOrJson());
-    }
-
-    public override IReadOnlyList<string> Examples { get; } = ["concord keyring remove 5d41402abc4b2a76"];
-
-    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop) =>
-        KeyringCommands.Report(
-            call,
-            call.Get(_fingerprint),
-            await call.Client.Members.RemoveKeyAsync(call.Get(_fingerprint), stop)
-        );
 }

@@ -22,7 +22,12 @@ internal static class RegionCommands
             "Name the other clusters that share values with this one. Each region has its own cluster.",
             new RegionAddCommand(),
             new RegionListCommand(),
-            new RegionRemoveCommand(),
+            new PlainCommand(
+                "concord region remove asia",
+                "Remove a region, even one that is lost. The others continue without it.",
+                [("NAME", "The name of the region, as in 'concord region list'")],
+                static async (call, names, stop) => Show(call, await call.Client.Regions.RemoveAsync(names[0], stop))
+            ),
             new RegionLeaveCommand()
         );
 
@@ -152,26 +157,6 @@ internal sealed class RegionListCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop) =>
         RegionCommands.Show(call, await call.Client.Regions.ListAsync(stop));
-}
-
-internal sealed class RegionRemoveCommand : CliCommand
-{
-    private readonly Argument<string> _name = new("NAME")
-    {
-        Description = "The name of the region, as in 'concord region list'",
-    };
-
-    public RegionRemoveCommand()
-        : base("remove", "Remove a region, even one that is lost. The others continue without it.")
-    {
-        Add(_name);
-        Add(OutputOption.TableOrJson());
-    }
-
-    public override IReadOnlyList<string> Examples { get; } = ["concord region remove asia"];
-
-    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop) =>
-        RegionCommands.Show(call, await call.Client.Regions.RemoveAsync(call.Get(_name)!, stop));
 }
 
 internal sealed class RegionLeaveCommand : CliCommand
