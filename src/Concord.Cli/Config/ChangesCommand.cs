@@ -20,7 +20,7 @@ internal sealed class ChangesCommand : CliCommand
     private readonly Option<string?> _until = Text("--until", "TIME", "Only before this time");
     private readonly Option<string?> _environment = Text("--env", "ENV", "Only this environment, of any application");
     private readonly Option<string?> _by = Text("--by", "NAME", "Only authors whose name contains this");
-    private readonly Option<string?> _key = Text("--key", "TEXT", "Only changes of keys that contain this");
+    private readonly Option<string?> _key = Text("--setting", "TEXT", "Only changes of keys that contain this");
     private readonly Option<long?> _limit = NumberOption.Create("--limit", "N", "At most so many. Default: 50", min: 1);
 
     public ChangesCommand()
@@ -34,7 +34,7 @@ internal sealed class ChangesCommand : CliCommand
     }
 
     public override IReadOnlyList<string> Examples { get; } =
-    ["concord config changes --since 1h", "concord config changes orders/prod --key Timeout"];
+    ["concord config changes --since 1h", "concord config changes orders/prod --setting Timeout"];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {

@@ -577,7 +577,9 @@ public sealed class ConfigReadTests : CliTests
                   "reason": "discount must be at most 50",
                   "reported": "2026-03-10T12:00:00.000Z"
                 }
-              ]
+              ],
+              "absent": [],
+              "registered": []
             }
             """,
             await RunAsync("config", "instances", "-o", "json")

@@ -55,6 +55,7 @@ public sealed class PublishTests : CliTests
                         Application = "orders",
                         Environment = "prod",
                         ExpectedRelease = 12,
+                        OrOlder = true,
                     },
                     new Target
                     {
@@ -62,6 +63,7 @@ public sealed class PublishTests : CliTests
                         Environment = "prod",
                         Name = "application",
                         ExpectedRelease = 12,
+                        OrOlder = true,
                     },
                 },
                 Author = "ada@desk",

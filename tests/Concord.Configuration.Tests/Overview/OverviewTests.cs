@@ -25,9 +25,9 @@ public sealed class OverviewTests
         );
         Assert.Equal(
             "rollback 6, release 3, release 2, release 1",
-            await FeedAsync(team, "eve", "orders/prod --key LIMIT")
+            await FeedAsync(team, "eve", "orders/prod --setting LIMIT")
         );
-        Assert.Equal("release 4", await FeedAsync(team, "eve", "cart/dev --key redis.host"));
+        Assert.Equal("release 4", await FeedAsync(team, "eve", "cart/dev --setting redis.host"));
         Assert.Equal("flag 5, release 4", await FeedAsync(team, "eve", "--env dev"));
         Assert.Equal("review 1", await FeedAsync(team, "eve", "--by amy --since 1h"));
         Assert.Equal("", await FeedAsync(team, "eve", "--until 1h"));
@@ -91,7 +91,7 @@ public sealed class OverviewTests
         }
 
         Assert.Equal("release 4", await FeedAsync(team, "alice", ""));
-        Assert.Equal("", await FeedAsync(team, "alice", "--key Pool"));
+        Assert.Equal("", await FeedAsync(team, "alice", "--setting Pool"));
         await team.ShowsAsync("alice", "config used-by platform -o json", "\"restricted\": true");
     }
 

@@ -118,8 +118,11 @@ public sealed partial class LayerTests
         new DirectoryInfo(directory).GetDirectories().Select(static folder => folder.Name);
 
     private static bool NeedsAspNet(string project) =>
-        File.ReadAllText(Repository.Projects[project]).Contains("AspNet", StringComparison.Ordinal)
-        || Repository.ReferencesOf(project).Any(NeedsAspNet);
+        File.ReadLines(Repository.Projects[project])
+            .Any(static line =>
+                line.Contains("AspNet", StringComparison.Ordinal)
+                && !line.Contains("InternalsVisibleTo", StringComparison.Ordinal)
+            ) || Repository.ReferencesOf(project).Any(NeedsAspNet);
 
     [GeneratedRegex(@"^using (?<name>[\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Import();
