@@ -65,14 +65,21 @@ internal sealed class UsedByCommand : CliCommand
         }
         else if (list.Uses.Count == 0)
         {
-            call.Screen.Line(request.Key.Length > 0 ? "No environment gets this key from it." : "Nobody imports it.");
+            call.Screen.Line(
+                list.Restricted ? "No environment that you may read uses it."
+                : request.Key.Length > 0 ? "No environment gets this key from it."
+                : "Nobody imports it."
+            );
         }
         else
         {
             call.Screen.Table(TableOf(list.Uses, request.Key.Length > 0));
         }
 
-        PublishReport.Warn(call, all.Restricted ? ["Others use it too, whose settings you may not read."] : []);
+        PublishReport.Warn(
+            call,
+            all.Restricted ? ["Environments are missing, because you may not read them or all that they import."] : []
+        );
         FleetText.WarnOfSilent(call, all.Silent.Distinct());
         return ExitCode.Ok;
     }

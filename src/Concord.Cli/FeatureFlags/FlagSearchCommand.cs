@@ -1,10 +1,11 @@
 using System.CommandLine;
+using Concord.Cli.Config;
 using Concord.Cli.Output;
 using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.FeatureFlags;
 
-/// <param name="Exceptions">The labels of the overlays that turn it the other way.</param>
+/// <param name="Exceptions">The overlays and the canaries that get it the other way.</param>
 internal sealed record FoundFlag(
     string Application,
     string Environment,
@@ -53,6 +54,12 @@ internal sealed class FlagSearchCommand : CliCommand
                 )
             );
             request.After = page.Next;
+            PublishReport.Warn(
+                call,
+                page.Unreadable.Select(static one =>
+                    $"The flags of {one} are missing. 'concord flag list {one}' names the right that you lack."
+                )
+            );
         } while (request.After.Length > 0);
 
         if (call.WantsJson)

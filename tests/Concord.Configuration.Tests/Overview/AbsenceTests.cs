@@ -30,6 +30,7 @@ public sealed class AbsenceTests
         await cluster.Fleet.Instances[1].Client.DisposeAsync();
 
         await UntilAsync(cluster, "crashed lost", "shop-0 applied");
+        await cluster.Servers.Server(2).Services.GetRequiredService<FleetInstances>().CheckLossesAsync();
         await cluster.RunAsync(0, "lost, keeps 1, last contact", "config instances shop/prod --behind");
         await cluster.RunAsync(0, "Nothing needs attention", "config activity");
 
@@ -75,6 +76,12 @@ public sealed class AbsenceTests
         await UntilAsync(cluster, "py applied");
         await SayGoodbyeAsync(2);
         await UntilAsync(cluster);
+
+        // The goodbye outlasts the member that has taken it.
+        await cluster.Servers.Server(1).Services.GetRequiredService<FleetInstances>().CheckLossesAsync();
+        await cluster.Servers.StopAsync(2);
+        await Wait.UntilAsync(async () => (await ListAsync(cluster, new())).Silent.Count == 1, "the member is gone");
+        Assert.Empty(await StatesAsync(cluster));
 
         async Task BreakAsync(int member)
         {

@@ -229,7 +229,7 @@ public sealed class OverviewTests
     }
 
     [Fact]
-    public async Task A_flag_that_an_overlay_keeps_on_is_not_shown_as_simply_off()
+    public async Task A_flag_that_some_instances_have_is_not_shown_as_simply_off_or_missing()
     {
         await using var team = await SharingAsync();
         await team.OkAsync(
@@ -243,6 +243,15 @@ public sealed class OverviewTests
             @"risky\s+stock/dev\s+off\s+everybody; on for zone=a",
             await team.OkAsync("eve", "flag search RISK")
         );
+
+        await team.OkAsync("max", "flag on cart/dev new-one --draft", "rollout start cart/dev -m m");
+        Assert.Matches(
+            @"new-one\s+cart/dev\s+off\s+everybody; on for the canaries of rollout 8",
+            await team.OkAsync("eve", "flag search new-one")
+        );
+        await team.OkAsync("root", "role grant-config r read stock/dev");
+        var (_, answer) = await team.RestAsync("alice", "POST", "/v1/rpc/Overview/SearchFlags", "{}");
+        Assert.Equal("stock/dev", JsonDocument.Parse(answer).RootElement.GetProperty("unreadable")[0].GetString());
     }
 
     private static async Task ImportAsync(Grpc.Core.CallInvoker server, params string[] applications)

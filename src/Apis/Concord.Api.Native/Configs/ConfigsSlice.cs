@@ -25,6 +25,7 @@ public static class ConfigsSlice
         services.AddHistory();
         services.AddBulk();
         services.AddHostedService<ConfigStoreFollower>();
+        services.AddHostedService<LossChecker>();
 
         services.AddNative<SchemasService>().AddNative<ConfigsService>();
 

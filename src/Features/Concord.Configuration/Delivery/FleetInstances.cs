@@ -127,6 +127,15 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         }
     }
 
+    /// <summary>Asks the others whether instances that were lost here have only moved, or said goodbye.</summary>
+    public async Task CheckLossesAsync()
+    {
+        if (hub.Absent.TakeUnchecked() is [_, ..] lost)
+        {
+            hub.Absent.Correct(lost, await AskAsync());
+        }
+    }
+
     /// <summary>The instances that have vanished while a release was waiting for them.</summary>
     /// <param name="withRefused">False if the refused ones are counted as rejections already.</param>
     public async Task<int> CountLostAsync(long release, bool withRefused)

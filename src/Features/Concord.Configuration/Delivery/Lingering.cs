@@ -55,11 +55,15 @@ internal sealed class Lingering<T>(TimeProvider time, Action<T> dropped, Action<
         }
     }
 
-    public void Drop(SubscriberKey key)
+    /// <param name="onlyIf">A newer item than this one stays.</param>
+    public void Drop(SubscriberKey key, T? onlyIf = null)
     {
         lock (_lock)
         {
-            Remove(key);
+            if (onlyIf is null || ReferenceEquals(_entries.GetValueOrDefault(key)?.Item, onlyIf))
+            {
+                Remove(key);
+            }
         }
     }
 

@@ -44,7 +44,7 @@ public sealed class ConfigOverview(
         WithFleetAsync(state => new KeyUses(state, request).Read(store, fleet), cancellation);
 
     public Task<SearchFlagsResponse> FlagsAsync(SearchFlagsRequest request, CancellationToken cancellation) =>
-        store.ReadAsync(state => FlagSearch.Of(state, hub.Resolver, request), cancellation);
+        store.ReadAsync(state => new FlagSearch(state, hub.Resolver).Read(request), cancellation);
 
     public Task<FlagRules> FlagRulesAsync(ConfigPath flags, CancellationToken cancellation) =>
         store.ReadAsync(state => FlagSearch.RulesOf(state, flags, Now), cancellation);

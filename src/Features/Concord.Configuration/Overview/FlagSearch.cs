@@ -7,40 +7,23 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Concord.Routing;
+using Cell = Concord.Protocol.V1.SearchFlagsResponse.Types.Cell;
 using Row = Concord.Protocol.V1.SearchFlagsResponse.Types.Row;
 
 namespace Concord.Configuration.Overview;
 
 /// <summary>Lists the flags of many applications, and says who may switch them.</summary>
-internal static class FlagSearch
+internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
 {
     private const int EnvironmentsMax = 50;
     private const int OverlaysMax = 20;
+    private const int UnreadableMax = 10;
 
-    public static SearchFlagsResponse Of(ConfigState state, ViewResolver resolver, SearchFlagsRequest request)
-    {
-        var matches = Asked.Words(request.Text, "text");
-        var first = request.After.Split(' ')[0];
-        var all = state
-            .Items(ConfigKeys.AllHeads)
-            .Select(ConfigKeys.PathOfHead)
-            .Where(path => path is { Name: FlagDocuments.Name } && state.Rights.MayRead(path))
-            .GroupBy(static path => path!.Application)
-            .Where(documents => string.CompareOrdinal(documents.Key, first) >= 0)
-            .OrderBy(static documents => documents.Key, StringComparer.Ordinal)
-            // Comparing the texts is far cheaper than resolving each environment.
-            .Where(documents =>
-                request.Text.Length == 0
-                || matches(
-                    $"{documents.Key} {string.Concat(documents.Select(one => state.PublishedDocument(one!)?.Content))}"
-                )
-            )
-            .SelectMany(documents => RowsOf(state, resolver, documents.Key))
-            .Where(row => matches($"{row.Application} {row.Name} {row.Description}"));
-        var page = new Page(Asked.Limit(request.Limit, 100, 500), request.After);
-        var (rows, next) = page.Of(all, static row => $"{row.Application} {row.Name}");
-        return new() { Rows = { rows }, Next = next };
-    }
+    private readonly List<ConfigPath> _staged =
+    [
+        .. state.StagedPaths().Where(static path => path.Name == FlagDocuments.Name),
+    ];
+    private readonly List<string> _unreadable = [];
 
     public static FlagRules RulesOf(ConfigState state, ConfigPath path, DateTimeOffset now)
     {
@@ -61,28 +44,46 @@ internal static class FlagSearch
         };
     }
 
-    private static IEnumerable<Row> RowsOf(ConfigState state, ViewResolver resolver, string application) =>
-        (
-            from environment in AffectedScopes.Environments(state, application).Take(EnvironmentsMax)
-            let key = FlagSet.KeyOf(new(application, environment, FlagDocuments.Name, Labels.Empty))
-            let selection = new ViewSelection(state, new(key))
-            where
-                state.Rights.MayReadSome(application, environment) && selection.Layers.Access.IsGrantedTo(state.Rights)
-            let overlays = (
-                from labels in selection.Layers.Selectors.Distinct().Take(OverlaysMax)
-                let labelled = new ViewSelection(state, new(key.With(labels)))
-                where labelled.Layers.Access.IsGrantedTo(state.Rights)
-                select (labels.Text, Flags: FlagSet.Of(resolver.Inspect(state, labelled)))
-            ).ToList()
-            from flag in FlagSet.Of(resolver.Inspect(state, selection)).All
-            select (
-                Environment: environment,
-                Flag: FlagSummary.Of(flag),
-                Exceptions: overlays
-                    .Where(one => one.Flags.Find(flag.Name)?.IsEnabled != flag.IsEnabled)
-                    .Select(static one => one.Text)
-            )
-        )
+    public SearchFlagsResponse Read(SearchFlagsRequest request)
+    {
+        var matches = Asked.Words(request.Text, "text");
+        var first = request.After.Split(' ')[0];
+        var all = state
+            .Items(ConfigKeys.AllHeads)
+            .Select(ConfigKeys.PathOfHead)
+            .OfType<ConfigPath>()
+            .Concat(_staged)
+            .Where(path => path.Name == FlagDocuments.Name && state.Rights.MayRead(path))
+            .GroupBy(static path => path.Application)
+            .Where(documents => string.CompareOrdinal(documents.Key, first) >= 0)
+            .OrderBy(static documents => documents.Key, StringComparer.Ordinal)
+            .Where(MayMatch)
+            .SelectMany(documents => RowsOf(documents.Key))
+            .Where(row => matches($"{row.Application} {row.Name} {row.Description}"));
+        var page = new Page(Asked.Limit(request.Limit, 100, 500), request.After);
+        var (rows, next) = page.Of(all, static row => $"{row.Application} {row.Name}");
+        return new()
+        {
+            Rows = { rows },
+            Next = next,
+            Unreadable = { _unreadable.Take(UnreadableMax) },
+        };
+
+        // Comparing the texts is far cheaper than resolving each environment.
+        bool MayMatch(IGrouping<string, ConfigPath> documents) =>
+            request.Text.Length == 0
+            || documents.Any(_staged.Contains)
+            || matches(
+                $"{documents.Key} {string.Concat(documents.Select(one => state.PublishedDocument(one)?.Content))}"
+            );
+    }
+
+    private IEnumerable<Row> RowsOf(string application) =>
+        AffectedScopes
+            .Environments(state, application)
+            .Take(EnvironmentsMax)
+            .Where(environment => state.Rights.MayReadSome(application, environment))
+            .SelectMany(environment => CellsOf(application, environment))
             .GroupBy(static one => one.Flag.Name, KeyText.Identity)
             .OrderBy(static same => same.Key, StringComparer.Ordinal)
             .Select(same => new Row
@@ -90,15 +91,63 @@ internal static class FlagSearch
                 Application = application,
                 Name = same.Key,
                 Description = Asked.Cut(same.Max(static one => one.Flag.Description)!),
-                Cells =
-                {
-                    same.Select(static one => new SearchFlagsResponse.Types.Cell
-                    {
-                        Environment = one.Environment,
-                        Enabled = one.Flag.Enabled,
-                        Audience = Asked.Cut(one.Flag.Audience),
-                        Exceptions = { one.Exceptions },
-                    }),
-                },
+                Cells = { same.Select(static one => one.Cell) },
             });
+
+    /// <summary>A flag that only an overlay or the canaries have is off for everybody else.</summary>
+    private IEnumerable<(FlagInfo Flag, Cell Cell)> CellsOf(string application, string environment)
+    {
+        var key = FlagSet.KeyOf(new(application, environment, FlagDocuments.Name, Labels.Empty));
+        var selection = new ViewSelection(state, new(key));
+        if (!selection.Layers.Access.IsGrantedTo(state.Rights))
+        {
+            _unreadable.Add($"{application}/{environment}");
+            return [];
+        }
+
+        var (usual, others) = (FlagSet.Of(resolver.Inspect(state, selection)), OthersOf(selection).ToList());
+        return from flag in usual
+                .All.Concat(others.SelectMany(static one => one.Flags.All))
+                .DistinctBy(static one => one.Name, KeyText.Identity)
+            let info = FlagSummary.Of(flag)
+            let isOn = usual.Find(flag.Name)?.IsEnabled == true
+            select (
+                info,
+                new Cell
+                {
+                    Environment = environment,
+                    Enabled = isOn,
+                    Audience = Asked.Cut(info.Audience),
+                    Exceptions =
+                    {
+                        others
+                            .Where(one => (one.Flags.Find(flag.Name)?.IsEnabled ?? false) != isOn)
+                            .Select(static one => one.Who),
+                    },
+                }
+            );
+    }
+
+    /// <summary>The instances of an environment that may have other flags than the rest.</summary>
+    private IEnumerable<(string Who, FlagSet Flags)> OthersOf(ViewSelection usual)
+    {
+        foreach (var labels in usual.Layers.Selectors.Distinct().Take(OverlaysMax))
+        {
+            var labelled = new ViewSelection(state, new(usual.Key.With(labels)));
+            if (labelled.Layers.Access.IsGrantedTo(state.Rights))
+            {
+                yield return (labels.Text, FlagSet.Of(resolver.Inspect(state, labelled)));
+            }
+        }
+
+        if (
+            _staged.Exists(path => usual.Layers.Scopes.Contains(new(path.Application, path.Environment)))
+            && usual.Layers.Scopes.Select(state.StagedIn).FirstOrDefault(static one => one is not null) is { } rollout
+            && ResolvedView.Of(state.ForCanaries(rollout.Release), usual.Key) is var staged
+            && staged.Access.IsGrantedTo(state.Rights)
+        )
+        {
+            yield return ($"the canaries of rollout {rollout.Release}", FlagSet.Of(staged));
+        }
+    }
 }
