@@ -70,7 +70,9 @@ public sealed class AbsenceTests
         var report = new { applied = new { version = first.GetProperty("version").GetString(), release = 1 } };
         var waiting = $"instance=py&from={first.GetProperty("id")}";
 
+        await PollAsync(0, $"{waiting}&wait=0", new { }, Cancellation);
         await BreakAsync(1);
+        await cluster.Servers.Server(1).Services.GetRequiredService<FleetInstances>().CheckLossesAsync();
         await UntilAsync(cluster, "py lost");
         await PollAsync(2, $"{waiting}&wait=0", report, Cancellation);
         await UntilAsync(cluster, "py applied");

@@ -244,11 +244,17 @@ public sealed class OverviewTests
             await team.OkAsync("eve", "flag search RISK")
         );
 
-        await team.OkAsync("max", "flag on cart/dev new-one --draft", "rollout start cart/dev -m m");
+        await team.OkAsync(
+            "max",
+            "flag on cart/dev new-one --draft",
+            "flag on cart/dev@zone=b near --draft",
+            "rollout start cart/dev -m m"
+        );
         Assert.Matches(
             @"new-one\s+cart/dev\s+off\s+everybody; on for the canaries of rollout 8",
             await team.OkAsync("eve", "flag search new-one")
         );
+        await team.ShowsAsync("eve", "flag search near", "on for the canaries of rollout 8 with zone=b");
         await team.OkAsync("root", "role grant-config r read stock/dev");
         var (_, answer) = await team.RestAsync("alice", "POST", "/v1/rpc/Overview/SearchFlags", "{}");
         Assert.Equal("stock/dev", JsonDocument.Parse(answer).RootElement.GetProperty("unreadable")[0].GetString());

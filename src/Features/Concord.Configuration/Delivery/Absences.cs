@@ -17,8 +17,6 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
 
     private readonly Lingering<ConnectedInstance> _entries = new(time, _ => news.Tell());
 
-    private int _hasNewLosses;
-
     private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>The absences that still hold: the instance is at no member, and has said no goodbye.</summary>
@@ -39,18 +37,17 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
 
     public List<ConnectedInstance> All() => _entries.All();
 
-    /// <summary>The lost instances, if one was added since the last call.</summary>
-    public List<ConnectedInstance> TakeUnchecked() =>
-        Interlocked.Exchange(ref _hasNewLosses, 0) == 0
-            ? []
-            : All().FindAll(static one => one.Status.Presence == Presence.Lost);
+    public List<ConnectedInstance> Lost() => All().FindAll(static one => one.Status.Presence == Presence.Lost);
 
     /// <summary>Forgets the losses that were none. Only another member knows that, and it may restart.</summary>
     public void Correct(List<ConnectedInstance> lost, FleetInstances.Others others)
     {
-        var holding = Among([.. lost, .. others.Absent], [.. others.Instances])
-            .Select(static one => one.Key)
-            .ToHashSet();
+        // A poll that lingers from before the loss proves nothing.
+        var lostAt = lost.ToDictionary(static one => one.Key, static one => one.Status.LastContactUnixMs);
+        var present = others.Instances.Where(one =>
+            one.Status.PolledUntilUnixMs == 0 || one.Status.LastContactUnixMs > lostAt.GetValueOrDefault(one.Key)
+        );
+        var holding = Among([.. lost, .. others.Absent], [.. present]).Select(static one => one.Key).ToHashSet();
         foreach (var one in lost.Where(one => !holding.Contains(one.Key)))
         {
             _entries.Drop(one.Key, onlyIf: one);
@@ -131,7 +128,7 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
             }
         );
         _entries.Keep(key, one, one.AnswerBytes, ListedFor);
-        Interlocked.Or(ref _hasNewLosses, presence == Presence.Lost ? 1 : 0);
+
         news.Tell();
     }
 }

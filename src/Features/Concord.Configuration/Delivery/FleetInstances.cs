@@ -130,7 +130,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// <summary>Asks the others whether instances that were lost here have only moved, or said goodbye.</summary>
     public async Task CheckLossesAsync()
     {
-        if (hub.Absent.TakeUnchecked() is [_, ..] lost)
+        if (hub.Absent.Lost() is [_, ..] lost)
         {
             hub.Absent.Correct(lost, await AskAsync());
         }

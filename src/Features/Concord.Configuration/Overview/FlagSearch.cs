@@ -81,6 +81,13 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
     private IEnumerable<Row> RowsOf(string application) =>
         AffectedScopes
             .Environments(state, application)
+            .Union(
+                _staged
+                    .Where(path =>
+                        path.Application == application && path.Environment != ConfigNames.DefaultEnvironment
+                    )
+                    .Select(static path => path.Environment)
+            )
             .Take(EnvironmentsMax)
             .Where(environment => state.Rights.MayReadSome(application, environment))
             .SelectMany(environment => CellsOf(application, environment))
@@ -141,13 +148,31 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
         }
 
         if (
-            _staged.Exists(path => usual.Layers.Scopes.Contains(new(path.Application, path.Environment)))
-            && usual.Layers.Scopes.Select(state.StagedIn).FirstOrDefault(static one => one is not null) is { } rollout
-            && ResolvedView.Of(state.ForCanaries(rollout.Release), usual.Key) is var staged
-            && staged.Access.IsGrantedTo(state.Rights)
+            !_staged.Exists(path => usual.Layers.Scopes.Contains(new(path.Application, path.Environment)))
+            || usual.Layers.Scopes.Select(state.StagedIn).FirstOrDefault(static one => one is not null)
+                is not { } rollout
         )
         {
-            yield return ($"the canaries of rollout {rollout.Release}", FlagSet.Of(staged));
+            yield break;
+        }
+
+        var canaries = state.ForCanaries(rollout.Release);
+        foreach (
+            var labels in ViewLayers
+                .Of(canaries, usual.Key)
+                .Selectors.Distinct()
+                .Take(OverlaysMax)
+                .Prepend(Labels.Empty)
+        )
+        {
+            if (
+                ResolvedView.Of(canaries, usual.Key.With(labels)) is var staged
+                && staged.Access.IsGrantedTo(state.Rights)
+            )
+            {
+                var with = labels.IsEmpty ? "" : $" with {labels.Text}";
+                yield return ($"the canaries of rollout {rollout.Release}{with}", FlagSet.Of(staged));
+            }
         }
     }
 }

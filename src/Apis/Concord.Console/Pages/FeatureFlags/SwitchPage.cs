@@ -33,8 +33,8 @@ internal static class SwitchPage
             await EnvironmentHead.ReadAsync(visit),
             await FlagsPage.FindAsync(visit, visit.Query("name"))
         );
-        // A flag that only canaries have can still be turned off.
-        if (flag.Version.Length == 0 && (visit.Query("to") == "on" || head.Activity.Rollouts.Count == 0))
+        // A flag that only canaries or an overlay have is not in this list. Turning it off says what is to do.
+        if (flag.Version.Length == 0 && visit.Query("to") == "on")
         {
             throw new RpcException(new(StatusCode.NotFound, $"There is no flag '{flag.Name}' here."));
         }
