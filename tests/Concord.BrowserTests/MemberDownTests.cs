@@ -55,7 +55,7 @@ public sealed class MemberDownTests : IAsyncLifetime
         await Expect(page.Locator("#now")).ToContainTextAsync("Nothing needs attention");
 
         await StopAsync(2);
-        await Expect(page.Locator(".entries")).ToContainTextAsync("The server n2 is not connected");
+        await Expect(page.Locator("#now")).ToContainTextAsync("The server n2 is not connected");
 
         await StopAsync(1);
         await Expect(page.Locator("#behind")).ToContainTextAsync("The cluster has no leader");

@@ -92,17 +92,20 @@ public sealed class SafeChangeTests : IAsyncLifetime
         await ShowsAsync(sam, "It is scheduled for");
         await amy.GotoAsync("reviews");
         await AccessibilityTests.CheckAsync(amy, "reviews");
+        var stale = await amy.Context.NewPageAsync();
+        await stale.GotoAsync("reviews/1");
         await amy.GotoAsync("reviews/1");
         await amy.Locator("#comment").FillAsync("<b>Fine</b>");
         await ClickAsync(amy, "Approve");
         await ShowsAsync(amy, "1 of 1 approval");
+        await Expect(amy.GetByRole(AriaRole.Button, new() { Name = "Approve" })).ToHaveCountAsync(0);
 
         await EditAsync(sam, "two", isScheduled: true);
         await ShowsAsync(sam, "0 of 1 approval");
-        await ClickAsync(amy, "Approve");
-        await ShowsAsync(amy, "no longer the one that was shown");
-        await ShowsAsync(amy, "<b>Fine</b>");
-        await AccessibilityTests.CheckAsync(amy, "review");
+        await ClickAsync(stale, "Approve");
+        await ShowsAsync(stale, "no longer the one that was shown");
+        await ShowsAsync(stale, "<b>Fine</b>");
+        await AccessibilityTests.CheckAsync(stale, "review");
 
         await sam.GetByText("This is an emergency").ClickAsync();
         await sam.Locator("#reason").FillAsync("Checkout is down");

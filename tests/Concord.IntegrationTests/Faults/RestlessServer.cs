@@ -79,6 +79,9 @@ internal sealed class RestlessServer : IDisposable
             places += calls.Count;
         }
 
+        // .ci/run adds native code. Cecil writes only the IL, so the headers must not announce more.
+        module.Attributes = (module.Attributes | ModuleAttributes.ILOnly) & ~ModuleAttributes.ILLibrary;
+        module.Architecture = TargetArchitecture.I386;
         module.Write(file);
         return places;
     }

@@ -182,11 +182,11 @@ public sealed class PageMemoryTests
         foreach (
             var (place, text) in ((string, string)[])
                 [
-                    ("", $"0 of {ids.Count:N0} instances up to date"),
-                    ("apps", $"0 of {ids.Count} applied"),
+                    ("", $"delivered to {ids.Count} instances"),
+                    ("apps", $"{ids.Count} delivered"),
                     ("apps/shop/prod/changes", "name=\"seen\""),
                     ("apps/shop/prod/instances", $"100 of {ids.Count}"),
-                    ("releases/1", "applying release 1"),
+                    ("releases/1", $"delivered to {ids.Count} instances"),
                 ]
         )
         {
