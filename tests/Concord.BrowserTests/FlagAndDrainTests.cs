@@ -51,7 +51,7 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
         await Expect(page.Locator("tbody")).ToContainTextAsync("<b>one-page</b>");
         await AccessibilityTests.CheckAsync(page, "flags");
 
-        // Where a policy applies, the switch leads to a draft.
+        // Where a policy applies, the switch asks first.
         await new Tests.Cli.CliStart { Endpoint = console.Address }.RunAsync(
             "policy",
             "set",
@@ -59,8 +59,9 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
             "--strategy",
             "quick"
         );
-        await toggle.ClickAsync();
-        await PressAsync(page, "Save as draft");
+        await page.GetByLabel("Turn new-checkout off").ClickAsync();
+        await page.Locator("#reason").FillAsync("Too slow");
+        await PressAsync(page, "Request review");
         await Expect(page.Locator("main")).ToContainTextAsync("new-checkout:enabled");
         Assert.True((await client.Flags.ListAsync(Prod, Stop)).Flags[0].Enabled);
     }
