@@ -99,6 +99,24 @@ class Scenarios(unittest.TestCase):
     def cached(self):
         return {name: json.loads(file.read_text())["settings"]["size"] for name, file in self.caches.items()}
 
+    def test_a_canary_counts_only_after_the_restart_that_the_schema_asks_for(self):
+        self.publish(size=1, db={"hosts": ["a"]})
+        schema = self.folder / f"{self.app}.json"
+        schema.write_text(json.dumps({"properties": {"db": {"x-restart": True}}}))
+        self.cluster.run(f"schema put {self.app} --file {schema}")
+        clients = self.subscribe()
+        until(lambda: [reported is not None for reported in self.listed("reported")], [True, True])
+        self.put({"size": 2, "db": {"hosts": ["a", "b"]}})
+        self.cluster.run(f"rollout start {self.scope} -m test --strategy restart --steps 100 --bake 1s")
+        until(lambda: self.listed("restartKeys"), [["db:hosts:1"]] * 2)
+        until(lambda: "must be restarted by hand" in self.cluster.run(f"rollout status {self.scope}"), True)
+
+        clients.stop()
+        self.subscribe()
+
+        self.cluster.run(f"rollout status {self.scope} --wait")
+        until(lambda: self.listed("restartKeys"), [[], []])
+
     def test_one_call_gets_typed_settings_with_a_token_and_a_trusted_certificate(self):
         settings = {"on": False, "text": "false", "none": None, "db": {"ports": [1, 2.5], "name": 'é😀"\n'}, "list": []}
         self.cluster.run(f"config put {self.scope}@zone=a --file - --format properties", "on=True")

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Canary;
 using Microsoft.Extensions.Options;
 
@@ -8,6 +9,7 @@ var host = builder.Configuration["name"] ?? Environment.MachineName;
 builder.AddConcord(concord =>
 {
     concord.Application = "shop";
+    concord.StopForRestart = true;
     concord.ConfigureClient = client => client with { Host = host };
 });
 builder.AddConcordRegistration(registration =>
@@ -22,8 +24,14 @@ builder
     .BindConfiguration("Pool")
     .Validate(pool => pool.Size is >= 1 and <= 500, "Pool:Size must be from 1 to 500.")
     .ValidateOnStart();
+builder.Services.AddOptions<DbOptions>().BindConfiguration("Db");
 builder.Services.AddHealthChecks().AddCheck<DatabaseCheck>("database");
 
 var app = builder.Build();
+
+// Like a connection pool, this reads its settings only once.
+var db = app.Services.GetRequiredService<IOptions<DbOptions>>().Value;
+using var connection = new TcpClient(db.Host, db.Port);
+
 app.MapGet("/", (IOptionsMonitor<PoolOptions> pool) => $"{host} has {pool.CurrentValue.Size} connections\n");
 await app.RunAsync();

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Starts a server and ten instances of this sample, and shows three rollouts. It fails if one ends unexpectedly.
+# Starts a server and ten instances of this sample, and shows four rollouts. It fails if one ends unexpectedly.
 #   SKIP_BUILD=1   use what is built already
 set -euo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
@@ -31,12 +31,24 @@ await() {
     return 1
 }
 
-# roll TITLE SIZE EXPECTED
+# supervise NAME: starts an instance again whenever it ends, as systemd or a kubelet would.
+supervise() {
+    trap 'kill $! 2>/dev/null; wait; exit' TERM
+    ulimit -c 0
+    set +e
+    for _ in {1..20}; do
+        dotnet "$bin/Canary/release/Canary.dll" --name "$1" --urls http://127.0.0.1:0 --contentRoot "$bin/Canary/release" \
+            --Concord:Cache:Directory "$work/cache-$1" &
+        wait $!
+    done
+}
+
+# roll TITLE KEY=VALUE EXPECTED [OPTION…]
 roll() {
-    printf '\n== %s\n$ concord config put shop/prod Pool:Size=%s\n' "$1" "$2"
-    concord config put shop/prod "Pool:Size=$2" >/dev/null
-    echo "\$ concord rollout start shop/prod -m 'Pool of $2' --steps 10,50,100 --bake 4s --wait"
-    concord rollout start shop/prod -m "Pool of $2" --steps 10,50,100 --bake 4s --wait || echo "(exit code $?)"
+    printf '\n== %s\n$ concord config put shop/prod %s\n' "$1" "$2"
+    concord config put shop/prod "$2" >/dev/null
+    echo "\$ concord rollout start shop/prod -m 'Try $2'" "${@:4}" --steps 10,50,100 --bake 4s --wait
+    concord rollout start shop/prod -m "Try $2" "${@:4}" --steps 10,50,100 --bake 4s --wait || echo "(exit code $?)"
     [[ $(concord rollout status shop/prod) == *"$3"* ]] || { echo "Expected: $3" >&2; return 1; }
 }
 
@@ -54,22 +66,29 @@ server=$!
 await 'Serving clients on' "$work/server"
 CONCORD_ENDPOINTS=$(grep 'Serving clients on' "$work/server" | grep -o 'http://127.0.0.1:[0-9]*' | sed -n 1p)
 export CONCORD_ENDPOINTS
-concord config put shop/prod Pool:Size=10 >/dev/null
+
+# The server's own port stands for the database.
+concord config put shop/prod Pool:Size=10 Db:Host=127.0.0.1 "Db:Port=${CONCORD_ENDPOINTS##*:}" >/dev/null
 concord config publish shop/prod -m 'First settings' >/dev/null
 for i in {1..10}; do
-    dotnet "$bin/Canary/release/Canary.dll" --name "shop-$i" --urls http://127.0.0.1:0 --contentRoot "$bin/Canary/release" \
-        --Concord:Cache:Directory "$work/cache-$i" >"$work/shop-$i" 2>&1 &
+    supervise "shop-$i" >"$work/shop-$i" 2>&1 &
     instances+=" $!"
 done
 for i in {1..10}; do await '[Rr]egistered' "$work/shop-$i"; done
 echo "Watch it live at $CONCORD_ENDPOINTS/console/rollouts"
 
-roll 'A good value reaches all instances' 20 'is completed'
-roll 'An invalid value stops at the first instance' 0 '1 of 1 canary rejected'
-roll 'A valid value makes the first instance unhealthy, and is rolled back' 400 '1 of 1 canary became unhealthy'
+roll 'A good value reaches all instances' Pool:Size=20 'is completed'
+roll 'An invalid value stops at the first instance' Pool:Size=0 '1 of 1 canary rejected'
+roll 'A valid value makes the first instance unhealthy, and is rolled back' Pool:Size=400 '1 of 1 canary became unhealthy'
+roll 'An unreachable database, read only at start, stops at the first instance' Db:Host=127.0.0.2 'failed to start' --strategy restart
+for _ in {1..120}; do
+    if [ "$(concord config instances shop/prod | grep -c applied)" = 10 ]; then break; fi
+    sleep 0.5
+done
 
-printf '\n== All instances have the good value\n'
+printf '\n== All instances have the good values\n'
 concord config get shop/prod
+concord config usage shop/prod
 concord config instances shop/prod
 if [ -t 0 ]; then
     read -rp "The rollouts are at $CONCORD_ENDPOINTS/console/rollouts. Press Enter to stop everything. "

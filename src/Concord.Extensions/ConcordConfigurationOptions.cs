@@ -96,6 +96,18 @@ public sealed class ConcordConfigurationOptions
     /// and a slow network.</summary>
     public TimeSpan? StartupBudget { get; set; }
 
+    /// <summary>
+    /// True: when a rollout with the strategy "restart" asks for it, the host stops gracefully with the exit code 75.
+    /// Set it only if a supervisor starts the service again. Default: Concord:StopForRestart, then false.
+    /// </summary>
+    public bool StopForRestart { get; set; }
+
+    /// <summary>
+    /// The name by which a rollout recognizes this instance after a restart. Instances of one service on one host need
+    /// different names. Default: Concord:Workload, then the name of the host.
+    /// </summary>
+    public string? Workload { get; set; }
+
     /// <summary>The secrets in Vault, the files and the variables that settings may refer to.</summary>
     public ConcordReferenceOptions References { get; } = new();
 

@@ -86,4 +86,14 @@ internal static partial class ExtensionsLog
             + "another instance may run at the same time"
     )]
     public static partial void LeaderDoesNotStop(ILogger log, string name, string service, TimeSpan margin);
+
+    [LoggerMessage(
+        7130,
+        LogLevel.Information,
+        "A rollout needs a restart. The service stops with the exit code {Code}"
+    )]
+    public static partial void StopsForRestart(ILogger log, int code);
+
+    [LoggerMessage(7131, LogLevel.Warning, "The key usage of {View} cannot be reported")]
+    public static partial void UsageNotReported(ILogger log, Exception error, ConfigurationView view);
 }

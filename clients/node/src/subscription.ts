@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { CacheFile, type Settings, type Snapshot } from "./cache.js";
+import { changedKeys } from "./changes.js";
 import { ConcordError, describe, RejectedError, UnavailableError } from "./errors.js";
 import type { Query } from "./transport.js";
 import { type Context, pollSeconds, Worker } from "./worker.js";
@@ -54,6 +55,8 @@ export class Subscription<T> extends Worker {
   readonly #cache?: CacheFile;
   #value!: T;
   #applied?: Snapshot;
+  #first?: Snapshot;
+  #changed: string[] = [];
   #rejected?: { version: string; release: number; reason: string };
 
   /** @internal */
@@ -64,6 +67,7 @@ export class Subscription<T> extends Worker {
     this.#options = options;
     this.#path = [...view.path, "poll"];
     this.#query = { ...view.query, values: "typed", instance, host: context.host, pid: process.pid };
+    this.#query.workload = context.host;
     if (options.cacheFile) this.#cache = new CacheFile(resolve(options.cacheFile), view.key, (text) => this.warn(text));
   }
 
@@ -123,8 +127,15 @@ export class Subscription<T> extends Worker {
   /** Each poll has the whole report, because it may reach another member. */
   #poll(wait: number): Promise<Answer> {
     const applied = this.#applied && { version: this.#applied.version, release: this.#applied.release };
-    const body = { applied, rejected: this.#rejected };
-    return this.context.transport.request("POST", this.#path, { query: this.#query, body, wait, signal: this.signal });
+    const report = { applied, rejected: this.#rejected };
+    const send = (body: object): Promise<Answer> =>
+      this.context.transport.request("POST", this.#path, { query: this.#query, body, wait, signal: this.signal });
+    if (this.#changed.length === 0) return send(report);
+    return send({ ...report, changed: this.#changed }).catch((error: unknown) => {
+      // An older server refuses the field.
+      if (error instanceof ConcordError && error.code === "invalid_request") return send(report);
+      throw error;
+    });
   }
 
   async #take({ id, version, release, revision, staged, settings, problems }: Answer): Promise<void> {
@@ -152,6 +163,9 @@ export class Subscription<T> extends Worker {
       if (this.#applied) await onChange?.(value);
       this.#value = value;
       this.#applied = snapshot;
+      // The schema may say that some of them are read only at start.
+      this.#first ??= snapshot;
+      this.#changed = changedKeys(this.#first.settings, snapshot.settings);
     } catch (cause) {
       // The message is logged, and the cause may quote a secret.
       throw new RejectedError(`Release ${snapshot.release} of ${this.name} was rejected.`, cause);

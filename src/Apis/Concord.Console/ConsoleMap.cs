@@ -51,6 +51,7 @@ public static class ConsoleMap
         HistoryPage.Map(pages);
         InstancesPage.Map(pages);
         UsesPage.Map(pages);
+        UsagePage.Map(pages);
         FeedPage.Map(pages);
         SchemaPage.Map(pages);
         KeyPage.Map(pages);

@@ -11,11 +11,21 @@ internal sealed record CountsJson(
     int Pending,
     int Rejected,
     int Lost,
-    int Refused
+    int Refused,
+    int RestartPending
 )
 {
     public static CountsJson Of(V1.FleetCounts one) =>
-        new(one.Total, one.Applied, one.Delivered, one.Pending, one.Rejected, one.Lost, one.Refused);
+        new(
+            one.Total,
+            one.Applied,
+            one.Delivered,
+            one.Pending,
+            one.Rejected,
+            one.Lost,
+            one.Refused,
+            one.RestartPending
+        );
 }
 
 /// <summary>A release, a rollout or a review. The fields are those of <c>ChangeEntry</c> in the API.</summary>

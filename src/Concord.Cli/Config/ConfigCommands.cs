@@ -35,6 +35,7 @@ internal static class ConfigCommands
             new ExplainCommand(),
             new SearchCommand(),
             new UsedByCommand(),
+            new UsageCommand(),
             new WatchCommand(),
             new InstancesCommand(),
             new ImportCommand(),

@@ -41,6 +41,10 @@ internal static class FleetText
                 Palette.Changed
             ),
             _ when instance.Reported is null => new($"delivered {instance.SentRelease}"),
+            ReleaseStatus.Applied when entry.RestartKeys.Count > 0 => new(
+                $"restart pending for {instance.AppliedRelease}: {Visible.Of(string.Join(", ", entry.RestartKeys))}",
+                Palette.Changed
+            ),
             ReleaseStatus.Applied => new($"applied {instance.AppliedRelease}", Palette.Added),
             _ => new($"sent {instance.SentRelease}, no report yet", Palette.Changed),
         };
@@ -55,6 +59,7 @@ internal static class FleetText
             (counts.Refused, "refused"),
             (counts.Lost, "lost"),
             (counts.Pending, "pending"),
+            (counts.RestartPending, "restart pending"),
             (counts.Delivered, "delivered without a report"),
         ];
         var parts = others.Where(static one => one.Count > 0).Select(static one => $"{one.Count} {one.What}");

@@ -87,9 +87,16 @@ internal sealed record InstanceJson
     /// <summary>Null unless the registry has the instance.</summary>
     public string? Health { get; init; }
 
+    /// <summary>Not empty if a restart is pending. The state stays "applied", because scripts wait for that.</summary>
+    public IReadOnlyList<string> RestartKeys { get; init; } = [];
+
     public static InstanceJson Of(V1.FleetInstance one)
     {
-        var json = Of(one.Subscriber.ToRecord()) with { Health = one.Registered?.Health };
+        var json = Of(one.Subscriber.ToRecord()) with
+        {
+            Health = one.Registered?.Health,
+            RestartKeys = one.Subscriber.RestartKeys,
+        };
         return one.State is not ("lost" or "refused")
             ? json
             : json with

@@ -69,6 +69,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(ChangeFeed))]
 [JsonSerializable(typeof(ActivityJson))]
 [JsonSerializable(typeof(UseList))]
+[JsonSerializable(typeof(UsageList))]
 [JsonSerializable(typeof(FoundFlags))]
 [JsonSerializable(typeof(Redrafted))]
 [JsonSerializable(typeof(RolloutPage))]

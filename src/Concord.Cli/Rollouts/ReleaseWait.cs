@@ -165,12 +165,13 @@ internal sealed class ReleaseWait
         [
             (outcome.Rejected, "rejected"),
             (outcome.Pending, "pending"),
+            (outcome.RestartPending, "restart pending"),
             (outcome.Lost, "lost"),
             (outcome.Delivered, "delivered without a report"),
             (outcome.Superseded, "on a later release"),
         ];
         var parts = counts.Where(static one => one.Count > 0).Select(static one => $"{one.Count} {one.What}");
         var silent = outcome.Silent.Select(static member => $"no answer from member {Visible.Of(member)}");
-        return string.Join(", ", [$"{outcome.Applied} applied", .. parts, .. silent]);
+        return string.Join(", ", [$"{outcome.Applied - outcome.RestartPending} applied", .. parts, .. silent]);
     }
 }

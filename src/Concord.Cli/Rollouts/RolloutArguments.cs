@@ -10,8 +10,8 @@ internal sealed class RolloutArguments
     private readonly Option<string?> _strategy = Text(
         "--strategy",
         "NAME",
-        "canary (10,50,100 with 5m each; the default), linear (20% every 5m), all-at-once (watched for 10m) "
-            + "or quick (10,50,100 with 10s each)"
+        "canary (10,50,100 with 5m each; the default), restart (the same, after the restarts that canaries need), "
+            + "linear (20% every 5m), all-at-once (watched for 10m) or quick (10,50,100 with 10s each)"
     );
     private readonly Option<string?> _steps = Text(
         "--steps",

@@ -39,17 +39,20 @@ internal static class RolloutWait
         throw new UnreachableException();
     }
 
+    private static string Applied(RolloutInstances counts) =>
+        $"{counts.Applied - counts.RestartPending} applied"
+        + (counts.RestartPending > 0 ? $", {counts.RestartPending} restart pending" : "");
+
     private static string? Progress(RolloutProgress rollout) =>
         rollout switch
         {
             { State: RolloutPhase.Paused } =>
                 $"{rollout.Reason} It waits for 'concord rollout resume', 'promote' or 'abort'.",
-            { Instances: { Pending: > 0 } counts } => $"{counts.Applied} applied, waiting for {counts.Pending}",
+            { Instances: { Pending: > 0 } counts } => $"{Applied(counts)}, waiting for {counts.Pending}",
             { Reason.Length: > 0 } => rollout.Reason,
             _ when rollout.Steps[rollout.Passed].Started is null => null,
-            { Instances: { Delivered: > 0 } counts } =>
-                $"{counts.Applied} applied, {counts.Delivered} delivered, gates pass, "
-                    + $"baked {RolloutReport.Baked(rollout)}",
-            _ => $"{rollout.Instances.Applied} applied, gates pass, baked {RolloutReport.Baked(rollout)}",
+            { Instances: { Delivered: > 0 } counts } => $"{Applied(counts)}, {counts.Delivered} delivered, gates pass, "
+                + $"baked {RolloutReport.Baked(rollout)}",
+            _ => $"{Applied(rollout.Instances)}, gates pass, baked {RolloutReport.Baked(rollout)}",
         };
 }

@@ -3,7 +3,7 @@ namespace Concord.Client.Configs;
 /// <summary>The steps and gates of a rollout. What is not set comes from the strategy.</summary>
 public sealed record RolloutOptions
 {
-    /// <summary>"canary" (the default), "linear", "all-at-once" or "quick".</summary>
+    /// <summary>"canary" (the default), "restart", "linear", "all-at-once" or "quick".</summary>
     public string Strategy { get; init; } = "";
 
     /// <summary>

@@ -69,6 +69,9 @@ public sealed record RolloutInstances(int Applied, int Pending, int Rejected, in
 {
     /// <summary>Canaries that have got the release and do not report.</summary>
     public int Delivered { get; init; }
+
+    /// <summary>Those of the applied ones that use some values only after a restart.</summary>
+    public int RestartPending { get; init; }
 }
 
 /// <param name="Findings">The first five.</param>
@@ -104,4 +107,7 @@ public sealed record ReleaseUptake(
 {
     /// <summary>Instances that were lost while they were pending. It is counted once none is pending.</summary>
     public int Lost { get; init; }
+
+    /// <summary>Those of the applied ones that use some values only after a restart.</summary>
+    public int RestartPending { get; init; }
 }

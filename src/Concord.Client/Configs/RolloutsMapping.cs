@@ -51,6 +51,7 @@ internal static class RolloutsMapping
         )
         {
             Lost = outcome.Lost,
+            RestartPending = outcome.RestartPending,
         };
 
     private static V1.RolloutSpec.Types.Gate ToMessage(RolloutGate gate)
@@ -76,6 +77,7 @@ internal static class RolloutsMapping
         new(counts.Applied, counts.Pending, counts.Rejected, counts.Disconnected, counts.Stable)
         {
             Delivered = counts.Delivered,
+            RestartPending = counts.RestartPending,
         };
 
     private static GateProgress ToRecord(V1.RolloutStatus.Types.Gate gate) =>

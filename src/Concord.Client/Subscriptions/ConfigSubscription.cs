@@ -4,6 +4,7 @@ using Concord.Client.Connection;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Outcome = Concord.Protocol.V1.WatchConfigRequest.Types.Outcome;
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 using V1 = Concord.Protocol.V1;
 
 namespace Concord.Client.Subscriptions;
@@ -49,6 +50,11 @@ public sealed class ConfigSubscription : IAsyncDisposable
     private long? _askAgainAt;
     private bool _reportDue;
     private bool _holdReports;
+    private bool _isStopping;
+
+    /// <summary>What each report says about keys. Its usage is sent once for each connection and change.</summary>
+    private V1.WatchConfigRequest.Types.Report _keys = new();
+    private V1.KeyUsage? _sentUsage;
 
     /// <summary>
     /// The last decision, with the reason of a rejection. A snapshot is reported only after the decision.
@@ -104,6 +110,12 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// <summary>Raised after <see cref="State"/> was replaced.</summary>
     public event Action<ConfigSubscriptionState>? StateChanged;
 
+    /// <summary>
+    /// Raised once, when a rollout asks this process to stop, so that its supervisor starts it again. Only a process
+    /// with a <see cref="ConfigSubscriptionOptions.Workload"/> that had a handler at its last report is asked.
+    /// </summary>
+    public event Action<ConfigSubscription>? RestartRequested;
+
     internal int Number { get; }
 
     private TimeProvider Time => _client.TimeProvider;
@@ -127,6 +139,29 @@ public sealed class ConfigSubscription : IAsyncDisposable
 
             _holdReports = false;
             _reportDue = _verdict is not null;
+        }
+
+        _stream.Wake();
+    }
+
+    /// <summary>
+    /// Tells the server how this process uses its keys, unless that is known. Call it from <see cref="Changed"/> too,
+    /// so that a release that needs a restart never counts as fully applied.
+    /// </summary>
+    public void ReportUsage(KeyUsageReport usage)
+    {
+        ArgumentNullException.ThrowIfNull(usage);
+        var keys = usage.ToMessage();
+        lock (_gate)
+        {
+            if (keys.Equals(_keys))
+            {
+                return;
+            }
+
+            // During a change, and after a new request, the next decision takes it along.
+            _keys = keys;
+            _reportDue |= _state.Connected && _verdict?.Snapshot.Version == _received?.Version;
         }
 
         _stream.Wake();
@@ -190,7 +225,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
             var wait = _askAgainAt is { } at ? Time.GetElapsedTime(Time.GetTimestamp(), at) : (TimeSpan?)null;
             if (_subscribedOn != connection || wait <= TimeSpan.Zero)
             {
-                (_subscribedOn, _askAgainAt) = (connection, null);
+                (_subscribedOn, _askAgainAt, _sentUsage) = (connection, null, null);
                 // A new report follows the answer to the request.
                 _reportDue = false;
                 due.Add(new V1.WatchConfigRequest { Subscribe = SubscribeRequest_NeedsGate(instance) });
@@ -201,6 +236,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
             {
                 _reportDue = false;
                 due.Add(new V1.WatchConfigRequest { Report = ReportOf(verdict.Snapshot, verdict.Rejection) });
+                _sentUsage = _keys.Usage;
             }
 
             return wait;
@@ -252,6 +288,15 @@ public sealed class ConfigSubscription : IAsyncDisposable
                         inner: null
                     )
                 );
+                break;
+            case V1.WatchConfigResponse.EventOneofCase.Restart when !_isStopping:
+                lock (_gate)
+                {
+                    (_isStopping, _reportDue) = (true, true);
+                }
+
+                _stream.Wake();
+                Raise(RestartRequested, this);
                 break;
             default:
                 // A newer server may send events that this client does not know.
@@ -501,7 +546,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
         {
             Subscription = Number,
             View = View.ToMessage(),
-            Instance = instance,
+            Instance = new(instance) { Workload = _options.Workload },
         };
         if (_received is { } known && !_wantsFullView)
         {
@@ -520,6 +565,13 @@ public sealed class ConfigSubscription : IAsyncDisposable
             Release = snapshot.Release,
             Outcome = rejection is null ? Outcome.Applied : Outcome.Rejected,
             Reason = rejection ?? "",
+            Usage = Equals(_keys.Usage, _sentUsage) ? null : _keys.Usage,
+            ChangedKeys = { _keys.ChangedKeys },
+            RestartKeys = { _keys.RestartKeys },
+            Restart =
+                _isStopping ? RestartMode.Stopping
+                : RestartRequested is null ? RestartMode.Manual
+                : RestartMode.OnRequest,
         };
 
     private void ChangeState(Func<ConfigSubscriptionState, ConfigSubscriptionState> change)

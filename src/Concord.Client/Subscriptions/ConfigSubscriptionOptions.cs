@@ -22,6 +22,12 @@ public sealed record ConfigSubscriptionOptions
     public bool HoldReports { get; init; }
 
     /// <summary>
+    /// A name that the successor of this process has too, such as that of the host. In a rollout with restarts, the
+    /// successor of a canary is then a canary.
+    /// </summary>
+    public string Workload { get; init; } = "";
+
+    /// <summary>
     /// Makes room for new settings. Without room, they are rejected and not even kept as the base of the next change.
     /// </summary>
     internal Func<SettingsSnapshot, bool>? TryHold { get; init; }

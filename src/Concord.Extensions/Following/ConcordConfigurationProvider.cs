@@ -52,6 +52,7 @@ internal sealed class ConcordConfigurationProvider(
                 throw;
             }
 
+            follower.Usage.NoteLoaded();
             follower.Reloading += Reload;
             Volatile.Write(ref _follower, follower);
             ExposeFlags();
@@ -71,7 +72,7 @@ internal sealed class ConcordConfigurationProvider(
         // A key that a published list has removed is found with the value null, which hides the value of an earlier
         // source. If no earlier source has the key, it must not be found: otherwise the binder would overwrite the
         // default of a property.
-        return data.Values.TryGetValue(key, out value) || (data.Lists.Replaces(key) && IsInEarlierSource(key));
+        return follower.Keys.TryGet(data, key, out value) || (data.Lists.Replaces(key) && IsInEarlierSource(key));
     }
 
     private void Reload()
@@ -116,6 +117,7 @@ internal sealed class ConcordConfigurationProvider(
 
         ReadScope.NoteSection(follower, parentPath);
         var data = ReadScope.DataOf(follower);
+        follower.Keys.NoteListed(parentPath);
         var children = new List<string>(data.Lists.Remaining(earlierKeys, parentPath));
         // Null means the root. An empty path means a section without a name, which comes from an empty key in a
         // document.

@@ -5,6 +5,8 @@ using Concord.Client.Cache;
 using Concord.Client.Subscriptions;
 using Concord.Extensions.Live;
 using Concord.Extensions.References;
+using Concord.Extensions.Usage;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Extensions.Following;
@@ -78,8 +80,11 @@ internal sealed class ConfigFollower : IAsyncDisposable
                 Known = known,
                 Judge = Judge,
                 HoldReports = settings.ConfirmedByHost,
+                Workload = settings.Workload ?? client.Options.Host,
             }
         );
+        Usage = new(this, _subscription, client.Options.TimeProvider, _log);
+        Start = settings.ConfirmedByHost ? new(_subscription) : null;
         _subscription.Changed += OnChanged;
         _subscription.Renewed += OnChanged;
         // A snapshot may have arrived before the handler was added.
@@ -98,6 +103,13 @@ internal sealed class ConfigFollower : IAsyncDisposable
     public FollowerSettings Settings { get; }
 
     public FollowedData Data => _data;
+
+    public KeyTracker Keys { get; } = new();
+
+    public UsageReporter Usage { get; }
+
+    /// <summary>Null if no host says when the service has started.</summary>
+    public StartGuard? Start { get; }
 
     /// <summary>What is in use; null before the first snapshot.</summary>
     public SettingsSnapshot? Current => _subscription.Current;
@@ -212,8 +224,21 @@ internal sealed class ConfigFollower : IAsyncDisposable
     /// <summary>
     /// The service has started with its settings. They are the last known good ones now, and are reported.
     /// </summary>
-    public void Confirm()
+    /// <param name="stop">Ends the service, so that its supervisor starts it again.</param>
+    public void Confirm(IConfiguration configuration, Action stop)
     {
+        Start?.Dispose();
+        if (Settings.StopForRestart)
+        {
+            _subscription.RestartRequested += _ => stop();
+        }
+
+        // Microsoft's library follows all flags, and caches them between changes.
+        if (!Settings.Mapping.IsForFlags)
+        {
+            Usage.Start(configuration);
+        }
+
         _lastGood = null;
         _confirmed = true;
         if (ServerHasAnswered)
@@ -292,6 +317,8 @@ internal sealed class ConfigFollower : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _refreshTimer?.Dispose();
+        Start?.Dispose();
+        Usage.Dispose();
         await _subscription.DisposeAsync().ConfigureAwait(false);
         await _refreshing.ConfigureAwait(false);
         _resolver?.Dispose();
@@ -422,12 +449,15 @@ internal sealed class ConfigFollower : IAsyncDisposable
             return;
         }
 
+        Usage.BeginChange();
         var reload = new Reload(this, changed);
         var configurations = Volatile.Read(ref _judges).Select(static judge => judge.Configuration).ToArray();
         foreach (var listener in Volatile.Read(ref _listeners))
         {
             reload.Announce(configurations, () => Tell(listener));
         }
+
+        Usage.EndChange();
     }
 
     private void Tell(Action listener)

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using Concord.Client.Subscriptions;
 using Concord.Extensions.References;
+using Concord.Extensions.Usage;
 
 namespace Concord.Extensions.Following;
 
@@ -12,6 +14,10 @@ internal sealed class FollowedData(SettingsSnapshot? snapshot, IReadOnlyDictiona
 
     /// <summary>The keys ignore case.</summary>
     public IReadOnlyDictionary<string, string?> Values => values;
+
+    /// <summary>A cache for <see cref="KeyTracker"/>, so that one lookup finds a value and notes its read.</summary>
+    public ConcurrentDictionary<string, (string? Value, bool IsSet, TrackedKey Key)> Tracked { get; } =
+        new(StringComparer.OrdinalIgnoreCase);
 
     public PublishedLists Lists { get; } = new(values);
 

@@ -29,6 +29,11 @@ internal sealed record FollowerSettings
 
     public required bool Optional { get; init; }
 
+    public bool StopForRestart { get; init; }
+
+    /// <summary>Null means the host.</summary>
+    public string? Workload { get; init; }
+
     public required TimeSpan StartupBudget { get; init; }
 
     /// <summary>Null if there is no last known good file.</summary>

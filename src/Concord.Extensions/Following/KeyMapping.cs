@@ -48,6 +48,24 @@ internal sealed record KeyMapping(string? TrimKeyPrefix, string? KeyPrefix)
         return mapped;
     }
 
+    /// <summary>Finds the server's name for a key of the application. That is null if no release can set the key.</summary>
+    public Func<string, string?> Reverse(SettingsSnapshot? snapshot)
+    {
+        var (trimmed, added) = (
+            TrimKeyPrefix?.TrimEnd(':'),
+            KeyPrefix is { Length: > 0 } ? KeyPrefix.TrimEnd(':') + ":" : ""
+        );
+        var present = (snapshot?.Settings.Keys ?? []).Where(IsTaken).ToLookup(Map, StringComparer.OrdinalIgnoreCase);
+        return key => present[key].Max(StringComparer.Ordinal) ?? Unset(key);
+
+        string? Unset(string key) =>
+            key.StartsWith(added, StringComparison.OrdinalIgnoreCase)
+            && (trimmed is { Length: > 0 } ? $"{trimmed}:" : "") + key[added.Length..] is var name
+            && IsTaken(name)
+                ? name
+                : null;
+    }
+
     private bool IsTaken(string key)
     {
         if (Sections.Length == 0)

@@ -52,6 +52,7 @@ internal static class SettingsResolver
         var endpoints = Endpoints(options, configuration, connection.Endpoints, tls != new ConcordTlsOptions(), faults);
         var credentials = Credentials(options, section, connection, faults);
         var optional = options.Optional || Flag(section?["Optional"], false, "Optional", faults);
+        var stops = options.StopForRestart || Flag(section?["StopForRestart"], false, "StopForRestart", faults);
         var clearSecrets =
             options.Cache.AllowClearSecrets
             || Flag(section?["Cache:AllowClearSecrets"], false, "Cache:AllowClearSecrets", faults);
@@ -97,6 +98,8 @@ internal static class SettingsResolver
             },
             References = references,
             Optional = optional,
+            StopForRestart = stops,
+            Workload = options.Workload ?? section?["Workload"],
             StartupBudget = LongTimes.ForTimer(budget),
             CacheDirectory = cached
                 ? options.Cache.Directory ?? section?["Cache:Directory"] ?? ConfigCacheFile.DefaultDirectory

@@ -29,6 +29,14 @@ public static class ConcordServiceCollectionExtensions
         services.AddHostedService<ConfirmationService>();
         services.Replace(ServiceDescriptor.Transient(typeof(IOptionsFactory<>), typeof(LiveOptionsFactory<>)));
         services.Replace(ServiceDescriptor.Singleton(typeof(IOptionsMonitor<>), typeof(LiveOptionsMonitor<>)));
+        if (
+            services.Last(static one => one.ServiceType == typeof(IOptions<>)).ImplementationType?.Assembly
+            == typeof(IOptions<>).Assembly
+        )
+        {
+            services.Replace(ServiceDescriptor.Singleton(typeof(IOptions<>), typeof(KeptOptions<>)));
+        }
+
         return services;
     }
 

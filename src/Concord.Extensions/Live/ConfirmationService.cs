@@ -8,10 +8,15 @@ namespace Concord.Extensions.Live;
 /// Connects the configuration with the start of the host. It passes the logger on before anything starts, and confirms
 /// the configuration after everything has started.
 /// </summary>
-internal sealed class ConfirmationService(LiveOptionsValidator judge, ILoggerFactory loggers)
-    : IHostedLifecycleService,
-        IDisposable
+internal sealed class ConfirmationService(
+    LiveOptionsValidator judge,
+    ILoggerFactory loggers,
+    IHostApplicationLifetime? lifetime = null
+) : IHostedLifecycleService, IDisposable
 {
+    /// <summary>EX_TEMPFAIL. Some supervisors restart only a process that has failed.</summary>
+    private const int RestartExitCode = 75;
+
     public Task StartingAsync(CancellationToken cancellationToken)
     {
         FollowerPool.Log.AttachTo(loggers);
@@ -25,7 +30,7 @@ internal sealed class ConfirmationService(LiveOptionsValidator judge, ILoggerFac
     {
         foreach (var follower in judge.Followers)
         {
-            follower.Confirm();
+            follower.Confirm(judge.Configuration, StopForRestart);
         }
 
         return Task.CompletedTask;
@@ -37,5 +42,23 @@ internal sealed class ConfirmationService(LiveOptionsValidator judge, ILoggerFac
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public void Dispose() => FollowerPool.Log.DetachFrom(loggers);
+    public void Dispose()
+    {
+        // A host whose start fails is disposed before its exception is unhandled.
+        foreach (var follower in judge.Followers)
+        {
+            follower.Start?.Fail("Its host ended before it had started: see its log.");
+        }
+
+        FollowerPool.Log.DetachFrom(loggers);
+    }
+
+    private void StopForRestart()
+    {
+        ExtensionsLog.StopsForRestart(judge.Log, RestartExitCode);
+        Environment.ExitCode = RestartExitCode;
+
+        // Handlers of the stop may block, and this thread reads the stream.
+        _ = Task.Run(() => lifetime?.StopApplication());
+    }
 }

@@ -259,6 +259,7 @@ internal sealed class LiveOptionsFactory<
     {
         validator.Attach();
         var (options, error) = Make(name, out var reads);
+        validator.NoteCopy(typeof(T), name, reads);
         if (!ReadScope.IsJudging)
         {
             validator.Remember<T>(name, reads);

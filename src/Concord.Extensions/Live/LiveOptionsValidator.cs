@@ -19,6 +19,7 @@ internal sealed class LiveOptionsValidator(IConfiguration configuration, IServic
     // This is not the logger of the container: making that one needs options, and making options needs this class.
     private readonly ILogger _log = FollowerPool.Log.CreateLogger("Concord.Options");
     private readonly ConcurrentDictionary<(Type Type, string Name), Watched> _watched = [];
+    private readonly ConcurrentDictionary<Type, ReadSet> _kept = [];
     private readonly HashSet<ConfigFollower> _followers = [];
     private readonly Lock _gate = new();
     private volatile bool _attached;
@@ -72,6 +73,18 @@ internal sealed class LiveOptionsValidator(IConfiguration configuration, IServic
             static (_, watched, state) => watched with { Reads = state.reads },
             (judge: this, reads)
         );
+
+    /// <summary>Notes that <see cref="IOptions{TOptions}"/> keeps an object with these reads.</summary>
+    public void Keep(Type type, ReadSet reads) => reads.NoteKept(_kept.GetOrAdd(type, reads));
+
+    /// <summary>A later copy of a kept object shows which further keys it would read, such as new items of a list.</summary>
+    public void NoteCopy(Type type, string name, ReadSet reads)
+    {
+        if (name.Length == 0 && _kept.TryGetValue(type, out var first))
+        {
+            reads.NoteKept(first);
+        }
+    }
 
     /// <summary>What the object last read; null if it was never made.</summary>
     public ReadSet? ReadsOf(Type type, string name) =>

@@ -40,7 +40,12 @@ internal static class ReadScope
 
     public static void NoteKey(ConfigFollower follower, string key)
     {
-        foreach (var reads in _recording ?? [])
+        if (!IsRecording)
+        {
+            return;
+        }
+
+        foreach (var reads in _recording!)
         {
             reads.AddKey(follower, key);
         }
@@ -79,6 +84,10 @@ internal static class ReadScope
         finally
         {
             recording.Pop();
+            if (recording.TryPeek(out var outer))
+            {
+                outer.NoteSourcesOf(reads);
+            }
         }
     }
 

@@ -12,6 +12,9 @@ internal sealed class ReadSet
     private readonly HashSet<(ConfigFollower, string)> _sections = new(Comparer);
     private readonly Dictionary<ConfigFollower, FollowedData> _pinned = [];
 
+    /// <summary>The settings of the last object that was made for this one.</summary>
+    private Dictionary<ConfigFollower, FollowedData>? _sources;
+
     private static IEqualityComparer<(ConfigFollower, string)> Comparer { get; } =
         EqualityComparer<(ConfigFollower Follower, string Key)>.Create(
             (x, y) => x.Follower == y.Follower && string.Equals(x.Key, y.Key, StringComparison.OrdinalIgnoreCase),
@@ -37,6 +40,18 @@ internal sealed class ReadSet
 
     public IEnumerable<string> KeysOf(ConfigFollower follower) =>
         _keys.Where(read => read.Follower == follower).Select(static read => read.Key);
+
+    public void NoteSourcesOf(ReadSet inner) => _sources = inner._pinned;
+
+    /// <summary>Tells each follower that an object keeps what it has read.</summary>
+    /// <param name="first">The reads of that object. These may be those of a later copy.</param>
+    public void NoteKept(ReadSet first)
+    {
+        foreach (var (follower, key) in _keys)
+        {
+            follower.Keys.NoteKept(first._sources?.GetValueOrDefault(follower) ?? follower.Data, key);
+        }
+    }
 
     public void UnionWith(ReadSet other)
     {

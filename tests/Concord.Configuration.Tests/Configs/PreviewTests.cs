@@ -119,7 +119,8 @@ public sealed class PreviewTests : IAsyncDisposable
     {
         var releases = new ConfigReleases(_centre.Store, _centre.Time, NullLogger<ConfigReleases>.Instance)
         {
-            TakeCensus = () => Task.FromResult(new InstanceCensus(_ => instances, [])),
+            TakeCensus = () =>
+                Task.FromResult(new InstanceCensus(_ => instances.Select(static one => new CountedInstance(one)), [])),
         };
         var outcome = await releases.PublishAsync(
             [Target(target)],

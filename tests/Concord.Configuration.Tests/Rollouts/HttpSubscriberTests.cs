@@ -65,6 +65,25 @@ public sealed class HttpSubscriberTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_stream_reports_its_key_usage_to_another_member()
+    {
+        await using var events = await WatchAsync(0, "instance=web");
+        var report =
+            $$"""{"applied":{ {{Name(await NextAsync(events))}} }, "changed":["MODE"], "usage":{"atStart":["mode"]} }""";
+
+        await PostAsync(1, "report?instance=web", report, HttpStatusCode.NoContent);
+
+        await _cluster.UntilAsync("mode +restart +1 at start", "config usage shop/prod");
+        await _cluster.UntilAsync("restart pending for 1", "config instances shop/prod");
+
+        // The Python and Node clients recognize a server that lacks a field by this code.
+        Assert.Equal(
+            "invalid_request",
+            (string?)(await PostAsync(0, "poll", """{"new":1}""", HttpStatusCode.BadRequest))["code"]
+        );
+    }
+
+    [Fact]
     public async Task An_error_names_its_field()
     {
         (string Target, string Body, string Field)[] cases =

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Concord.Tests.Administration;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
@@ -40,13 +41,16 @@ internal sealed class RolloutCluster(TestCluster servers, Uri[] urls) : IAsyncDi
     /// <summary>Runs a command, and checks its exit code and a part of its output.</summary>
     public async Task RunAsync(int exitCode, string shows, string words, params string[] more)
     {
-        var start = new CliStart { Endpoint = string.Join<Uri>(',', urls), Time = TimeProvider.System };
-        var run = await start.RunAsync([.. words.Split(' '), .. more]);
-        Assert.True(
-            run.ExitCode == exitCode && (run.Out + run.Error).Contains(shows, StringComparison.Ordinal),
-            $"{words}: {run}"
-        );
+        var run = await CliAsync([.. words.Split(' '), .. more]);
+        Assert.True(run.ExitCode == exitCode && run.Text.Contains(shows, StringComparison.Ordinal), $"{words}: {run}");
     }
+
+    /// <summary>Repeats a command until its output matches a regular expression.</summary>
+    public Task UntilAsync(string pattern, string words) =>
+        Wait.UntilAsync(
+            async () => await CliAsync(words.Split(' ')) is var (_, text) && Regex.IsMatch(text, pattern),
+            pattern
+        );
 
     public async Task RollAsync(string mode, int exitCode, string shows, string options, params string[] more)
     {
@@ -58,5 +62,13 @@ internal sealed class RolloutCluster(TestCluster servers, Uri[] urls) : IAsyncDi
     {
         await Fleet.DisposeAsync();
         await servers.DisposeAsync();
+    }
+
+    private async Task<(int ExitCode, string Text)> CliAsync(string[] words)
+    {
+        var run = await new CliStart { Endpoint = string.Join<Uri>(',', urls), Time = TimeProvider.System }.RunAsync(
+            words
+        );
+        return (run.ExitCode, run.Out + run.Error);
     }
 }

@@ -4,6 +4,7 @@ using Concord.Configuration.Rollouts;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
 using Concord.Tests.Configs;
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 
 namespace Concord.Tests.Rollouts;
 
@@ -20,6 +21,10 @@ public enum RolloutBug
     MissingCountsAsApplied,
     CanariesMissOtherReleases,
     CompletionOvertakes,
+    RestartIsNotAwaited,
+    AllRestartAtOnce,
+    NewcomersInherit,
+    AbortRestartsNobody,
 }
 
 internal sealed class RolloutViolationException(string message) : Exception(message);
@@ -29,7 +34,8 @@ internal sealed class RolloutViolationException(string message) : Exception(mess
 /// views are real. In half of the runs, other keys of the same document or of the defaults are released meanwhile.
 /// Raft is one ordered store: members lag behind it, and proposals arrive late or never.
 /// </summary>
-internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDisposable
+/// <param name="restarts">The key is read only at start, and some good releases are aborted by a person.</param>
+internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts) : IAsyncDisposable
 {
     private const long Release = 2;
     private const int BakeSeconds = 4;
@@ -44,6 +50,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
     private Rollout _rollout = null!;
     private int _now;
     private int _stepBegan;
+    private bool _isAbortedByHand;
 
     /// <summary>The value of the other key in the newest release, and by the revision that wrote it.</summary>
     private readonly List<(long Revision, int Value)> _others = [(0, 0)];
@@ -56,6 +63,14 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         MakesUnhealthy,
     }
 
+    private enum Life
+    {
+        Stopping,
+        Down,
+        Starting,
+        Running,
+    }
+
     /// <summary>Half of the releases are good.</summary>
     private Effect OfRelease => (Effect)Math.Max(0, (seed % 6) - 2);
 
@@ -63,16 +78,33 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
     public async Task RunAsync()
     {
         await StartAsync();
-        for (; _rollout.IsActive || _proposals.Count > 0 || !_instances.TrueForAll(HasSettled); _now++)
+        for (
+            ;
+            _rollout.IsActive
+                || _proposals.Count > 0
+                || _centre.Store.State().RecoveringRollouts().Any()
+                || !_instances.TrueForAll(HasSettled);
+            _now++
+        )
         {
             Check(_now < SecondsMax, "it does not end");
             _faults.FindAll(fault => fault.Due == _now).ForEach(static fault => fault.Strike());
             _members.ForEach(Replicate);
+            _instances.ForEach(Supervise);
             _instances.ForEach(Follow);
             _members.ForEach(Lead);
             if (_rollout.IsActive && seed / 6 % 2 == 1 && _random.Next(5) == 0)
             {
                 await ReleaseOtherKeyAsync();
+            }
+
+            if (restarts && seed % 6 == 0 && _rollout is { IsActive: true, Passed: > 0 } && _random.Next(15) == 0)
+            {
+                _isAbortedByHand = true;
+                var abort = new Transition(_rollout with { State = RolloutState.Aborted });
+                await CommitAsync(
+                    TransitionEncoder.Encode(_centre.Store.State(), abort, new("", "ann"), default).Transaction!
+                );
             }
 
             foreach (var proposal in _proposals.FindAll(one => one.Due <= _now))
@@ -83,7 +115,11 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         }
 
         Check(OfRelease == Effect.Works || _rollout.State == RolloutState.Aborted, "a bad release is completed");
-        Check(OfRelease != Effect.Works || _rollout.State == RolloutState.Completed, "a good release is aborted");
+        Check(
+            OfRelease != Effect.Works || _isAbortedByHand || _rollout.State == RolloutState.Completed,
+            "a good release is aborted"
+        );
+        Check(!_instances.Exists(NeedsRestart), "an instance stays on the values of another release");
     }
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
@@ -95,7 +131,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         await _centre.PublishAsync("shop/default", "shop/prod");
         await _centre.PutAsync("shop/prod", "mode=new");
         string[] steps = _random.Next(2) == 0 ? ["10", "50"] : ["zone:b", "20", "70"];
-        var plan = RolloutPlan.From("", new(steps, BakeSeconds * 1000, SecondsMax * 1000, 0, "", []));
+        var plan = RolloutPlan.From(
+            restarts ? "restart" : "",
+            new(steps, BakeSeconds * 1000, (restarts ? 90 : SecondsMax) * 1000, 0, "", [])
+        );
         await _centre.Releases.PublishAsync(
             [ConfigCentre.Target("shop/prod")],
             new("ann", "") { Rollout = plan },
@@ -132,13 +171,13 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
     {
         _members.ForEach(one => one.LeadsUntil = Math.Min(one.LeadsUntil, _now + _random.Next(6)));
         var elected = AnyMember();
-        (elected.Controller, elected.LeadsUntil) = (null, int.MaxValue);
+        (elected.Controller, elected.Recovery, elected.LeadsUntil) = (null, null, int.MaxValue);
     }
 
     private void Crash()
     {
         var member = AnyMember();
-        (member.Controller, member.DownUntil) = (null, _now + _random.Next(1, 8));
+        (member.Controller, member.Recovery, member.DownUntil) = (null, null, _now + _random.Next(1, 8));
         _instances.FindAll(one => one.At == member).ForEach(static one => one.At = null);
     }
 
@@ -152,10 +191,72 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         }
     }
 
+    /// <summary>A process takes some seconds to stop, to be started again, and to become ready.</summary>
+    private void Supervise(Instance one)
+    {
+        if (one.Life == Life.Running || _random.Next(2) == 0)
+        {
+            return;
+        }
+
+        if (
+            one.Life == Life.Stopping
+            || (one.Life == Life.Starting && Shows(one, Effect.Crashes))
+            || (one.Life == Life.Starting && Shows(one, Effect.IsRejected) && !one.HasChange)
+        )
+        {
+            // The last known good file has no staged release, so the successor accepts any member.
+            (one.Life, one.At, one.Uses, one.HasChange) = (Life.Down, null, null, false);
+            (one.Release, one.Revision, one.ServedFrom) = (0, 0, 0);
+            one.Process++;
+        }
+        else if (one.Life == Life.Down || (one.Uses is not null && !Shows(one, Effect.IsRejected)))
+        {
+            one.Life++;
+        }
+    }
+
+    private void Restart(Member leader, IEnumerable<string> workloads)
+    {
+        foreach (
+            var one in _instances.Where(one => bug == RolloutBug.AllRestartAtOnce || workloads.Contains(one.Workload))
+        )
+        {
+            if (
+                one.Life == Life.Running
+                && NeedsRestart(one)
+                && Answering(leader).Contains(one.At!)
+                && _random.Next(5) > 0
+            )
+            {
+                Check(
+                    _instances.TrueForAll(static other => other.Life == Life.Running),
+                    "two instances restart at once"
+                );
+                one.Life = Life.Stopping;
+            }
+        }
+    }
+
+    private void Recover(Member leader, Rollout aborted)
+    {
+        if (
+            bug != RolloutBug.AbortRestartsNobody
+            && (leader.Recovery ??= new()).Next(aborted.Plan, Observe(leader)) is { } workloads
+        )
+        {
+            Restart(leader, workloads);
+        }
+        else
+        {
+            _proposals.Add((Math.Max(_now, leader.CutOffUntil), TransitionEncoder.Recovered(Release).Transaction!));
+        }
+    }
+
     private void Follow(Instance instance)
     {
         // As in ConfigReader, a member does not serve a client that is ahead of it.
-        if ((instance.At is null || _random.Next(10) == 0) && !instance.HasCrashed)
+        if ((instance.At is null || _random.Next(10) == 0) && !instance.HasCrashed && instance.Life != Life.Down)
         {
             var able = _members.FindAll(one => one.DownUntil <= _now && one.State.Store.Revision >= instance.Revision);
             instance.At = able.Count > 0 ? able[_random.Next(able.Count)] : null;
@@ -166,12 +267,31 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
             return;
         }
 
-        var selection = new ViewSelection(state, new(ConfigCentre.Key("shop", "prod"), new(instance.Id, "", 0, "")));
+        var selection = new ViewSelection(
+            state,
+            new(
+                ConfigCentre.Key("shop", "prod"),
+                new(instance.Id, "", 0, "")
+                {
+                    Workload = (
+                        bug == RolloutBug.NewcomersInherit && instance.Uses is null ? _instances[1] : instance
+                    ).Host,
+                }
+            )
+        );
         var view =
             bug == RolloutBug.CanariesMissOtherReleases && selection.Key.Staged != 0
                 ? ResolvedView.Of(state, ConfigCentre.Key("shop", "prod", "", Release))
                 : ResolvedView.Of(state, selection);
         var isNew = view.Settings.Find("mode")!.Value.Value == "new";
+        Check(
+            !isNew
+                || state.Rollout(Release)!.State == RolloutState.Completed
+                || state
+                    .Canaries(Release)
+                    .Contains(CanarySet.KeyOf(Release, restarts ? instance.Workload : instance.Id)),
+            "a stable instance gets the release early"
+        );
         Check(view.Release >= instance.Release, $"an instance hops from release {instance.Release} to {view.Release}");
         Check(
             isNew || !instance.HasChange || state.Rollout(Release)!.State == RolloutState.Aborted,
@@ -183,8 +303,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
             "an instance lacks another release"
         );
         (instance.Release, instance.HasChange, instance.ServedFrom) = (view.Release, isNew, state.Store.Revision);
+        instance.WasCanary |= view.IsStaged;
         instance.Revision = Math.Max(instance.Revision, view.Revision);
-        if (Shows(instance, Effect.Crashes))
+        instance.Uses = restarts ? instance.Uses ?? isNew : isNew;
+        if (!restarts && Shows(instance, Effect.Crashes))
         {
             (instance.HasCrashed, instance.At) = (true, null);
         }
@@ -192,17 +314,25 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
 
     private void Lead(Member leader)
     {
-        if (
-            leader.LeadsUntil <= _now
-            || leader.DownUntil > _now
-            || leader.State.Rollout(Release) is not { IsActive: true } stored
-        )
+        if (leader.LeadsUntil <= _now || leader.DownUntil > _now)
         {
+            return;
+        }
+
+        var stored = leader.State.Rollout(Release)!;
+        if (!stored.IsActive)
+        {
+            if (leader.State.RecoveringRollouts().Any())
+            {
+                Recover(leader, stored);
+            }
+
             return;
         }
 
         var (isNew, seen) = (leader.Controller is null, Observe(leader));
         var transition = (leader.Controller ??= new()).Next(stored, seen);
+        Restart(leader, leader.Controller.Restarts);
         transition = bug switch
         {
             RolloutBug.NewLeaderEndsTheStep when isNew && stored.Passed < stored.Steps.Count => new(
@@ -244,20 +374,30 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         return new([.. comparisons], [.. writes], []);
     }
 
+    private List<Member> Answering(Member leader) =>
+        _members.FindAll(one => one == leader || (IsReachable(one) && IsReachable(leader)));
+
     private Observation Observe(Member leader)
     {
-        var answering = _members.FindAll(one => one == leader || (IsReachable(one) && IsReachable(leader)));
+        var answering = Answering(leader);
         var subscribers =
             from one in _instances
             where answering.Contains(one.At!) || bug == RolloutBug.MissingCountsAsApplied
             let uptake = Shows(one, Effect.IsRejected) ? Uptake.Rejected
+            : one.Life == Life.Starting ? Uptake.Unreported
             : one.HasChange ? Uptake.Applied
+            : one.At?.State.Rollout(Release) is { State: RolloutState.Aborted } ? Uptake.Superseded
             : Uptake.Pending
-            select new Subscriber(one.Id, one.Id, "shop", $"zone={one.Zone}", uptake);
+            select new Subscriber(one.Id, one.Host, "shop", $"zone={one.Zone}", uptake)
+            {
+                Workload = restarts ? one.Workload : null,
+                NeedsRestart = NeedsRestart(one) && one.Life != Life.Starting && bug != RolloutBug.RestartIsNotAwaited,
+                RestartMode = one.Life == Life.Stopping ? RestartMode.Stopping : RestartMode.OnRequest,
+            };
         var registered =
             from one in _instances
             let failure = Shows(one, Effect.MakesUnhealthy) ? new Finding(one.Id, "", []) : null
-            select new RegisteredInstance([one.Id], [], one.Zone, failure is null, failure);
+            select new RegisteredInstance([one.Host], [], one.Zone, failure is null, failure);
         var fleet = new Fleet(Release, leader.State.Canaries(Release), [.. subscribers], [.. registered]);
         var clock = leader.ClockOffsetMs + (1000L * _now);
         return new(clock, clock, fleet, answering.Count == _members.Count, []);
@@ -265,7 +405,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
 
     private async Task CommitAsync(TransactionOperation transaction)
     {
-        if (await _centre.Store.TryWriteAsync(transaction, [], default) is null)
+        if (
+            await _centre.Store.TryWriteAsync(transaction, [], default) is null
+            || transaction.Success is [DeleteOperation]
+        )
         {
             return;
         }
@@ -282,7 +425,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
             _centre.Settings("shop", "prod") == $"mode={(isCompleted ? "new" : "old")} other={_others[^1].Value}",
             "a reader has wrong settings"
         );
-        if (_rollout.Steps.Count > before.Steps.Count)
+        if (_rollout.Steps.Count > before.Steps.Count || (restarts && !_rollout.IsActive))
         {
             _stepBegan = _now;
             _faults.AddRange(
@@ -291,10 +434,14 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         }
     }
 
-    private bool Shows(Instance instance, Effect effect) => instance.HasChange && OfRelease == effect;
+    private bool Shows(Instance instance, Effect effect) => instance.Uses == true && OfRelease == effect;
+
+    /// <summary>Those that came after the last step had begun are never asked to restart.</summary>
+    private static bool NeedsRestart(Instance one) => one.Uses is { } uses && uses != one.HasChange && one.WasCanary;
 
     private bool HasSettled(Instance instance) =>
-        instance.HasCrashed || instance.Release == _centre.Store.State().LastRelease().Number;
+        instance.HasCrashed
+        || (instance.Life == Life.Running && instance.Release == _centre.Store.State().LastRelease().Number);
 
     private bool IsReachable(Member member) => Math.Max(member.DownUntil, member.CutOffUntil) <= _now;
 
@@ -313,14 +460,23 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug) : IAsyncDispos
         public ConfigState State { get; set; } = state;
         public long ClockOffsetMs => clockOffsetMs;
         public RolloutController? Controller { get; set; }
+        public RestartRecovery? Recovery { get; set; }
         public int LeadsUntil { get; set; }
         public int DownUntil { get; set; }
         public int CutOffUntil { get; set; }
     }
 
-    private sealed class Instance(string id, string zone)
+    private sealed class Instance(string host, string zone)
     {
-        public string Id => id;
+        public string Host => host;
+        public string Id => Process == 0 ? host : $"{host}-{Process}";
+        public string Workload => $"shop/prod/{host}";
+        public int Process { get; set; }
+        public Life Life { get; set; } = Life.Running;
+        public bool WasCanary { get; set; }
+
+        /// <summary>Whether the value in use is the new one. Null before the process has settings.</summary>
+        public bool? Uses { get; set; }
         public string Zone => zone;
         public Member? At { get; set; }
         public long Release { get; set; }

@@ -10,6 +10,13 @@ public sealed class RolloutSimulationTests
     [SystemTest]
     public Task A_thousand_rollouts_survive_them() => RunAsync(1_000, RolloutBug.None);
 
+    [Fact]
+    public Task Canaries_restart_in_every_step_under_the_same_faults() => RunAsync(36, RolloutBug.None, restarts: true);
+
+    [Fact]
+    [SystemTest]
+    public Task Canaries_restart_in_a_thousand_rollouts() => RunAsync(1_000, RolloutBug.None, restarts: true);
+
     [Theory]
     [InlineData(RolloutBug.WritesWithoutComparing, "a step runs twice")]
     [InlineData(RolloutBug.NewLeaderEndsTheStep, "a step is cut short")]
@@ -20,17 +27,21 @@ public sealed class RolloutSimulationTests
     [InlineData(RolloutBug.MissingCountsAsApplied, "a bad release passes a step")]
     [InlineData(RolloutBug.CanariesMissOtherReleases, "an instance lacks another release")]
     [InlineData(RolloutBug.CompletionOvertakes, "a reader has wrong settings")]
-    public async Task A_deliberate_bug_is_found(RolloutBug bug, string violation)
+    [InlineData(RolloutBug.RestartIsNotAwaited, "stays on the values", true)]
+    [InlineData(RolloutBug.AllRestartAtOnce, "two instances restart at once", true)]
+    [InlineData(RolloutBug.NewcomersInherit, "gets the release early", true)]
+    [InlineData(RolloutBug.AbortRestartsNobody, "stays on the values", true)]
+    public async Task A_deliberate_bug_is_found(RolloutBug bug, string violation, bool restarts = false)
     {
-        var found = await Assert.ThrowsAsync<RolloutViolationException>(() => RunAsync(200, bug));
+        var found = await Assert.ThrowsAsync<RolloutViolationException>(() => RunAsync(200, bug, restarts));
         Assert.Contains(violation, found.Message, StringComparison.Ordinal);
     }
 
-    private static async Task RunAsync(int seeds, RolloutBug bug)
+    private static async Task RunAsync(int seeds, RolloutBug bug, bool restarts = false)
     {
         for (var seed = 0; seed < seeds; seed++)
         {
-            await using var simulation = new RolloutSimulation(seed, bug);
+            await using var simulation = new RolloutSimulation(seed, bug, restarts);
             await simulation.RunAsync();
         }
     }

@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Generic, TypeVar
 
 from ._cache import CacheFile, Snapshot
+from ._changes import changed_keys
 from ._errors import ConcordError, RejectedError, UnavailableError
 from ._transport import Transport
 from ._worker import POLL_SECONDS, Worker, log
@@ -36,6 +37,8 @@ class Subscription(Worker, Generic[T]):
 
     _value: T
     _applied: Snapshot | None = None
+    _first: Snapshot | None = None
+    _changed: Sequence[str] = ()
     _rejected: dict[str, object] | None = None
     _on_change: Callable[[T], object] | None = None
 
@@ -53,6 +56,7 @@ class Subscription(Worker, Generic[T]):
         self._path = [*view.path, "poll"]
         instance = f"{host}-{os.getpid()}-{uuid.uuid4().hex[:8]}"
         self._query = {**view.query, "values": "typed", "instance": instance, "host": host, "pid": os.getpid()}
+        self._query["workload"] = host
         self._start()
         self._on_change = on_change
         self._thread.start()
@@ -114,6 +118,13 @@ class Subscription(Worker, Generic[T]):
         applied = self._applied and {"version": self._applied.version, "release": self._applied.release}
         report = {"applied": applied, "rejected": self._rejected}
         query = {**self._query, "from": self._position}
+        if self._changed:
+            try:
+                body = {**report, "changed": self._changed}
+                return self._transport.request("POST", self._path, query, body, wait=wait, cancellation=self._closed)
+            except ConcordError as error:
+                if error.code != "invalid_request":  # An older server refuses the field.
+                    raise
         return self._transport.request("POST", self._path, query, report, wait=wait, cancellation=self._closed)
 
     def _take(self, answer: Any) -> None:
@@ -145,6 +156,9 @@ class Subscription(Worker, Generic[T]):
             # The message is logged, and the cause may quote a secret.
             raise RejectedError(f"Release {snapshot.release} of {self._name} was rejected.", "rejected") from error
         self._value, self._applied = value, snapshot
+        # The schema may say that some of them are read only at start.
+        self._first = self._first or snapshot
+        self._changed = changed_keys(self._first.settings, snapshot.settings)
 
 
 def _describe(error: Any) -> str:

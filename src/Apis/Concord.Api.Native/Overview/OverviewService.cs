@@ -34,6 +34,9 @@ internal sealed class OverviewService(
     public override Task<FindUsesResponse> FindUses(FindUsesRequest request, ServerCallContext context) =>
         For(context).UsesAsync(request, context.CancellationToken);
 
+    public override Task<GetUsageResponse> GetUsage(GetUsageRequest request, ServerCallContext context) =>
+        For(context).UsageAsync(request, context.CancellationToken);
+
     public override Task<SearchFlagsResponse> SearchFlags(SearchFlagsRequest request, ServerCallContext context) =>
         For(context).FlagsAsync(request, context.CancellationToken);
 

@@ -88,8 +88,14 @@ internal sealed record InstanceCounts(int Applied, int Pending, int Rejected, in
 {
     public int Delivered { get; init; }
 
+    public int RestartPending { get; init; }
+
     public static InstanceCounts Of(Model.InstanceCounts one) =>
-        new(one.Applied, one.Pending, one.Rejected, one.Disconnected, one.Stable) { Delivered = one.Delivered };
+        new(one.Applied, one.Pending, one.Rejected, one.Disconnected, one.Stable)
+        {
+            Delivered = one.Delivered,
+            RestartPending = one.RestartPending,
+        };
 }
 
 internal sealed record GateReading(string Name, GateVerdict Verdict, double? Value, double Limit, string Summary)
@@ -119,6 +125,7 @@ internal sealed record DeliveryOutcome(
     int Delivered,
     int Superseded,
     int Lost,
+    int RestartPending,
     IReadOnlyList<Finding> Rejections,
     IReadOnlyList<string> Silent
 )
@@ -131,6 +138,7 @@ internal sealed record DeliveryOutcome(
             one.Delivered,
             one.Superseded,
             one.Lost,
+            one.RestartPending,
             [.. one.Rejections.Select(Finding.Of)],
             one.Silent
         );

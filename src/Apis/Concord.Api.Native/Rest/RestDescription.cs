@@ -26,6 +26,7 @@ internal static class RestDescription
         ["values"] = "text (default) gives flat keys with strings. typed gives one nested JSON object.",
         ["instance"] = "A name that is unique to the process. It needs one to report, and to be a canary.",
         ["host"] = "The host of the instance, which links it to its registration. Default: its name.",
+        ["workload"] = "A name that the instance keeps over a restart, such as that of its host.",
         ["pid"] = "The process id of the instance.",
         ["format"] = "The format of the document.",
         ["references"] =

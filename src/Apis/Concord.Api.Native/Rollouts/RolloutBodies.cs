@@ -10,7 +10,7 @@ namespace Concord.Api.Native.Rollouts;
 internal sealed record StartRolloutBody(PublishBody? Publish, RolloutPlanBody? Plan = null);
 
 internal sealed record RolloutPlanBody(
-    [property: Description("canary (the default), linear, all-at-once or quick. The other fields replace its parts.")]
+    [property: Description("canary (the default), restart, linear, all-at-once or quick. Other fields override it.")]
         string? Strategy = null,
     [property: Description("Such as 10%, track=canary, zone:eu-1 or instance:web-1+web-2.")]
         IReadOnlyList<string>? Steps = null,

@@ -18,6 +18,9 @@ internal static class RolloutMessages
                 spec.Service,
                 [.. spec.Gates.Select(Gate)]
             )
+            {
+                Restarts = spec.Restarts,
+            }
         );
 
     public static RolloutSpec Spec(RolloutPlan plan) =>
@@ -25,6 +28,7 @@ internal static class RolloutMessages
         {
             Steps = { plan.Steps },
             BakeMs = plan.BakeMs,
+            Restarts = plan.Restarts,
             TimeoutMs = plan.TimeoutMs,
             TolerancePercent = plan.TolerancePercent,
             Service = plan.Service,
@@ -51,6 +55,7 @@ internal static class RolloutMessages
             {
                 Applied = rollout.Instances.Applied,
                 Delivered = rollout.Instances.Delivered,
+                RestartPending = rollout.Instances.RestartPending,
                 Pending = rollout.Instances.Pending,
                 Rejected = rollout.Instances.Rejected,
                 Disconnected = rollout.Instances.Disconnected,
@@ -68,6 +73,7 @@ internal static class RolloutMessages
             Pending = outcome.Pending,
             Delivered = outcome.Delivered,
             Superseded = outcome.Superseded,
+            RestartPending = outcome.RestartPending,
             Lost = outcome.Lost,
             Rejections = { outcome.Rejections.Select(Finding) },
             Silent = { outcome.Silent },

@@ -34,7 +34,10 @@ internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals si
             one.Record.State == InstanceState.Critical && isNew
                 ? new Finding(one.Id, one.Record.Reason, [], service)
                 : null
-        );
+        )
+        {
+            IsStarting = one.Record.State == InstanceState.Starting && isNew,
+        };
 
     public bool MaySee(RequestContext? caller, string service) =>
         caller is null || registry.For(caller).State().Rights.MaySee(service);

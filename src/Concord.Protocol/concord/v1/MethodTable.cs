@@ -83,6 +83,7 @@ internal static class MethodTable
             ["Overview/ListFleet"] = ConfigRead,
             ["Overview/ListMatrix"] = ConfigRead,
             ["Overview/FindUses"] = ConfigRead,
+            ["Overview/GetUsage"] = ConfigRead,
             ["Overview/SearchFlags"] = ConfigRead,
             ["Regions/ListRegions"] = Root | Read,
             ["Regions/ChangeRegions"] = Root,

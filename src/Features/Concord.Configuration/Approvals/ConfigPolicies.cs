@@ -65,6 +65,11 @@ public sealed class ConfigPolicies(ConfigStore store)
             store.RequireNewFeatures("Policies");
             var all = ApprovalRecords.Policies(state);
             var policy = change(all.FirstOrDefault(one => one.Pattern == pattern));
+            if (policy is { Strategy.Length: > 0 })
+            {
+                store.RequireKnown(RolloutPlan.Named(policy.Strategy));
+            }
+
             var next = all.Where(one => one.Pattern != pattern).Append(policy).OfType<PublishPolicy>();
             var put = ApprovalRecords.Put([.. next.OrderBy(static one => one.Pattern, StringComparer.Ordinal)]);
             if (put.Value.Length > BytesMax)

@@ -37,6 +37,7 @@ public sealed class ConfigHub : IDisposable
     {
         _time = time;
         Resolver = new(new(store.Admission.Budget(MemoryPool.ConfigViews).Open("")));
+        Keys = new(store, Pushes.News);
         CatchUp = new(store, time);
         Absent = new(store, time, Pushes.News);
         Polls = new(time, ended => Remove(ended.Connection), silent => Absent.Ended(silent, "It has stopped polling."));
@@ -74,6 +75,8 @@ public sealed class ConfigHub : IDisposable
 
     /// <summary>Counts what clients did with the pushed changes.</summary>
     public PushCounts Pushes { get; } = new();
+
+    public KeyReports Keys { get; }
 
     internal ViewResolver Resolver { get; }
 
@@ -213,6 +216,19 @@ public sealed class ConfigHub : IDisposable
         var refreshing = _groups.RefreshAsync(change);
         Volatile.Write(ref _revision, Math.Max(Revision, change.Revision));
         return refreshing;
+    }
+
+    /// <summary>Asks the processes of these workloads to stop, if they need a restart and allow it.</summary>
+    internal void Restart(IReadOnlySet<string> workloads)
+    {
+        foreach (var one in Find(null, null).Where(static one => one.AwaitsRestart))
+        {
+            if (one.Instance.WorkloadIn(one.Query.Key) is { } workload && workloads.Contains(workload))
+            {
+                one.AskRestart();
+                Signal(one.Connection);
+            }
+        }
     }
 
     /// <summary>After a change of rights, every connection checks whether it may still see its views.</summary>

@@ -29,7 +29,7 @@ public sealed record ConnectedInstance(
         + (256 * Labels.Count)
         + Status.Reason.Length
         + Status.AbsenceReason.Length
-        + (64 * Status.Imports.Count);
+        + (64 * (Status.Imports.Count + Status.RestartKeys.Count));
 
     public ConnectedInstance With(InstanceStatus status) => new(status, Labels, ConnectedUnixMs, Number, Server);
 

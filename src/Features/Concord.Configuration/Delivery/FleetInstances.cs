@@ -66,19 +66,39 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         var own = hub.Instances(store, null, null)
             .Select(one => ConnectedInstance.Of(one, member, null))
             .Concat(hub.Reads.All());
+        var usages = new OrderedDictionary<ByteString, int>(ReferenceEqualityComparer.Instance);
+        var usageBytes = 0L;
         return new ListInstancesResponse
         {
             Entries = { Fitting(own) },
             Absent = { Fitting(hub.Absent.All()) },
             FixedReleases = { hub.FixedReleases() },
+            Usages = { usages.Keys },
         }.ToByteArray();
 
         IEnumerable<ListInstancesResponse.Types.Entry> Fitting(IEnumerable<ConnectedInstance> instances) =>
             instances
                 .Take(ToldMax)
                 .TakeWhile(one => (room -= one.AnswerBytes) >= 0)
-                .Select(Messages.Instance)
-                .TakeWhile(one => (bytes += one.CalculateSize()) <= ToldBytesMax);
+                .Select(Entry)
+                .TakeWhile(one => (bytes += one.CalculateSize()) + usageBytes <= ToldBytesMax);
+
+        // Usages must not displace instances, so they get only a part of the answer. The others stay unknown.
+        ListInstancesResponse.Types.Entry Entry(ConnectedInstance one)
+        {
+            var entry = Messages.Instance(one);
+            if (one.Status is { Usage: { } usage, Presence: Presence.Connected })
+            {
+                if (usageBytes < ToldBytesMax / 4 && usages.TryAdd(usage, usages.Count + 1))
+                {
+                    usageBytes += usage.Length;
+                }
+
+                entry.Usage = usages.GetValueOrDefault(usage);
+            }
+
+            return entry;
+        }
     }
 
     /// <summary>As <see cref="LocalInstances.Instances"/>, but for all members.</summary>
@@ -175,17 +195,23 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     public async Task<InstanceCensus> TakeCensusAsync()
     {
         var silent = (await OthersAsync()).Silent;
-        var views = new Lazy<ILookup<string, (ViewKey View, Labels Labels)>>(() =>
+        var views = new Lazy<ILookup<string, (ViewKey View, Labels Labels, ByteString? Usage)>>(() =>
             Merge(
                     hub.Find(null, null)
                         .Select(static one => ConnectedInstance.Of(one, "", null))
                         .Concat(hub.Reads.All())
                         .Concat(_last!.Instances)
                 )
-                .Select(static one => (one.Status.View, one.Labels))
+                .Select(static one => (one.Status.View, one.Labels, one.Status.Usage))
                 .ToLookup(static one => one.View.Application)
         );
-        return new(application => views.Value[application].Select(static one => one.View.With(one.Labels)), silent);
+        return new(
+            application =>
+                views
+                    .Value[application]
+                    .Select(static one => new CountedInstance(one.View.With(one.Labels), one.Usage)),
+            silent
+        );
     }
 
     /// <summary>
@@ -228,9 +254,11 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             mark.Add(member);
             mark.AddBytes(bytes is { } known ? known.Span : default);
             var answer = ListInstancesResponse.Parser.ParseFrom(bytes.GetValueOrDefault().Span);
-            instances.AddRange(answer.Entries.Select(Messages.Instance));
+            instances.AddRange(
+                answer.Entries.Select(one => Messages.Instance(one, answer.Usages.ElementAtOrDefault(one.Usage - 1)))
+            );
             releases.AddRange(answer.FixedReleases);
-            absent.AddRange(answer.Absent.Select(Messages.Instance));
+            absent.AddRange(answer.Absent.Select(static one => Messages.Instance(one)));
         }
 
         return _last = new(

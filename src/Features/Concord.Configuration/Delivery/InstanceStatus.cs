@@ -2,6 +2,7 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Google.Protobuf;
 using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
 
 namespace Concord.Configuration.Delivery;
@@ -49,6 +50,12 @@ public sealed record InstanceStatus(
 
     public IReadOnlyList<Import> Imports { get; init; } = [];
 
+    /// <inheritdoc cref="ViewSubscription.RestartKeys"/>
+    public IReadOnlyList<string> RestartKeys { get; init; } = [];
+
+    /// <inheritdoc cref="ViewSubscription.Usage"/>
+    internal ByteString? Usage { get; init; }
+
     /// <param name="rights">The rights of the caller; null may see everything.</param>
     public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
@@ -79,6 +86,8 @@ public sealed record InstanceStatus(
             LastContactUnixMs = subscription.Connection is PollConnection ? subscription.StartedUnixMs : 0,
             DueRelease = current.Release,
             Imports = current.Layers.FoundImports,
+            RestartKeys = subscription.RestartKeys,
+            Usage = subscription.Usage,
         };
         return rights is null || current.Layers.Access.IsGrantedTo(rights) ? status : status.WithoutContent(rights);
     }
@@ -105,6 +114,8 @@ public sealed record InstanceStatus(
             Reason = Reason.Length == 0 ? "" : Hidden,
             AbsenceReason = Presence == Presence.Refused ? Hidden : AbsenceReason,
             Imports = [],
+            RestartKeys = RestartKeys.Count == 0 ? [] : [Hidden],
+            Usage = null,
         };
 
     private bool MayKnow(ConfigRights rights, string name) =>

@@ -64,6 +64,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
         subscription.ConnectedUnixMs = (previous ?? subscription).ConnectedUnixMs;
         if (report is not null)
         {
+            hub.Keys.Take(subscription, report.Keys);
             subscription.Take(report, previous?.Report);
         }
 

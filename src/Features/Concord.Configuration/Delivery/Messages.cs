@@ -249,6 +249,7 @@ public static class Messages
                 Host = status.Instance.Host,
                 ProcessId = status.Instance.ProcessId,
                 Client = status.Instance.Client,
+                Workload = status.Instance.Workload,
             },
             View = new()
             {
@@ -274,17 +275,21 @@ public static class Messages
             AbsenceReason = status.AbsenceReason,
             LastContactUnixMs = status.LastContactUnixMs,
             DueRelease = status.DueRelease,
+            RestartKeys = { status.RestartKeys },
             Imports = { status.Imports.Select(static one => $"{one.Application}/{one.Name}") },
         };
     }
 
     /// <summary>Reads an instance from the answer of another member.</summary>
-    public static ConnectedInstance Instance(ListInstancesResponse.Types.Entry entry)
+    public static ConnectedInstance Instance(
+        ListInstancesResponse.Types.Entry entry,
+        Google.Protobuf.ByteString? usage = null
+    )
     {
         var (instance, view, labels) = (entry.Instance, entry.View, Labels.From(entry.View.Labels, ""));
         return new(
             new(
-                new(instance.Id, instance.Host, instance.ProcessId, instance.Client),
+                new(instance.Id, instance.Host, instance.ProcessId, instance.Client) { Workload = instance.Workload },
                 new(view.Application, view.Environment, [.. view.Names], labels, view.Release),
                 entry.SentVersion,
                 entry.SentRelease,
@@ -301,6 +306,8 @@ public static class Messages
                 AbsenceReason = entry.AbsenceReason,
                 LastContactUnixMs = entry.LastContactUnixMs,
                 DueRelease = entry.DueRelease,
+                RestartKeys = [.. entry.RestartKeys],
+                Usage = usage,
                 Imports =
                 [
                     .. entry

@@ -13,4 +13,4 @@ public sealed record Poll(ResumePoint Known, TimeSpan Wait)
 /// <summary>The whole state of an instance, so repeating it is harmless.</summary>
 /// <param name="Applied">The settings that it uses.</param>
 /// <param name="Rejected">Set if it has rejected the newest settings that it got.</param>
-public sealed record InstanceReport(ApplyReport? Applied, ApplyReport? Rejected);
+public sealed record InstanceReport(ApplyReport? Applied, ApplyReport? Rejected, KeyReport? Keys = null);

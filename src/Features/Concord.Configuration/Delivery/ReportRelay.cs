@@ -15,8 +15,9 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
 {
     private const string QuestionPrefix = "reports:";
 
-    /// <summary>A question has at most 64 KiB, and the report that exceeds this has less than 24.</summary>
+    /// <summary>A question has at most 64 KiB: a batch, and the report that exceeds it.</summary>
     private const int BatchBytes = 36 << 10;
+    private const int ReportBytes = 24 << 10;
 
     /// <summary>A frozen member must not hold up the reports for the others.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(1);
@@ -35,6 +36,18 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
         caller.State().Rights.RequireSomeView(view.Application, view.Environment);
         var relayed = new RelayedReport(caller.User, instance, NameOf(view), report);
         var queued = new Queued(JsonSerializer.Serialize(relayed, RelayJson.Default.RelayedReport));
+        if (queued.Json.Length > ReportBytes)
+        {
+            throw new ConfigException(
+                new ConfigError(
+                    ConfigErrorCode.TooLarge,
+                    $"The report of a stream has more than {ReportBytes} bytes.",
+                    "usage",
+                    "List fewer keys, or send the report with a poll."
+                )
+            );
+        }
+
         lock (_lock)
         {
             _queue.Enqueue(queued);
@@ -83,6 +96,7 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
             {
                 if (relayed.User == stream.User && relayed.View == NameOf(stream.Query.Key))
                 {
+                    hub.Keys.Take(stream, relayed.Report.Keys);
                     stream.Take(relayed.Report, stream.Report);
                     taken[index] = 1;
                 }

@@ -1,5 +1,7 @@
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
+using Google.Protobuf;
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 
 namespace Concord.Configuration.Delivery;
 
@@ -34,6 +36,7 @@ public sealed class ViewSubscription(
     private volatile bool _hasEnded;
     private volatile SentSecrets? _secrets;
     private bool _sentStaged;
+    private bool _isRestartDue;
 
     public WatchConnection Connection => connection;
 
@@ -57,7 +60,11 @@ public sealed class ViewSubscription(
         EmptyBytes
         + (LabelBytes * Labels.Count)
         + (sizeof(char) * ((2L * Labels.Text.Length) + (_sentVersion?.Length ?? 0)))
-        + (sizeof(char) * (Instance.Id.Length + Instance.Host.Length + Instance.Client.Length))
+        + (
+            sizeof(char)
+            * (Instance.Id.Length + Instance.Host.Length + Instance.Client.Length + Instance.Workload.Length)
+        )
+        + (sizeof(char) * RestartKeys.Sum(static key => key.Length))
         + BytesOf(_report)
         + BytesOf(_lastApplied);
 
@@ -101,6 +108,18 @@ public sealed class ViewSubscription(
 
     internal bool HasEnded => _hasEnded;
 
+    /// <summary>Some keys whose new values the instance uses only after a restart.</summary>
+    internal IReadOnlyList<string> RestartKeys { get; set; } = [];
+
+    internal RestartMode RestartMode { get; set; }
+
+    internal bool AwaitsRestart => RestartKeys.Count > 0 && RestartMode == RestartMode.OnRequest;
+
+    /// <summary>Shared and counted by <see cref="KeyReports"/>. Null if it is unknown.</summary>
+    internal ByteString? Usage { get; set; }
+
+    internal void AskRestart() => Volatile.Write(ref _isRestartDue, true);
+
     /// <summary>
     /// Stops all sending, also by a write in progress, because the client may use the number for another view now.
     /// </summary>
@@ -112,7 +131,18 @@ public sealed class ViewSubscription(
     /// <summary>The time since when the sent change had waited. 0 if it was the first answer.</summary>
     public long TakeChanged() => Interlocked.Exchange(ref _changed, 0);
 
-    public void Take(ApplyReport report) => Connection.Told(Keep(report));
+    /// <summary>A report that only has news about keys is not counted again.</summary>
+    public void Take(ApplyReport report)
+    {
+        if (
+            !report.Applied
+            || _report is not { Applied: true } last
+            || (last.Version, last.Release) != (report.Version, report.Release)
+        )
+        {
+            Connection.Told(Keep(report));
+        }
+    }
 
     /// <summary>Takes a report that may be about what another connection has sent.</summary>
     /// <param name="before">The last report of the instance. Its repetition is not counted.</param>
@@ -157,10 +187,12 @@ public sealed class ViewSubscription(
             return new WatchEvent.Refusal(refusal);
         }
 
+        // New settings void the request for a restart. The leader repeats it if it is still needed.
+        var isRestartDue = Interlocked.Exchange(ref _isRestartDue, false);
         var version = query.VersionOf(published.View);
         if (_isAnswered && _sentVersion == version && _sentStaged == published.View.IsStaged)
         {
-            return null;
+            return isRestartDue ? new WatchEvent.Restart() : null;
         }
 
         if (_secrets is not null || published.View.Secrets.Count > 0)

@@ -59,6 +59,9 @@ public abstract class WatchEvent
         public long Revision => revision;
     }
 
+    /// <summary>Only for gRPC clients that have offered to stop.</summary>
+    public sealed class Restart : WatchEvent;
+
     public sealed class Refusal(ConfigError error) : WatchEvent
     {
         public ConfigError Error => error;

@@ -15,6 +15,7 @@ internal static class WatchEventProto
             WatchEvent.Delta delta => new() { Delta = Delta(delta) },
             WatchEvent.Heartbeat heartbeat => new() { Heartbeat = new() { Revision = heartbeat.Revision } },
             WatchEvent.Refusal refusal => new() { Refusal = new() { Error = Messages.Error(refusal.Error) } },
+            WatchEvent.Restart => new() { Restart = new() },
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 

@@ -88,6 +88,10 @@ public sealed record InstanceCounts(int Applied, int Pending, int Rejected, int 
 {
     /// <summary>Canaries that have got the release and do not report.</summary>
     public int Delivered { get; init; }
+
+    /// <summary>Those of the applied ones that use some values only after a restart.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int RestartPending { get; init; }
 }
 
 /// <param name="Summary">The value and the limit in words.</param>
@@ -127,4 +131,8 @@ public sealed record DeliveryOutcome(
     /// <summary>Instances that were lost while they were pending. They may come back, so it is not stored.</summary>
     [JsonIgnore]
     public int Lost { get; init; }
+
+    /// <summary>Those of the applied ones that need a restart now.</summary>
+    [JsonIgnore]
+    public int RestartPending { get; init; }
 }

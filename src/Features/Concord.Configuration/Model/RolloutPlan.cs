@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Model;
@@ -26,6 +27,7 @@ public sealed record RolloutPlan(
 
     private static readonly OrderedDictionary<string, RolloutPlan> ByName = new()
     {
+        ["restart"] = Of(5 * Minute, "10%", "50%") with { Restarts = true, TimeoutMs = 5 * Minute },
         ["canary"] = Of(5 * Minute, "10%", "50%"),
         ["linear"] = Of(5 * Minute, "20%", "40%", "60%", "80%"),
         ["all-at-once"] = Of(10 * Minute),
@@ -34,6 +36,10 @@ public sealed record RolloutPlan(
 
     /// <summary>The most careful one comes first.</summary>
     public static IReadOnlyList<string> Strategies => ByName.Keys;
+
+    /// <summary>Canaries are workloads, and count only after the restart that they need.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Restarts { get; init; }
 
     /// <exception cref="ConfigException">There is no such strategy.</exception>
     public static RolloutPlan Named(string strategy) =>
@@ -48,7 +54,7 @@ public sealed record RolloutPlan(
     /// <exception cref="ConfigException">A part is not valid.</exception>
     public static RolloutPlan From(string strategy, RolloutPlan given)
     {
-        var named = Named(strategy.Length > 0 ? strategy : Strategies[0]);
+        var named = Named(strategy.Length > 0 ? strategy : "canary");
         RequestText.CheckLength(given.Service, ConfigLimits.AuthorCharacters, "plan.service");
         if (given.TolerancePercent is < 0 or > 50)
         {
@@ -62,6 +68,7 @@ public sealed record RolloutPlan(
 
         return given with
         {
+            Restarts = given.Restarts || named.Restarts,
             Steps = given.Steps.Count > 0 ? CheckSteps(given.Steps) : named.Steps,
             BakeMs = given.BakeMs == 0 ? named.BakeMs : CheckTime(given.BakeMs, "plan.bake_ms"),
             TimeoutMs = given.TimeoutMs == 0 ? named.TimeoutMs : CheckTime(given.TimeoutMs, "plan.timeout_ms"),
@@ -73,10 +80,12 @@ public sealed record RolloutPlan(
     public bool Satisfies(string strategy) =>
         Named(strategy) is var named
         && Steps.SequenceEqual(named.Steps)
+        && (Restarts || !named.Restarts)
         && BakeMs >= named.BakeMs
         && TolerancePercent <= named.TolerancePercent;
 
-    public override string ToString() => $"{string.Join(", ", Steps)} with {BakeMs / 1000} s of bake time each";
+    public override string ToString() =>
+        $"{string.Join(", ", Steps)} with {BakeMs / 1000} s of bake time each{(Restarts ? ", after restarts" : "")}";
 
     internal static ConfigException Invalid(string message, string field, string remedy) =>
         new(new ConfigError(ConfigErrorCode.InvalidRequest, message, field, remedy));

@@ -43,6 +43,9 @@ public sealed class ConfigOverview(
     public Task<FindUsesResponse> UsesAsync(FindUsesRequest request, CancellationToken cancellation) =>
         WithFleetAsync(state => new KeyUses(state, request).Read(store, fleet), cancellation);
 
+    public Task<GetUsageResponse> UsageAsync(GetUsageRequest request, CancellationToken cancellation) =>
+        WithFleetAsync(state => new UsageReport(state, hub.Resolver).Read(store, fleet, request), cancellation);
+
     public Task<SearchFlagsResponse> FlagsAsync(SearchFlagsRequest request, CancellationToken cancellation) =>
         store.ReadAsync(state => new FlagSearch(state, hub.Resolver).Read(request), cancellation);
 

@@ -60,7 +60,7 @@ internal static class FleetList
         }
 
         var found = rows.FindAll(row =>
-            (!request.BehindOnly || row.State <= FleetState.Pending)
+            (!request.BehindOnly || row.State <= FleetState.RestartPending)
             && (request.Text.Length == 0 || matches(TextOf(fleet, row)))
         );
         var page = found

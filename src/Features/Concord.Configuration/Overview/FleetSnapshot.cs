@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
@@ -16,6 +17,7 @@ internal enum FleetState
     Refused,
     Lost,
     Pending,
+    RestartPending,
     NoSettings,
     Unknown,
     Delivered,
@@ -74,11 +76,11 @@ internal sealed class FleetSnapshot
                 : FleetState.Delivered,
             var status when status.AppliedVersion != status.SentVersion || status.AppliedRelease < status.DueRelease =>
                 FleetState.Pending,
+            { RestartKeys.Count: > 0 } => FleetState.RestartPending,
             _ => FleetState.Applied,
         };
 
-    public static string WordOf(FleetState state) =>
-        state == FleetState.NoSettings ? "no-settings" : state.ToString().ToLowerInvariant();
+    public static string WordOf(FleetState state) => JsonNamingPolicy.KebabCaseLower.ConvertName(state.ToString());
 
     public static FleetCounts Count(IEnumerable<FleetState> states)
     {
@@ -95,6 +97,7 @@ internal sealed class FleetSnapshot
             Delivered = counts[(int)FleetState.Delivered],
             Pending = counts[(int)FleetState.Pending],
             Rejected = counts[(int)FleetState.Rejected],
+            RestartPending = counts[(int)FleetState.RestartPending],
             Lost = counts[(int)FleetState.Lost],
             Refused = counts[(int)FleetState.Refused],
         };
@@ -124,15 +127,18 @@ internal sealed class FleetSnapshot
 
                 // An instance that is up to date without the release does not get it after all.
                 if (
-                    (hasIt || state < FleetState.Delivered)
-                    && canaries?.Contains(CanarySet.KeyOf(release, status.Instance.Id)) != false
+                    (hasIt || state < FleetState.RestartPending)
+                    && (canaries is null || status.Instance.IsAmong(canaries.Value, release, status.View))
                     && Follows(one, list)
                     && seen.Add(one)
                 )
                 {
                     yield return (
                         one,
-                        !hasIt || canaries is not null ? state
+                        !hasIt
+                        || canaries is not null
+                        || (state == FleetState.RestartPending && status.AppliedRelease == release)
+                            ? state
                         : status.ReportedUnixMs == 0 ? FleetState.Delivered
                         : FleetState.Applied
                     );
@@ -150,6 +156,7 @@ internal sealed class FleetSnapshot
         {
             FleetState.Lost => one.Status.AppliedRelease < one.Status.DueRelease,
             FleetState.Pending => one.Status.ReportedUnixMs > 0,
+            FleetState.RestartPending => true,
             var state => state < FleetState.Lost,
         };
 
@@ -176,7 +183,7 @@ internal sealed class FleetSnapshot
             Subscriber = entry,
             IsCanary =
                 RolloutOf(one) is > 0 and var rollout
-                && _state.Canaries(rollout).Contains(CanarySet.KeyOf(rollout, one.Status.Instance.Id)),
+                && one.Status.Instance.IsAmong(_state.Canaries(rollout), rollout, one.Status.View),
         };
     }
 

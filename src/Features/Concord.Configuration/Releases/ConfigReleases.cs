@@ -80,7 +80,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         var actor = store.ActorOf(request.Author);
         RequestText.CheckLength(request.Message, ConfigLimits.MessageCharacters, "message");
         var isPreviewed = request is { DryRun: true, WithPreview: true };
-        var census = isPreviewed && TakeCensus is not null ? await TakeCensus() : null;
+        var census = (isPreviewed || request.Rollout is not null) && TakeCensus is not null ? await TakeCensus() : null;
         IReadOnlyList<string> warnings = [];
         ChangeSet? withSecrets = null;
         var (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);
@@ -108,6 +108,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             if (request.Rollout is not null)
             {
                 store.RequireNewFeatures("Rollouts");
+                store.RequireKnown(request.Rollout);
             }
 
             var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow())
@@ -135,6 +136,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             }
 
             var preview = isPreviewed ? ReleasePreview.Of(context, census) : null;
+            warnings = census is null ? warnings : [.. warnings, .. RestartWarnings.Of(context, census)];
             var planned = ReleasePlan.Of(context) with { Preview = preview };
             return new(planned, transaction, ConfigRights.ToPublish(context.Change.Paths))
             {

@@ -24,9 +24,7 @@ internal static class FlagEnvironment
         if (releases.TakeCensus is { } takeCensus)
         {
             releases.Store.Context?.ReleasePermit();
-            known.AddRange(
-                (await takeCensus()).ViewsOf(application).Select(static view => view.Environment).Distinct()
-            );
+            known.AddRange((await takeCensus()).Of(application).Select(static one => one.View.Environment).Distinct());
         }
 
         known.RemoveAll(static one => one == ConfigNames.DefaultEnvironment);

@@ -3,13 +3,17 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
+using Google.Protobuf;
 
 namespace Concord.Configuration.Releases;
 
 /// <summary>The instances that are connected to the cluster.</summary>
-/// <param name="ViewsOf">For an application, the view of each of its instances.</param>
+/// <param name="Of">The instances of an application.</param>
 /// <param name="Silent">Members whose instances are missing.</param>
-public sealed record InstanceCensus(Func<string, IEnumerable<ViewKey>> ViewsOf, IReadOnlyList<string> Silent);
+public sealed record InstanceCensus(Func<string, IEnumerable<CountedInstance>> Of, IReadOnlyList<string> Silent);
+
+/// <param name="Usage">For <see cref="ReadKeys"/>.</param>
+public readonly record struct CountedInstance(ViewKey View, ByteString? Usage = null);
 
 /// <param name="Instances">Null if they were not counted.</param>
 public sealed record PreviewedView(string Name, int? Instances);
@@ -85,11 +89,8 @@ public sealed record ReleasePreview(
     {
         foreach (var scopes in ReachedViews.ScopesOf(context).GroupBy(static scope => scope.Application))
         {
-            var counts = (census?.ViewsOf(scopes.Key) ?? [])
-                .Where(static key => key.Release == 0)
-                .GroupBy(static key => key.With(Labels.Empty), static key => key.Labels)
-                .SelectMany(family => Canonical(context, family))
-                .CountBy(static key => key)
+            var counts = Following(context, census?.Of(scopes.Key) ?? [])
+                .CountBy(static one => one.View)
                 .ToDictionary();
             var followed = counts
                 .Keys.Where(key => ReachedViews.IsReached(context, key))
@@ -101,8 +102,21 @@ public sealed record ReleasePreview(
         }
     }
 
+    /// <summary>The instances that follow releases. Those that get the same changes have equal views.</summary>
+    internal static IEnumerable<CountedInstance> Following(
+        ChangeContext context,
+        IEnumerable<CountedInstance> instances
+    ) =>
+        instances
+            .Where(static one => one.View.Release == 0)
+            .GroupBy(static one => one.View.With(Labels.Empty))
+            .SelectMany(family => Canonical(context, family));
+
     /// <summary>Keeps the labels of each instance that select an overlay, before the release or after it.</summary>
-    private static IEnumerable<ViewKey> Canonical(ChangeContext context, IGrouping<ViewKey, Labels> family)
+    private static IEnumerable<CountedInstance> Canonical(
+        ChangeContext context,
+        IGrouping<ViewKey, CountedInstance> family
+    )
     {
         var asked = family.Key;
         var plain = new ViewKey(
@@ -115,7 +129,9 @@ public sealed record ReleasePreview(
             .SelectMany(state => ViewLayers.Of(state, plain).Selectors)
             .Distinct()
             .ToList();
-        return family.Select(labels =>
+        return family.Select(one => one with { View = ViewFor(one.View.Labels) });
+
+        ViewKey ViewFor(Labels labels) =>
             plain.With(
                 labels.Only(
                     selectors
@@ -124,7 +140,6 @@ public sealed record ReleasePreview(
                         .Select(static one => (one.Key, one.Value))
                         .ToHashSet()
                 )
-            )
-        );
+            );
     }
 }

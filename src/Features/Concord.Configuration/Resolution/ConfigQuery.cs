@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Resolution;
@@ -16,12 +17,28 @@ public sealed record ConfigQuery(ViewKey Key, InstanceIdentity? Instance = null)
 /// <param name="Id">The same in all its requests, at every member.</param>
 public sealed record InstanceIdentity(string Id, string Host, int ProcessId, string Client)
 {
+    /// <summary>The same for the instance and its successor after a restart. Empty if it names none.</summary>
+    public string Workload
+    {
+        get;
+        init => field = Cut(value);
+    } = "";
+
     /// <summary>The description is kept while the instance is listed, so its length is limited.</summary>
     public static InstanceIdentity From(string id, string host, int processId, string client) =>
         new(Cut(id), Cut(host), processId, Cut(client));
 
     /// <summary>For protocols without names. All their clients at one address count as one instance.</summary>
     public static InstanceIdentity At(string address, string client) => From($"{client}@{address}", address, 0, client);
+
+    /// <summary>A host is a workload of its own for each environment that runs on it.</summary>
+    internal string? WorkloadIn(ViewKey view) =>
+        Workload.Length == 0 ? null : $"{view.Application}/{view.Environment}/{Workload}";
+
+    /// <summary>Only rollouts with restarts choose workloads. The others choose processes.</summary>
+    internal bool IsAmong(CanarySet canaries, long release, ViewKey view) =>
+        canaries.Contains(CanarySet.KeyOf(release, Id))
+        || (WorkloadIn(view) is { } workload && canaries.Contains(CanarySet.KeyOf(release, workload)));
 
     private static string Cut(string text) => text[..Math.Min(text.Length, ConfigLimits.AuthorCharacters)];
 }

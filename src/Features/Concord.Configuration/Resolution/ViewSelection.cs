@@ -1,4 +1,3 @@
-using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 
@@ -73,7 +72,7 @@ public sealed class ViewSelection
     private Variant VariantFor(ConfigQuery query) =>
         _rollout is var (staged, variant)
         && query.Instance is { } instance
-        && staged.Canaries.Contains(CanarySet.KeyOf(staged.Release, instance.Id))
+        && instance.IsAmong(staged.Canaries, staged.Release, query.Key)
             ? variant
             : _stable;
 

@@ -462,6 +462,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         ApprovalPolicy.RequireNoFreeze(view.Check, at);
         if (action.Strategy.Length > 0)
         {
+            store.RequireKnown(RolloutPlan.Named(action.Strategy));
             ApprovalPolicy.RequireRollout(view.Check, RolloutPlan.Named(action.Strategy));
         }
 

@@ -34,6 +34,12 @@ public sealed class ClusterCensus(ConfigStore store, ConfigHub hub, ICluster clu
         try
         {
             var asked = JsonSerializer.Deserialize(question, CensusJson.Default.CensusQuestion)!;
+            if (asked.Restart is { } workloads)
+            {
+                hub.Restart(workloads.ToHashSet());
+                return default;
+            }
+
             return EntryOf(asked.Release)?.Own.ListAsync().GetAwaiter().GetResult() is { } own
                 ? JsonSerializer.SerializeToUtf8Bytes(
                     asked.Known.Contains(own.Stamp) ? own with { Subscribers = null } : own,
@@ -85,14 +91,32 @@ public sealed class ClusterCensus(ConfigStore store, ConfigHub hub, ICluster clu
         return new(merged, silent);
     }
 
+    /// <summary>Asks workloads at all members to restart. The caller repeats it until they do.</summary>
+    internal async Task RestartAsync(IReadOnlyList<string> workloads)
+    {
+        // A question has at most 64 KiB, and JSON may write a character as six.
+        var characters = 0;
+        if (workloads.TakeWhile(one => (characters += one.Length) < 10_000).ToList() is [_, ..] first)
+        {
+            hub.Restart(first.ToHashSet());
+            using var timeLimit = new CancellationTokenSource(TimeLimit);
+            await cluster.AskOthersAsync(
+                JsonSerializer.Serialize(new(0, [], first), CensusJson.Default.CensusQuestion),
+                timeLimit.Token
+            );
+        }
+    }
+
     /// <summary>An instance that has moved may still have a dead connection or an old poll at another member.</summary>
     private static List<Subscriber> Merge(List<MemberList> lists) =>
         [
             .. lists
                 .SelectMany(static list => list.Subscribers!)
                 .OrderByDescending(static one => one.Uptake is Uptake.Applied or Uptake.Rejected)
-                .ThenByDescending(static one => (one.Reports, one.Uptake == Uptake.Delivered, one.Uptake))
-                .DistinctBy(static one => one.Id),
+                .ThenByDescending(static one =>
+                    (one.Reports, one.Uptake == Uptake.Delivered, one.Uptake, one.RestartMode, one.NeedsRestart)
+                )
+                .DistinctBy(static one => (one.Id, one.Workload)),
         ];
 
     /// <summary>Null if this member does not have the release.</summary>
@@ -129,7 +153,8 @@ public sealed class ClusterCensus(ConfigStore store, ConfigHub hub, ICluster clu
 }
 
 /// <param name="Known">The stamps of the lists that the asker has.</param>
-internal sealed record CensusQuestion(long Release, IReadOnlyList<long> Known);
+/// <param name="Restart">If set, it asks these workloads to restart instead.</param>
+internal sealed record CensusQuestion(long Release, IReadOnlyList<long> Known, IReadOnlyList<string>? Restart = null);
 
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(CensusQuestion))]

@@ -36,9 +36,9 @@ internal static class DefaultGates
             };
     }
 
-    private static GateVerdict FailIf(bool isOverdue) => isOverdue ? GateVerdict.Fail : GateVerdict.NoData;
+    public static GateVerdict FailIf(bool isOverdue) => isOverdue ? GateVerdict.Fail : GateVerdict.NoData;
 
-    private static GateReading Count(string name, Fleet fleet, int value, int limit, GateVerdict beyond, string did) =>
+    public static GateReading Count(string name, Fleet fleet, int value, int limit, GateVerdict beyond, string did) =>
         new(
             name,
             value > limit ? beyond : GateVerdict.Pass,

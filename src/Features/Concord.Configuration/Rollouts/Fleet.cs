@@ -1,5 +1,7 @@
+using System.Text.Json.Serialization;
 using Concord.Configuration.Model;
 using Concord.Documents.Model;
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -23,6 +25,19 @@ internal sealed record Subscriber(string Id, string Host, string Application, st
     public Finding? Rejection { get; init; }
 
     public bool Reports { get; init; }
+
+    /// <summary>APP/ENV/NAME. Set only in a rollout with restarts.</summary>
+    public string? Workload { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsRestart { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RestartMode RestartMode { get; init; }
+
+    /// <summary>What a step chooses.</summary>
+    [JsonIgnore]
+    public string Name => Workload ?? Id;
 }
 
 /// <summary>An instance in the registry.</summary>
@@ -35,7 +50,11 @@ public sealed record RegisteredInstance(
     string Zone,
     bool IsHealthy,
     Finding? Failure
-);
+)
+{
+    /// <summary>It has registered during the rollout, and has not been healthy yet.</summary>
+    public bool IsStarting { get; init; }
+}
 
 /// <summary>
 /// The subscribers of a release, divided into canaries and the rest, with their registrations. Immutable.
@@ -56,13 +75,18 @@ internal sealed class Fleet
         _byHost = registered
             .SelectMany(static one => one.Hosts, static (one, host) => (one, host))
             .ToLookup(static pair => pair.host, static pair => pair.one, StringComparer.OrdinalIgnoreCase);
-        var isChosen = subscribers.ToLookup(one => chosen.Contains(KeyOf(one)));
+        Processes = subscribers.ToLookup(static one => one.Name);
+        var isChosen = Processes.Select(static same => same.MaxBy(Lag)!).ToLookup(one => chosen.Contains(KeyOf(one)));
         (Canaries, Rest) = ([.. isChosen[true]], [.. isChosen[false]]);
         var applied = Canaries.Count(static one => one.Uptake == Uptake.Applied);
         var rejected = Canaries.Count(static one => one.Uptake == Uptake.Rejected);
         var delivered = Canaries.Count(static one => one.Uptake == Uptake.Delivered);
         var pending = Canaries.Count - applied - rejected - delivered;
-        Counts = new(applied, pending, rejected, chosen.Count - Canaries.Count, Rest.Count) { Delivered = delivered };
+        Counts = new(applied, pending, rejected, chosen.Count - Canaries.Count, Rest.Count)
+        {
+            Delivered = delivered,
+            RestartPending = Canaries.Count(static one => one is { Uptake: Uptake.Applied, NeedsRestart: true }),
+        };
     }
 
     public CanarySet Chosen { get; }
@@ -71,7 +95,10 @@ internal sealed class Fleet
 
     public IReadOnlyList<RegisteredInstance> Registered { get; }
 
-    /// <summary>The chosen instances that are connected.</summary>
+    /// <summary>The subscribers by <see cref="Subscriber.Name"/>.</summary>
+    public ILookup<string, Subscriber> Processes { get; }
+
+    /// <summary>The chosen instances that are connected. A workload appears as its process that lags most.</summary>
     public IReadOnlyList<Subscriber> Canaries { get; }
 
     public IReadOnlyList<Subscriber> Rest { get; }
@@ -96,13 +123,22 @@ internal sealed class Fleet
 
     public bool IsRegistered(Subscriber one) => _byHost.Contains(one.Host);
 
+    /// <summary>True from the moment that a process stops for a restart until its successor is ready.</summary>
+    public bool IsRestarting(Subscriber one) =>
+        one.RestartMode == RestartMode.Stopping
+        || one.Uptake == Uptake.Unreported
+        || (!one.NeedsRestart && _byHost[one.Host].Any(static registered => registered.IsStarting));
+
     public IEnumerable<RegisteredInstance> RegistrationsOf(IEnumerable<Subscriber> subscribers) =>
         subscribers.Select(static one => one.Host).Distinct().SelectMany(host => _byHost[host]).Distinct();
 
     /// <summary>The canaries after a step has begun. Null if the step matches no instance.</summary>
     public CanarySet? Choose(RolloutStep step)
     {
-        var matching = Subscribers.Where(one => one.Uptake != Uptake.Unreported && Matches(step, one)).ToList();
+        var matching = Subscribers
+            .Where(one => one.Uptake != Uptake.Unreported && Matches(step, one))
+            .DistinctBy(static one => one.Name)
+            .ToList();
         var count = step is RolloutStep.Share share ? ((matching.Count * share.Percent) + 99) / 100 : matching.Count;
 
         // Instances that report and are healthy come first, because the gates learn less from the others.
@@ -125,5 +161,14 @@ internal sealed class Fleet
             _ => true,
         };
 
-    private ulong KeyOf(Subscriber one) => CanarySet.KeyOf(_release, one.Id);
+    public ulong KeyOf(Subscriber one) => CanarySet.KeyOf(_release, one.Name);
+
+    private static (bool, bool, bool, bool, Uptake) Lag(Subscriber one) =>
+        (
+            one.Uptake == Uptake.Rejected,
+            one.Uptake is Uptake.Unreported or Uptake.Pending,
+            one.RestartMode == RestartMode.Stopping,
+            one.NeedsRestart,
+            one.Uptake
+        );
 }

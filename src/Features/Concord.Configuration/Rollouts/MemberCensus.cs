@@ -47,7 +47,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             .Items.Select(static item => item.ConfigPath)
             .ToList();
         var scopes = paths.Select(static path => new Scope(path.Application, path.Environment)).ToHashSet();
-        var (isActive, revision) = (state.Rollout(release) is { IsActive: true }, state.RevisionOf(release) ?? 0);
+        var (rollout, revision) = (state.Rollout(release), state.RevisionOf(release) ?? 0);
         var changes = new Dictionary<ConfigQuery, bool>();
         var found = new List<Subscriber>();
         foreach (var group in hub.Find(null, null).GroupBy(static one => one.Group))
@@ -66,7 +66,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
                 var query = new ConfigQuery(after.With(part.Key.Labels)) { IsTyped = part.Key.IsTyped };
                 if (changes[query] = _changes.TryGetValue(query, out var known) ? known : Changes(state, query))
                 {
-                    found.AddRange(part.Select(one => Describe(one, isActive, revision)));
+                    found.AddRange(part.Select(one => Describe(one, rollout, revision)));
                 }
             }
         }
@@ -94,15 +94,24 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         string VersionOf(ViewKey key) => query.VersionOf(hub.Resolver.Resolve(state, new(state, new(key))).Delivered);
     }
 
-    /// <param name="isActive">The release is being rolled out. Its canaries may have later releases too.</param>
+    /// <param name="rollout">That of the release. While it is active, its canaries may have later releases too.</param>
     /// <param name="revision">The revision of the release.</param>
-    private Subscriber Describe(ViewSubscription one, bool isActive, long revision)
+    private Subscriber Describe(ViewSubscription one, Rollout? rollout, long revision)
     {
         var (view, report, instance) = (one.Group.Published.View, one.Report, one.Instance);
+        var isActive = rollout is { IsActive: true };
+        var workload = rollout is { Plan.Restarts: true } ? instance.WorkloadIn(one.Query.Key) : null;
+        var mayRecover = workload is not null && rollout!.State == RolloutState.Aborted && !one.IsSilent;
         var hasRelease = isActive ? view.Key.Staged == release : view.Release == release;
         var version = one.Query.VersionOf(view);
         var (uptake, reason) = report switch
         {
+            // Only its answer to the abort tells whether it must restart again.
+            not { Applied: false } when mayRecover && (view.Key.Staged == release || report?.Version != version) => (
+                Uptake.Pending,
+                null
+            ),
+
             // The instance has become a canary since, so its answer is about that rollout.
             _ when !isActive && view.IsStaged && view.Revision > revision => (Uptake.Superseded, null),
             { Applied: false } when report.Release == release || (hasRelease && report.Version == version) => (
@@ -119,6 +128,9 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         return new(instance.Id, instance.Host, view.Key.Application, one.Labels.Text, uptake)
         {
             Reports = report is not null,
+            Workload = workload,
+            NeedsRestart = one.RestartKeys.Count > 0,
+            RestartMode = one.RestartMode,
             Rejection = reason is null
                 ? null
                 : new(instance.Id, reason, [.. view.Layers.Layers.Select(static layer => layer.Head.Path.Text)]),
@@ -132,8 +144,8 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         return
         [
             .. found
-                .OrderByDescending(static one => one.Uptake)
-                .DistinctBy(static one => one.Id)
+                .OrderByDescending(static one => (one.Uptake, one.NeedsRestart, one.RestartMode))
+                .DistinctBy(static one => (one.Id, one.Workload))
                 .Select(one =>
                     one.Rejection is null || ++reasons <= Finding.KeptMax ? one : one with { Rejection = null }
                 ),

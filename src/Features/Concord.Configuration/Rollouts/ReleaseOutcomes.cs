@@ -83,7 +83,12 @@ public sealed class ReleaseOutcomes(
             counts.GetValueOrDefault(Uptake.Superseded),
             [.. reasons.DistinctBy(static one => one.Instance).Take(Finding.KeptMax)],
             live.Silent
-        );
+        )
+        {
+            RestartPending = live.Subscribers.Count(static one =>
+                one is { Uptake: Uptake.Applied, NeedsRestart: true }
+            ),
+        };
         if (outcome.Rejected == stored.Rejected && (outcome.Pending > 0 || outcome.Applied == stored.Applied))
         {
             return new(outcome, null, []);

@@ -12,7 +12,11 @@ internal sealed record Observation(
     Fleet Fleet,
     bool IsComplete,
     IReadOnlyList<GateReading> Remote
-);
+)
+{
+    /// <summary>An aborted rollout of the same instances that still restarts its canaries, or 0.</summary>
+    public long Recovering { get; init; }
+}
 
 /// <summary>The next record. It must be written only if the one that it was made from is still stored.</summary>
 /// <param name="Canaries">Set if a step begins.</param>
@@ -30,13 +34,12 @@ internal sealed class RolloutController
     /// <summary>A step waits this long for a silent member. It may only be a moment behind the leader.</summary>
     private const long CensusMs = 3_000;
 
-    /// <summary>A longer time between two observations was not watched, so it counts for no timer.</summary>
-    private const long GapMs = 5_000;
-
     /// <summary>The points of a plot. Each is a write, so this also limits what a healthy rollout stores.</summary>
     private const int SamplesMax = 60;
 
     private readonly HashSet<string> _onceRegistered = [];
+    private readonly RestartGate _restarted = new();
+    private readonly RestartPacer _pacer = new();
     private (Fleet? Fleet, int Count) _unregistered;
     private (int Begun, int Passed, RolloutState State) _phase;
     private Streak _passing;
@@ -45,6 +48,9 @@ internal sealed class RolloutController
     private Streak _disconnected;
     private Streak _incomplete;
     private long _bakedMs;
+
+    /// <summary>The workloads that should restart, as of the last <see cref="Next"/>.</summary>
+    public IReadOnlyList<string> Restarts { get; private set; } = [];
 
     /// <summary>Ends the present step, whatever its gates say. The last one completes the rollout.</summary>
     public static Rollout Pass(Rollout rollout) =>
@@ -67,6 +73,9 @@ internal sealed class RolloutController
         }
 
         var next = Decide(stored with { Instances = seen.Fleet.Counts, Gates = [.. Measure(stored, seen)] }, seen);
+        Restarts = next.Next is { Plan.Restarts: true, State: RolloutState.Running }
+            ? _pacer.Choose(seen.Fleet, Uptake.Applied)
+            : [];
         return next.Canaries is not null || IsNews(stored, next.Next)
             ? next with
             {
@@ -84,20 +93,44 @@ internal sealed class RolloutController
             yield break;
         }
 
-        // A canary that is missing while a member is silent may be connected to that member.
         var tolerated = fleet.Chosen.Count * plan.TolerancePercent / 100;
+        var restarts = plan.Restarts ? _restarted.Measure(rollout, seen, tolerated) : null;
+        if (restarts is not null)
+        {
+            if (restarts.HasAdvanced)
+            {
+                // The timeout is for one restart, and not for all of a step.
+                _blocked = _pending = _disconnected = default;
+            }
+
+            _bakedMs = restarts.HasReplaced ? 0 : _bakedMs;
+        }
+
+        // A canary that is missing while a member is silent may be connected to that member.
         _disconnected.Observe(fleet.Counts.Disconnected > tolerated && seen.IsComplete, seen.NowMs);
         _pending.Observe(fleet.Counts.Pending > 0, seen.NowMs);
         yield return DefaultGates.Accepted(fleet);
+        if (restarts is not null)
+        {
+            yield return restarts.Gate;
+        }
+
         yield return DefaultGates.Applied(fleet, _pending.Ms >= plan.TimeoutMs);
-        yield return DefaultGates.Connected(fleet, tolerated, _disconnected.Ms >= ReconnectMs);
+        yield return DefaultGates.Connected(
+            fleet,
+            tolerated,
+            _disconnected.Ms >= Math.Max(ReconnectMs, plan.Restarts ? plan.TimeoutMs : 0)
+        );
         if (
             fleet.Registered.Count > 0
             || plan.Service.Length > 0
             || rollout.Gates.Any(static gate => gate.Name == DefaultGates.HealthName)
         )
         {
-            yield return DefaultGates.Healthy(fleet, tolerated, unregistered);
+            // A process that a signal has ended is critical until its successor registers.
+            yield return restarts is { IsUnderway: true }
+                ? new(DefaultGates.HealthName, GateVerdict.NoData, null, tolerated, "a canary is restarting")
+                : DefaultGates.Healthy(fleet, tolerated, unregistered);
         }
 
         foreach (var reading in seen.Remote)
@@ -111,8 +144,8 @@ internal sealed class RolloutController
     {
         if (_unregistered.Fleet != fleet)
         {
-            _onceRegistered.UnionWith(fleet.Subscribers.Where(fleet.IsRegistered).Select(static one => one.Id));
-            var count = fleet.Canaries.Count(one => !fleet.IsRegistered(one) && _onceRegistered.Contains(one.Id));
+            _onceRegistered.UnionWith(fleet.Subscribers.Where(fleet.IsRegistered).Select(static one => one.Name));
+            var count = fleet.Canaries.Count(one => !fleet.IsRegistered(one) && _onceRegistered.Contains(one.Name));
             _unregistered = (fleet, count);
         }
 
@@ -134,6 +167,16 @@ internal sealed class RolloutController
 
     private Transition BeginStep(Rollout rollout, Observation seen)
     {
+        if (seen.Recovering != 0)
+        {
+            return new(
+                rollout with
+                {
+                    Reason = $"The canaries of rollout {seen.Recovering} are returning to the stable settings.",
+                }
+            );
+        }
+
         _incomplete.Observe(!seen.IsComplete, seen.NowMs);
         if (!seen.IsComplete && _incomplete.Ms < CensusMs)
         {
@@ -152,7 +195,7 @@ internal sealed class RolloutController
         var (counts, added) = (rollout.Instances, canaries.Count - seen.Fleet.Chosen.Count);
         var begun = rollout with
         {
-            Steps = [.. rollout.Steps, new(seen.UnixMs, canaries.Count, seen.Fleet.Subscribers.Count)],
+            Steps = [.. rollout.Steps, new(seen.UnixMs, canaries.Count, seen.Fleet.Processes.Count)],
             Instances = counts with { Pending = counts.Pending + added, Stable = counts.Stable - added },
             Reason = "",
         };
@@ -165,7 +208,14 @@ internal sealed class RolloutController
         _bakedMs += _passing.Observe(open is null, seen.NowMs);
         if (open is not null)
         {
-            return Wait(rollout, seen, $"The gate '{open.Name}' has not passed: {open.Summary}.");
+            return Wait(
+                rollout with
+                {
+                    BakedMs = Math.Min(rollout.BakedMs, _bakedMs),
+                },
+                seen,
+                $"The gate '{open.Name}' has not passed: {open.Summary}."
+            );
         }
 
         _blocked = default;
@@ -187,6 +237,7 @@ internal sealed class RolloutController
         (stored.State, stored.Passed, stored.Reason) != (next.State, next.Passed, next.Reason)
         || stored.Instances with { Stable = 0 } != next.Instances with { Stable = 0 }
         || !stored.Gates.Select(static gate => gate.Verdict).SequenceEqual(next.Gates.Select(static one => one.Verdict))
+        || next.BakedMs < stored.BakedMs
         || next.BakedMs - stored.BakedMs >= Math.Max(1_000, next.Plan.BakeMs * next.Plan.Steps.Count / SamplesMax);
 
     private static GateReading Plot(Rollout stored, GateReading gate, long unixMs)
@@ -196,21 +247,5 @@ internal sealed class RolloutController
         {
             Samples = gate.Value is { } value ? [.. earlier.TakeLast(SamplesMax - 1), new(unixMs, value)] : earlier,
         };
-    }
-
-    /// <summary>How long a condition has held in every observation.</summary>
-    private struct Streak
-    {
-        private long? _lastMs;
-
-        public long Ms { get; private set; }
-
-        /// <returns>The time that was added.</returns>
-        public long Observe(bool holds, long nowMs)
-        {
-            var added = holds ? Math.Min(nowMs - (_lastMs ?? nowMs), GapMs) : 0;
-            (Ms, _lastMs) = holds ? (Ms + added, nowMs) : (0L, (long?)null);
-            return added;
-        }
     }
 }

@@ -39,7 +39,7 @@ public sealed class RolloutDriver(
             }
 
             var state = store.State();
-            foreach (var release in state.ActiveRollouts())
+            foreach (var release in state.ActiveRollouts().Concat(state.RecoveringRollouts()))
             {
                 _runs.GetOrAdd(release, Start).WakeIfChanged(state, release);
             }
@@ -55,7 +55,10 @@ public sealed class RolloutDriver(
     private async Task DriveAsync(long release, InstanceChangeSignal wake, CancellationToken stopping)
     {
         Leadership? leadership = null;
-        while (store.View().Get(RolloutKeys.Active(release).Span) is not null)
+        while (
+            (store.View().Get(RolloutKeys.Active(release).Span) ?? store.View().Get(RolloutKeys.Canaries(release).Span))
+                is not null
+        )
         {
             var (woken, wait) = (wake.Next(), Interval);
             if (node.Status is { Leads: true, Term: var term })
@@ -78,6 +81,7 @@ public sealed class RolloutDriver(
         var state = store.State();
         if (state.Rollout(release) is not { IsActive: true } rollout)
         {
+            await RecoverAsync(state, release, leadership, stopping);
             return Interval;
         }
 
@@ -87,6 +91,7 @@ public sealed class RolloutDriver(
             await CommitAsync(state, rollout, RestoredWork.Hold(state, rollout, transition), stopping);
         }
 
+        await census.RestartAsync(leadership.Controller.Restarts);
         if (rollout is { Steps.Count: 0, Reason: "" })
         {
             // A follower did not have the release yet.
@@ -96,6 +101,22 @@ public sealed class RolloutDriver(
         return TimeSpan.FromTicks(
             Math.Clamp(rollout.Plan.BakeMs * TimeSpan.TicksPerMillisecond / 5, Pace.Ticks, Interval.Ticks)
         );
+    }
+
+    private async Task RecoverAsync(ConfigState state, long release, Leadership leadership, CancellationToken stopping)
+    {
+        if (
+            state.Rollout(release) is { State: RolloutState.Aborted, Plan.Restarts: true } rollout
+            && leadership.Recovery.Next(rollout.Plan, await leadership.Observer.ObserveAsync(state, rollout, stopping))
+                is { } workloads
+        )
+        {
+            await census.RestartAsync(workloads);
+        }
+        else if (state.Canaries(release).Count > 0)
+        {
+            await store.UpdateAsync(ConfigRollouts.Moving, _ => TransitionEncoder.Recovered(release), stopping);
+        }
     }
 
     /// <summary>An abort is a release, so other releases may conflict with it. Only its own record voids it.</summary>
@@ -119,7 +140,10 @@ public sealed class RolloutDriver(
     private static long RevisionOf(ConfigState state, ReadOnlyMemory<byte> key) =>
         state.Store.Get(key.Span)?.ModRevision ?? 0;
 
-    private sealed record Leadership(long Term, RolloutController Controller, RolloutObserver Observer);
+    private sealed record Leadership(long Term, RolloutController Controller, RolloutObserver Observer)
+    {
+        public RestartRecovery Recovery { get; } = new();
+    }
 
     private sealed class Run(InstanceChangeSignal wake, Task task)
     {

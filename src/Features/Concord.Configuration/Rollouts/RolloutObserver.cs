@@ -26,7 +26,14 @@ internal sealed class RolloutObserver(
         var nowMs = (long)time.GetElapsedTime(_origin).TotalMilliseconds;
         _fleet = FleetOf(state, rollout, subscribers);
         await PollGatesAsync(rollout, _fleet, nowMs, cancellation);
-        return new(nowMs, time.GetUtcNow().ToUnixTimeMilliseconds(), _fleet, silent.Count == 0, _readings);
+        return new(nowMs, time.GetUtcNow().ToUnixTimeMilliseconds(), _fleet, silent.Count == 0, _readings)
+        {
+            Recovering = state
+                .RecoveringRollouts()
+                .FirstOrDefault(other =>
+                    state.Rollout(other)?.Scopes().Intersect(state.SourcesOf(rollout.Release)).Any() == true
+                ),
+        };
     }
 
     private Fleet FleetOf(ConfigState state, Rollout rollout, IReadOnlyList<Subscriber> subscribers)
@@ -78,6 +85,7 @@ internal sealed class RolloutObserver(
 
         if (
             _asking is null
+            && rollout.IsActive
             && nowMs >= _askAtMs
             && fleet.Counts is { Pending: 0 } and ({ Applied: > 0 } or { Delivered: > 0 })
         )

@@ -61,6 +61,13 @@ internal static class TransitionEncoder
         };
     }
 
+    /// <summary>Ends the <see cref="RestartRecovery"/> of an aborted rollout.</summary>
+    public static Update<bool> Recovered(long release) =>
+        new(true, new([], [new DeleteOperation(KeyRange.Single(RolloutKeys.Canaries(release)))], []), [])
+        {
+            Quota = QuotaRule.Overdraft,
+        };
+
     private static IEnumerable<Operation> MoveHeads(ConfigState state, long release) =>
         state
             .Release(release)!
@@ -118,7 +125,12 @@ internal static class TransitionEncoder
         rollout
             .Scopes()
             .Select(RolloutKeys.Marker)
-            .Concat([RolloutKeys.Active(rollout.Release), RolloutKeys.Canaries(rollout.Release)])
+            .Append(RolloutKeys.Active(rollout.Release))
+            .Concat(
+                rollout is { State: RolloutState.Aborted, Plan.Restarts: true }
+                    ? []
+                    : [RolloutKeys.Canaries(rollout.Release)]
+            )
             .Select(static key => KeyRange.Single(key))
             .Append(RolloutKeys.AllRebased(rollout.Release))
             .Select(static keys => new DeleteOperation(keys));

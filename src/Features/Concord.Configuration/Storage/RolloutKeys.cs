@@ -12,7 +12,7 @@ namespace Concord.Configuration.Storage;
 /// <code>
 /// /concord/config/heads/APP/ENV/~rollout       the marker: the number of the staged release
 /// /concord/config/rollouts/active/RELEASE      the scopes that its views are made from
-/// /concord/config/rollouts/canaries/RELEASE    who gets it (CanarySet)
+/// /concord/config/rollouts/canaries/RELEASE    who gets it (CanarySet); kept for restarts after an abort
 /// /concord/config/rollouts/rebased/RELEASE/…   the canaries' copy of a document that a later release has changed
 /// /concord/config/rollouts/passed/RELEASE      the scopes that the releases which have passed it have added
 /// /concord/config/rollouts/records/RELEASE     plan and progress (Rollout)
@@ -30,6 +30,8 @@ internal static class RolloutKeys
     public static KeyRange AllRecords { get; } = KeyRange.Prefix(Encoding.UTF8.GetBytes(Prefix + "records/"));
 
     public static KeyRange AllActive { get; } = KeyRange.Prefix(Encoding.UTF8.GetBytes(Prefix + "active/"));
+
+    public static KeyRange AllCanaries { get; } = KeyRange.Prefix(Encoding.UTF8.GetBytes(Prefix + "canaries/"));
 
     public static ReadOnlyMemory<byte> Active(long release) => Key("active", release);
 

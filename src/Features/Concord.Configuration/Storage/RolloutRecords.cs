@@ -31,6 +31,22 @@ internal static class RolloutRecords
     public static IReadOnlyList<long> ActiveRollouts(this ConfigState state) =>
         [.. ConfigState.Read(state.Store, new(RolloutKeys.AllActive)).Items.Select(ConfigKeys.NumberOf)];
 
+    /// <summary>The aborted rollouts whose canaries may have to restart once more.</summary>
+    public static IEnumerable<long> RecoveringRollouts(this ConfigState state) =>
+        ConfigState
+            .Read(state.Store, new(RolloutKeys.AllCanaries))
+            .Items.Select(ConfigKeys.NumberOf)
+            .Except(state.ActiveRollouts());
+
+    /// <summary>Earlier members would not know the strategy, and would not recognize the canaries.</summary>
+    public static void RequireKnown(this ConfigStore store, RolloutPlan plan)
+    {
+        if (plan.Restarts)
+        {
+            store.RequireNewFeatures("Rollouts with restarts", Store.FeatureLevel.Fourth);
+        }
+    }
+
     /// <summary>The scopes that the views of an active rollout are made from.</summary>
     public static IReadOnlyList<Scope> SourcesOf(this ConfigState state, long release) =>
         Scopes(state, RolloutKeys.Active(release)) is [_, ..] first

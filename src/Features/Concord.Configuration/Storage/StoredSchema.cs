@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Documents.Schemas;
 
@@ -15,6 +16,8 @@ public sealed record StoredSchema(int Version, string Content, string Author, lo
 
     /// <summary>By their texts. A compiled schema takes many times the memory of its text, so few are kept.</summary>
     private static readonly ConcurrentDictionary<string, ConfigSchema> Compiled = [];
+
+    private static readonly byte[] RestartKeyword = Encoding.UTF8.GetBytes(ConfigSchema.RestartKeyword);
 
     /// <summary>Written with every schema, so that a release needs one comparison for all that it reaches.</summary>
     internal static ReadOnlyMemory<byte> ChangeKey { get; } = Encoding.UTF8.GetBytes(ConfigKeys.Prefix + "schemas");
@@ -42,6 +45,18 @@ public sealed record StoredSchema(int Version, string Content, string Author, lo
                 "Put it again, or delete it."
             )
         );
+
+    /// <summary>Those of the keys that need a restart, according to the schema of one of the applications.</summary>
+    internal static HashSet<string> NeedingRestart(
+        ConfigState state,
+        IEnumerable<string> applications,
+        IEnumerable<string> keys
+    ) =>
+        applications
+            .Distinct()
+            .Where(application => state.Store.Get(KeyOf(application))?.ValueSpan.IndexOf(RestartKeyword) >= 0)
+            .SelectMany(application => Find(state, application)!.Compile().NeedingRestart(keys))
+            .ToHashSet(KeyText.Identity);
 
     internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, SchemaJson.Unescaped.StoredSchema);
 

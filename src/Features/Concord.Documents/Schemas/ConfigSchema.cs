@@ -18,6 +18,8 @@ public sealed record SchemaField(
 /// <summary>A JSON Schema for effective settings. It is immutable; <see cref="SchemaChecker"/> applies it.</summary>
 public sealed class ConfigSchema
 {
+    public const string RestartKeyword = "x-restart";
+
     private static readonly JsonDocumentOptions Syntax = new()
     {
         AllowTrailingCommas = true,
@@ -100,6 +102,15 @@ public sealed class ConfigSchema
                     .Describe(key)
             )
             .OfType<SchemaField>();
+    }
+
+    /// <summary>Those of the keys, in ':' form, that are marked with <see cref="RestartKeyword"/>.</summary>
+    public IEnumerable<string> NeedingRestart(IEnumerable<string> keys)
+    {
+        var root = KeyShape.Of(Root);
+        return keys.Where(key =>
+            key.Split(KeyText.Separator).Aggregate(root, static (shape, name) => shape.Child(name)).NeedsRestart
+        );
     }
 
     /// <summary>Describes the declared keys that are not groups, upper levels first.</summary>

@@ -58,6 +58,9 @@ internal sealed class KeyShape
             Add(schema, isCertain);
         }
 
+        NeedsRestart =
+            parent?.NeedsRestart == true
+            || Schemas.Any(static one => one.Texts(ConfigSchema.RestartKeyword).Contains("true"));
         _isJudgedWhole =
             parent?._isJudgedWhole == true || Schemas.Any(static one => Relating.Overlaps(one.Keywords.Keys));
     }
@@ -82,6 +85,9 @@ internal sealed class KeyShape
         Schemas.Any(static one =>
             one.Texts("type").Contains("string") && !one.Choices.Any() && !one.Keywords.ContainsKey("pattern")
         );
+
+    /// <summary>True if this key, or a group above it, is marked as read only at the start of a service.</summary>
+    public bool NeedsRestart { get; }
 
     private IEnumerable<Subschema> Schemas => _applied.Select(static one => one.Schema);
 

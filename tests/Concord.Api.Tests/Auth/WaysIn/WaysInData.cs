@@ -275,6 +275,11 @@ internal static class WaysInData
         ["concord.v1.Overview/ListChanges"] = ("grep", static _ => new ListChangesRequest()),
         ["concord.v1.Overview/ListFleet"] = ("rep", static _ => new ListFleetRequest { Application = "shop" }),
         ["concord.v1.Overview/ListMatrix"] = ("grep", static _ => new ListMatrixRequest()),
+        ["concord.v1.Overview/GetUsage"] = ("rep", static _ => new GetUsageRequest
+        {
+            Application = "shop",
+            Environment = "prod",
+        }),
         ["concord.v1.Overview/FindUses"] = ("rep", static _ => new FindUsesRequest { Application = "shop" }),
         ["concord.v1.Overview/SearchFlags"] = ("grep", static _ => new SearchFlagsRequest()),
         ["concord.v1.Flags/GetFlagRules"] = ("rep", static _ => new ListFlagsRequest { Id = Shop }),

@@ -446,7 +446,8 @@ internal sealed record InstanceBody(
     long RejectedRelease,
     string Reason,
     DateTimeOffset? Reported,
-    string Server
+    string Server,
+    IReadOnlyList<string> RestartKeys
 )
 {
     public string State =>
@@ -473,7 +474,8 @@ internal sealed record InstanceBody(
             status.RejectedRelease,
             status.Reason,
             status.ReportedUnixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(status.ReportedUnixMs),
-            instance.Server
+            instance.Server,
+            status.RestartKeys
         );
     }
 }

@@ -1,6 +1,8 @@
 using System.ComponentModel;
 using System.Text.Json;
+using Concord.Api.Native.Rest;
 using Concord.Configuration.Delivery;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
 namespace Concord.Api.Native.Configs.Rest;
@@ -9,20 +11,44 @@ internal sealed record AppliedBody(string Version, long Release);
 
 internal sealed record RejectedBody(string Version, long Release, string? Reason = null);
 
+[Description("How an instance reads its keys, in ':' form. It has never read the others.")]
+internal sealed record UsageBody(
+    IReadOnlyList<string>? Live = null,
+    IReadOnlyList<string>? AtStart = null,
+    [property: Description("It has asked for these, and nothing sets them.")] IReadOnlyList<string>? Missing = null,
+    [property: Description("True if nothing is known about other keys.")] bool Partial = false
+)
+{
+    public Protocol.V1.KeyUsage ToMessage() =>
+        new()
+        {
+            Live = { JsonBody.NotNull(Live, "usage.live") },
+            AtStart = { JsonBody.NotNull(AtStart, "usage.atStart") },
+            Missing = { JsonBody.NotNull(Missing, "usage.missing") },
+            Partial = Partial,
+        };
+}
+
 [Description("What an instance has done with its settings. Versions and releases come from events or answers.")]
 internal sealed record ReportBody(
     [property: Description("The settings that it uses.")] AppliedBody? Applied = null,
-    [property: Description("The newest settings, if it has rejected them.")] RejectedBody? Rejected = null
+    [property: Description("The newest settings, if it has rejected them.")] RejectedBody? Rejected = null,
+    [property: Description("The keys that have other values than at the start of the process.")]
+        IReadOnlyList<string>? Changed = null,
+    UsageBody? Usage = null
 )
 {
     /// <summary>Null if it says nothing.</summary>
     public InstanceReport? ToModel(TimeProvider time)
     {
+        var (changed, usage) = (JsonBody.NotNull(Changed, "changed").ToList(), Usage?.ToMessage());
+        List<string> restart = [.. changed.Intersect(usage?.AtStart ?? [], KeyText.Identity)];
         return Applied is null && Rejected is null
             ? null
             : new(
                 Applied is null ? null : Of("applied", Applied.Version, Applied.Release, null),
-                Rejected is null ? null : Of("rejected", Rejected.Version, Rejected.Release, Rejected.Reason ?? "")
+                Rejected is null ? null : Of("rejected", Rejected.Version, Rejected.Release, Rejected.Reason ?? ""),
+                new(changed, restart, KeyReport.Encode(usage), default)
             );
 
         ApplyReport Of(string field, string? version, long release, string? reason) =>

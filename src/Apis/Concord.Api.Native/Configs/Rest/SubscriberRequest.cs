@@ -36,6 +36,9 @@ internal sealed class SubscriberRequest
     [FromQuery(Name = "host")]
     public string? Host { get; init; }
 
+    [FromQuery(Name = "workload")]
+    public string? Workload { get; init; }
+
     [FromQuery(Name = "pid")]
     public int? Pid { get; init; }
 
@@ -94,6 +97,9 @@ internal sealed class SubscriberRequest
                 Host is { Length: > 0 } ? Host : Instance,
                 Pid ?? 0,
                 Http.Request.Headers.UserAgent.FirstOrDefault() ?? "http"
-            ),
+            ) with
+            {
+                Workload = Workload ?? "",
+            },
         };
 }

@@ -51,8 +51,7 @@ internal sealed class GrpcWatchConnection(
 
                 break;
             case WatchConfigRequest.RequestOneofCase.Report:
-                // A report for a subscription that has just ended is ignored.
-                Find(request.Report.Subscription)?.Take(Report(request.Report));
+                Take(request.Report);
                 break;
             default:
                 throw RpcErrors.Of(
@@ -71,15 +70,15 @@ internal sealed class GrpcWatchConnection(
         }
     }
 
-    /// <summary>All instances confirm a release at once. A report without a reason needs no further memory.</summary>
+    /// <summary>All instances confirm a release at once. A report without texts needs no further memory.</summary>
     public bool TryTakeShortReport(WatchConfigRequest request)
     {
-        if (request.Report is not { Reason.Length: 0 } report)
+        if (request.Report is not { Reason.Length: 0, Usage: null, ChangedKeys.Count: 0, RestartKeys.Count: 0 } report)
         {
             return false;
         }
 
-        Find(report.Subscription)?.Take(Report(report));
+        Take(report);
         return true;
     }
 
@@ -179,6 +178,19 @@ internal sealed class GrpcWatchConnection(
     private ViewSubscription? Find(int number) =>
         Subscriptions.FirstOrDefault(subscription => subscription.Number == number);
 
+    /// <summary>A report for a subscription that has just ended is ignored.</summary>
+    private void Take(WatchConfigRequest.Types.Report report)
+    {
+        if (Find(report.Subscription) is { } subscription)
+        {
+            hub.Keys.Take(
+                subscription,
+                new(report.ChangedKeys, report.RestartKeys, KeyReport.Encode(report.Usage), report.Restart)
+            );
+            subscription.Take(Report(report));
+        }
+    }
+
     private ApplyReport Report(WatchConfigRequest.Types.Report report) =>
         new(
             Cut(report.Version, ConfigLimits.LabelCharacters),
@@ -191,7 +203,10 @@ internal sealed class GrpcWatchConnection(
     private static InstanceIdentity? Identity(Instance? instance) =>
         instance is null
             ? null
-            : InstanceIdentity.From(instance.Id, instance.Host, instance.ProcessId, instance.Client);
+            : InstanceIdentity.From(instance.Id, instance.Host, instance.ProcessId, instance.Client) with
+            {
+                Workload = instance.Workload,
+            };
 
     private static string Cut(string text, int charactersMax) =>
         text.Length <= charactersMax ? text : text[..charactersMax];

@@ -171,6 +171,11 @@ internal static class HomePage
                 $"is lost, and lacks release {one.DueRelease}",
                 $"{one.AbsenceReason} Lost here: {counts.Lost} of {counts.Total}."
             ),
+            "restart-pending" => (
+                counts.RestartPending,
+                "must restart to use new values",
+                string.Join(", ", one.RestartKeys)
+            ),
             _ => (counts.Pending, $"did not apply release {one.DueRelease} yet", ""),
         };
         return new(

@@ -1,0 +1,70 @@
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
+
+namespace Concord.Configuration.Rollouts;
+
+/// <summary>
+/// Chooses the canaries that restart now. Nothing is stored: the order is fixed, and a chosen workload keeps its permit
+/// until its successor is ready. So a repeated request, or another leader, chooses the same ones. A pure state machine.
+/// </summary>
+internal sealed class RestartPacer
+{
+    /// <summary>This share of an environment's workloads may be unavailable, and at least one.</summary>
+    private const int UnavailablePercent = 10;
+
+    private readonly HashSet<string> _onceRegistered = [];
+
+    /// <summary>
+    /// The canaries that wait for a request to restart. The processes of a workload stop together, so they get none
+    /// if they are all that their environment has.
+    /// </summary>
+    public static IEnumerable<Subscriber> Automatic(Fleet fleet)
+    {
+        var sizes = SizesOf(fleet);
+        return fleet.Canaries.Where(one =>
+            one is { NeedsRestart: true, RestartMode: RestartMode.OnRequest, Workload: not null }
+            && (sizes[EnvironmentOf(one)] > 1 || fleet.Processes[one.Name].Count() == 1)
+        );
+    }
+
+    /// <param name="settled">The uptake of a canary that has answered its present settings.</param>
+    /// <param name="givenUp">So many unavailable canaries are not expected back.</param>
+    public IReadOnlyList<string> Choose(Fleet fleet, Uptake settled, int givenUp = 0)
+    {
+        var (unavailable, sizes) = (Unavailable(fleet, settled), SizesOf(fleet));
+        return
+        [
+            .. from one in Automatic(fleet)
+            where one.Uptake == settled
+            orderby fleet.KeyOf(one)
+            group one.Name by EnvironmentOf(one) into waiting
+            let size = sizes[waiting.Key]
+            let isLast = size - (unavailable - fleet.Counts.Disconnected) <= 1
+            let permits = Math.Max(1, size * UnavailablePercent / 100)
+                - Math.Max(0, unavailable - (isLast ? 0 : givenUp))
+            from workload in waiting.Take(permits)
+            select workload,
+        ];
+    }
+
+    /// <summary>The environment of a disconnected canary is not known, so each counts against all environments.</summary>
+    public int Unavailable(Fleet fleet, Uptake settled)
+    {
+        _onceRegistered.UnionWith(fleet.Canaries.Where(fleet.IsRegistered).Select(static one => one.Name));
+        return fleet.Counts.Disconnected
+            + fleet.Canaries.Count(one =>
+                (one.Uptake != settled && one.Uptake != Uptake.Delivered)
+                || fleet.IsRestarting(one)
+                || (!one.NeedsRestart && IsUnhealthy(one))
+            );
+
+        bool IsUnhealthy(Subscriber one) =>
+            _onceRegistered.Contains(one.Name)
+            && fleet.RegistrationsOf([one]).All(static registered => registered.Failure is not null);
+    }
+
+    private static Dictionary<string, int> SizesOf(Fleet fleet) =>
+        fleet.Canaries.Concat(fleet.Rest).CountBy(EnvironmentOf).ToDictionary();
+
+    private static string EnvironmentOf(Subscriber one) =>
+        one.Workload is { } name ? name[..name.IndexOf('/', one.Application.Length + 1)] : "";
+}

@@ -1,0 +1,92 @@
+using System.Collections.Concurrent;
+using Concord.Tests.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Concord.Tests.Rollouts;
+
+/// <summary>Three members, each with a supervised host that reads <c>mode</c> only at start.</summary>
+public sealed class RestartClusterTests : IAsyncLifetime
+{
+    private readonly CancellationTokenSource _end = new();
+    private readonly ConcurrentQueue<string?> _starts = [];
+    private RolloutCluster _cluster = null!;
+    private Task _supervisors = Task.CompletedTask;
+
+    public async ValueTask InitializeAsync()
+    {
+        _cluster = await RolloutCluster.StartAsync(members: 3, instances: 0);
+        _supervisors = Task.WhenAll(Enumerable.Range(0, 3).Select(i => Task.Run(() => SuperviseAsync(i))));
+        await UntilUsageAsync("mode +restart +3 at start");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await _supervisors;
+        _end.Dispose();
+        await _cluster.DisposeAsync();
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task A_failed_start_stops_at_one_instance_and_an_abort_restarts_the_canaries()
+    {
+        await _cluster.RollAsync("bad", 1, "ended before it had started", "--strategy restart --wait");
+        await Wait.UntilAsync(() => _starts.Count(static one => one == "old") == 4, "the return of the canary");
+
+        await _cluster.RollAsync("new", 0, "mode needs a restart", "--strategy restart --steps 100");
+        await _cluster.UntilAsync("(?s)(applied 4.*){3}", "config instances shop/prod");
+        await _cluster.RunAsync(0, "", "rollout abort 4");
+
+        await _cluster.UntilAsync("(?s)(applied 5.*){3}", "config instances shop/prod");
+        Assert.Equal("old old old bad old new new new old old old", string.Join(' ', _starts));
+    }
+
+    [Fact]
+    public async Task Other_strategies_warn_and_leave_the_restart_pending()
+    {
+        await _cluster.RunAsync(0, "", "config put shop/prod mode=new timeuot=5");
+        await _cluster.RunAsync(0, "mode needs a restart of 3 instances", "config publish shop/prod --dry-run");
+        await _cluster.RollAsync("new", 0, "waits for no restart", "--steps 100 --bake 1s --wait");
+
+        await _cluster.UntilAsync("(?s)(restart pending for 2: mode.*){3}", "config instances --behind");
+        await UntilUsageAsync(@"timeout +missing .*is timeuot misspelt\?\s+timeuot +unused");
+        Assert.Equal(3, _starts.Count);
+
+        using var http = new HttpClient();
+        await using var silent = await http.GetStreamAsync(
+            new Uri(new(_cluster.Servers.ClientUrl(1)), "/v1/apps/shop/prod/effective/watch")
+        );
+        await UntilUsageAsync("timeuot +unknown +3 unread, 1 unknown");
+    }
+
+    private Task UntilUsageAsync(string pattern) => _cluster.UntilAsync(pattern, "config usage shop/prod");
+
+    private async Task SuperviseAsync(int member)
+    {
+        for (var process = 0; !_end.IsCancellationRequested; process++)
+        {
+            var (builder, name) = (Host.CreateEmptyApplicationBuilder(null), $"h{member}-{process}");
+            builder.AddConcord(options =>
+            {
+                options.Endpoints.Add(_cluster.Servers.ClientUrl(member));
+                (options.Application, options.Environment, options.Cache.Enabled) = ("shop", "prod", false);
+                (options.Workload, options.StopForRestart, options.StartupBudget) = (
+                    $"w{member}",
+                    true,
+                    TimeSpan.FromMinutes(1)
+                );
+                options.ConfigureClient = client => client with { Host = name };
+            });
+            var (mode, _) = (builder.Configuration["mode"], builder.Configuration["timeout"]);
+            _starts.Enqueue(mode);
+            builder.Services.AddOptions<object>().Validate(_ => mode != "bad").ValidateOnStart();
+            using var host = builder.Build();
+            if (await Record.ExceptionAsync(() => host.StartAsync()) is null)
+            {
+                await host.WaitForShutdownAsync(_end.Token);
+            }
+        }
+    }
+}

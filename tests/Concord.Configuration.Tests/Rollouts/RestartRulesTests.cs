@@ -1,0 +1,113 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Rollouts;
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
+
+namespace Concord.Tests.Rollouts;
+
+public sealed class RestartRulesTests
+{
+    private static readonly Rollout Rollout = new(2, 1, RolloutPlan.Named("restart"), [], "ann", "", 0);
+
+    [Theory]
+    [InlineData(1, 0, 1)]
+    [InlineData(9, 1, 0)]
+    [InlineData(30, 0, 3)]
+    [InlineData(30, 2, 1)]
+    public void A_tenth_may_be_unavailable(int waiting, int gone, int asked) =>
+        Assert.Equal(asked, new RestartPacer().Choose(Of(Waiting(waiting), gone), Uptake.Applied).Count);
+
+    [Fact]
+    public void A_small_importer_is_not_stopped_at_once()
+    {
+        var asked = new RestartPacer().Choose(Of([.. Waiting(50), .. Waiting(2, "cart")]), Uptake.Applied);
+        Assert.Single(asked, static one => one.StartsWith("cart/", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Processes_that_share_the_only_workload_are_not_stopped()
+    {
+        var fleet = Of([.. Waiting(3).Select(static one => one with { Workload = "shop/prod/host" })]);
+        Assert.Empty(new RestartPacer().Choose(fleet, Uptake.Applied));
+        Assert.Contains(
+            "by hand",
+            new RestartGate().Measure(Rollout, At(0, fleet), 0).Gate.Summary,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void A_successor_that_reports_and_then_crashes_fails_the_gate()
+    {
+        var gate = new RestartGate();
+        var readings = Enumerable
+            .Range(0, 3)
+            .Select(i =>
+                gate.Measure(Rollout, At(i, Of([Waiting(1)[0] with { Id = $"p{i}", NeedsRestart = false }])), 0)
+            );
+        Assert.Equal(
+            [(GateVerdict.Pass, false), (GateVerdict.Pass, true), (GateVerdict.Fail, true)],
+            readings.Select(static one => (one.Gate.Verdict, one.HasReplaced)).ToList()
+        );
+    }
+
+    [Fact]
+    public void A_successor_that_never_becomes_healthy_fails_the_gate()
+    {
+        var gate = new RestartGate();
+        var fleet = Of(
+            [Waiting(1)[0] with { NeedsRestart = false }],
+            0,
+            new RegisteredInstance(["h0"], [], "", false, null) { IsStarting = true }
+        );
+        var verdicts = Enumerable
+            .Range(0, 301)
+            .Select(i => gate.Measure(Rollout, At(i, fleet), 0).Gate.Verdict)
+            .ToList();
+        Assert.Equal([GateVerdict.NoData, GateVerdict.Fail], verdicts[^2..]);
+    }
+
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(1, 0)]
+    public void After_an_abort_a_dead_canary_holds_up_only_the_last_instance(int waiting, int asked)
+    {
+        var recovery = new RestartRecovery();
+        var fleet = Of([.. Waiting(waiting).Select(static one => one with { Uptake = Uptake.Superseded })], gone: 1);
+        var counts = Enumerable.Range(0, 400).Select(i => recovery.Next(Rollout.Plan, At(i, fleet))?.Count).ToList();
+        Assert.Equal((0, asked, null), (counts[59], counts[60], counts[^1]));
+    }
+
+    [Fact]
+    public void A_policy_for_restarts_accepts_no_other_strategy() =>
+        Assert.Equal(
+            (true, false),
+            (Rollout.Plan.Satisfies("canary"), RolloutPlan.Named("canary").Satisfies("restart"))
+        );
+
+    private static Observation At(int second, Fleet fleet) => new(second * 1000L, 0, fleet, true, []);
+
+    private static List<Subscriber> Waiting(int count, string application = "shop") =>
+        [
+            .. Enumerable
+                .Range(0, count)
+                .Select(i => new Subscriber($"{application}{i}", $"h{i}", application, "", Uptake.Applied)
+                {
+                    Workload = $"{application}/prod/h{i}",
+                    NeedsRestart = true,
+                    RestartMode = RestartMode.OnRequest,
+                }),
+        ];
+
+    private static Fleet Of(List<Subscriber> canaries, int gone = 0, params RegisteredInstance[] registered)
+    {
+        var names = canaries
+            .Select(static one => one.Name)
+            .Concat(Enumerable.Range(0, gone).Select(static i => $"gone{i}"));
+        return new(
+            2,
+            default(CanarySet).With(names.Select(static name => CanarySet.KeyOf(2, name))),
+            canaries,
+            registered
+        );
+    }
+}
