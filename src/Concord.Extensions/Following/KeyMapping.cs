@@ -48,7 +48,9 @@ internal sealed record KeyMapping(string? TrimKeyPrefix, string? KeyPrefix)
         return mapped;
     }
 
-    /// <summary>Finds the server's name for a key of the application. That is null if no release can set the key.</summary>
+    /// <summary>
+    /// Finds the server's name for a key of the application. That is null if no release can set the key.
+    /// </summary>
     public Func<string, string?> Reverse(SettingsSnapshot? snapshot)
     {
         var (trimmed, added) = (

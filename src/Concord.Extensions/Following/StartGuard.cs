@@ -20,7 +20,9 @@ internal sealed class StartGuard : IDisposable
         AppDomain.CurrentDomain.UnhandledException += OnCrash;
     }
 
-    /// <summary>It blocks until the abort arrives, so that the report is sent and the next start gets the stable release.</summary>
+    /// <summary>
+    /// It blocks until the abort arrives, so that the report is sent and the next start gets the stable release.
+    /// </summary>
     public void Fail(string reason)
     {
         if (

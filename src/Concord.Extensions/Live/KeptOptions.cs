@@ -4,7 +4,9 @@ using Microsoft.Extensions.Options;
 
 namespace Concord.Extensions.Live;
 
-/// <summary>Keeps its first value, as the framework's <see cref="IOptions{TOptions}"/> does, and notes its keys.</summary>
+/// <summary>
+/// Keeps its first value, as the framework's <see cref="IOptions{TOptions}"/> does, and notes its keys.
+/// </summary>
 internal sealed class KeptOptions<
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T
 >(IOptionsFactory<T> factory, LiveOptionsValidator validator) : IOptions<T>

@@ -77,7 +77,9 @@ internal sealed class LiveOptionsValidator(IConfiguration configuration, IServic
     /// <summary>Notes that <see cref="IOptions{TOptions}"/> keeps an object with these reads.</summary>
     public void Keep(Type type, ReadSet reads) => reads.NoteKept(_kept.GetOrAdd(type, reads));
 
-    /// <summary>A later copy of a kept object shows which further keys it would read, such as new items of a list.</summary>
+    /// <summary>
+    /// A later copy of a kept object shows which further keys it would read, such as new items of a list.
+    /// </summary>
     public void NoteCopy(Type type, string name, ReadSet reads)
     {
         if (name.Length == 0 && _kept.TryGetValue(type, out var first))

@@ -7,7 +7,9 @@ namespace Concord.Extensions.Usage;
 /// <summary>Makes a report from the tracked reads.</summary>
 internal static class UsageSummary
 {
-    /// <summary>Hosts ask for hundreds of optional keys here. Listed as missing, they would hide the service's own.</summary>
+    /// <summary>
+    /// Hosts ask for hundreds of optional keys here. Listed as missing, they would hide the service's own.
+    /// </summary>
     private static readonly HashSet<string> HostKeys = new(
         (
             "Concord Logging Metrics Kestrel Authentication AllowedHosts DataProtection applicationName environment "

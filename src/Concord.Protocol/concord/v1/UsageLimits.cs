@@ -3,7 +3,9 @@ namespace Concord.Protocol.V1;
 /// <summary>What a report may say about keys. Clients send no more, and servers keep no more.</summary>
 public static class UsageLimits
 {
-    /// <summary>For all keys of a <see cref="KeyUsage"/>, and for the changed keys: about 2,000 usual keys each.</summary>
+    /// <summary>
+    /// For all keys of a <see cref="KeyUsage"/>, and for the changed keys: about 2,000 usual keys each.
+    /// </summary>
     public const int Characters = 64 << 10;
 
     /// <summary>One key is enough to need a restart. The others are for people.</summary>

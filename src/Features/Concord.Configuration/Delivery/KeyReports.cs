@@ -27,7 +27,9 @@ public sealed record KeyReport(
 /// </summary>
 public sealed class KeyReports(ConfigStore store, InstanceChangeSignal news)
 {
-    /// <summary>Beyond it, the usage of further instances is unknown. Their need for a restart is still known.</summary>
+    /// <summary>
+    /// Beyond it, the usage of further instances is unknown. Their need for a restart is still known.
+    /// </summary>
     private static readonly long BytesMax = ProcessLimits.MemoryBytes / 64;
 
     private const int EntryBytes = 160;
@@ -41,7 +43,9 @@ public sealed class KeyReports(ConfigStore store, InstanceChangeSignal news)
     private int _misses;
     private volatile Declared? _last;
 
-    /// <summary>Call it before the outcome is taken, so that no census finds the release applied without this.</summary>
+    /// <summary>
+    /// Call it before the outcome is taken, so that no census finds the release applied without this.
+    /// </summary>
     public void Take(ViewSubscription subscription, KeyReport? report)
     {
         subscription.RestartMode = report?.Mode ?? RestartMode.Manual;

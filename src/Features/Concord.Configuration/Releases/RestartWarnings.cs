@@ -29,7 +29,7 @@ internal static class RestartWarnings
 
         if (instances.Count > 0 && context.Request.Rollout is { Restarts: false })
         {
-            yield return "This rollout waits for no restart, so it does not test such keys. The strategy 'restart' does.";
+            yield return "This rollout waits for no restart. To test such keys, use the strategy 'restart'.";
         }
 
         static string Instances(int count) => count == 1 ? "1 instance" : $"{count} instances";

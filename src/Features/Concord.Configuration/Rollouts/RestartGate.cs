@@ -4,7 +4,9 @@ namespace Concord.Configuration.Rollouts;
 
 /// <param name="IsUnderway">More canaries are stopping, gone or starting than the plan tolerates.</param>
 /// <param name="HasAdvanced">More canaries run with the release than before in this step.</param>
-/// <param name="HasReplaced">A canary that ran with the release has a successor, which has not been watched yet.</param>
+/// <param name="HasReplaced">
+/// A canary that ran with the release has a successor, which has not been watched yet.
+/// </param>
 internal sealed record RestartReading(GateReading Gate, bool IsUnderway, bool HasAdvanced, bool HasReplaced);
 
 /// <summary>Passes when each canary runs with all values of the release. A pure state machine.</summary>
@@ -15,7 +17,9 @@ internal sealed class RestartGate
     /// <summary>One restart without need may be a person's. A second one in the same step is a crash loop.</summary>
     private const int ReplacementsMax = 1;
 
-    /// <summary>By workload: the processes that were first seen with the release, and how many were before them.</summary>
+    /// <summary>
+    /// By workload: the processes that were first seen with the release, and how many were before them.
+    /// </summary>
     private readonly Dictionary<string, (HashSet<string> Ids, int Replacements)> _running = [];
     private int _step;
     private int _mostReady;

@@ -46,7 +46,9 @@ internal sealed class RestartPacer
         ];
     }
 
-    /// <summary>The environment of a disconnected canary is not known, so each counts against all environments.</summary>
+    /// <summary>
+    /// The environment of a disconnected canary is not known, so each counts against all environments.
+    /// </summary>
     public int Unavailable(Fleet fleet, Uptake settled)
     {
         _onceRegistered.UnionWith(fleet.Canaries.Where(fleet.IsRegistered).Select(static one => one.Name));
