@@ -84,7 +84,9 @@ internal sealed class ConfigFollower : IAsyncDisposable
             }
         );
         Usage = new(this, _subscription, client.Options.TimeProvider, _log);
-        Start = settings.ConfirmedByHost ? new(_subscription) : null;
+        Start = settings.ConfirmedByHost
+            ? new(_subscription, client.Options.TimeProvider, settings.StopForRestart ? ExitForRestart : null)
+            : null;
         _subscription.Changed += OnChanged;
         _subscription.Renewed += OnChanged;
         // A snapshot may have arrived before the handler was added.
@@ -345,6 +347,12 @@ internal sealed class ConfigFollower : IAsyncDisposable
         {
             _subscription.Reconsider();
         }
+    }
+
+    private void ExitForRestart()
+    {
+        ExtensionsLog.StopsForRestart(_log, ConfirmationService.RestartExitCode);
+        Environment.Exit(ConfirmationService.RestartExitCode);
     }
 
     private void RequireAccepted(FollowerSettings settings)

@@ -66,18 +66,6 @@ internal static class FollowerPool
         }
     }
 
-    /// <summary>True if this process has got a secret, has resolved a reference, or may decrypt values.</summary>
-    public static bool HasSecrets()
-    {
-        lock (Gate)
-        {
-            return Followers.Values.Any(static one =>
-                one.Value.Data is { References.Keys.Count: > 0 } or { Snapshot.Masks.Count: > 0 }
-                || one.Value.Settings.Mapping.MapValue is not null
-            );
-        }
-    }
-
     /// <summary>Ends one use. The last one ends the subscription in the background, without waiting.</summary>
     public static void Release(ConfigFollower follower)
     {

@@ -1,5 +1,4 @@
 using Concord.Client.Subscriptions;
-using Concord.Extensions.Live;
 
 namespace Concord.Extensions.Following;
 
@@ -11,13 +10,28 @@ internal sealed class StartGuard : IDisposable
 {
     private static readonly TimeSpan AbortTime = TimeSpan.FromSeconds(10);
 
+    /// <summary>After an abort, a start that is only slow gets this long to finish.</summary>
+    private static readonly TimeSpan HangTime = TimeSpan.FromSeconds(30);
+
     private readonly ConfigSubscription _subscription;
+    private readonly ITimer? _hanging;
+    private bool _wasStaged;
     private bool _isOver;
 
-    public StartGuard(ConfigSubscription subscription)
+    /// <param name="exit">
+    /// Ends a process whose start hangs with an aborted release. Null if none would follow it.
+    /// </param>
+    public StartGuard(ConfigSubscription subscription, TimeProvider time, Action? exit)
     {
         _subscription = subscription;
+        _hanging = exit is null
+            ? null
+            : time.CreateTimer(_ => exit(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        subscription.Changed += OnChanged;
+        subscription.Renewed += OnRenewed;
+        _wasStaged |= subscription.Current is { IsStaged: true };
         AppDomain.CurrentDomain.UnhandledException += OnCrash;
+        AppDomain.CurrentDomain.ProcessExit += OnExit;
     }
 
     /// <summary>
@@ -42,15 +56,34 @@ internal sealed class StartGuard : IDisposable
     public void Dispose()
     {
         Volatile.Write(ref _isOver, true);
+        _hanging?.Dispose();
+        _subscription.Changed -= OnChanged;
+        _subscription.Renewed -= OnRenewed;
         AppDomain.CurrentDomain.UnhandledException -= OnCrash;
+        AppDomain.CurrentDomain.ProcessExit -= OnExit;
     }
 
-    private void OnCrash(object sender, UnhandledExceptionEventArgs crash)
+    private void OnChanged(SettingsSnapshot snapshot)
     {
-        // Any code may have thrown it, and may quote a part of a secret, such as a connection string.
-        var mayQuote = FollowerPool.HasSecrets();
-        var message =
-            crash.ExceptionObject is Exception error && !mayQuote ? OptionsFault.Describe(error) : "see its log.";
-        Fail($"It failed to start with {crash.ExceptionObject.GetType().Name}: {message}");
+        if (_wasStaged && !snapshot.IsStaged && !_isOver)
+        {
+            _hanging?.Change(HangTime, Timeout.InfiniteTimeSpan);
+        }
+
+        OnRenewed(snapshot);
+    }
+
+    private void OnRenewed(SettingsSnapshot snapshot) => _wasStaged = snapshot.IsStaged;
+
+    /// <summary>Any code may have thrown it, so its message may quote a secret that Concord does not know.</summary>
+    private void OnCrash(object sender, UnhandledExceptionEventArgs crash) =>
+        Fail($"It failed to start with {crash.ExceptionObject.GetType().Name}: see its log.");
+
+    private void OnExit(object? sender, EventArgs exit)
+    {
+        if (Environment.ExitCode != 0)
+        {
+            Fail($"It failed to start, with the exit code {Environment.ExitCode}: see its log.");
+        }
     }
 }

@@ -15,7 +15,7 @@ internal sealed class ConfirmationService(
 ) : IHostedLifecycleService, IDisposable
 {
     /// <summary>EX_TEMPFAIL. Some supervisors restart only a process that has failed.</summary>
-    private const int RestartExitCode = 75;
+    public const int RestartExitCode = 75;
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {

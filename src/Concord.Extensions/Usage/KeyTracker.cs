@@ -92,8 +92,15 @@ internal sealed class KeyTracker
 
     private void Note(TrackedKey key, string? value)
     {
+        if (key.IsReadAgain || _isLooking || ReadScope.IsRecording)
+        {
+            return;
+        }
+
+        // One occasion may cross the end of a period. A listener will read the key again at the next change.
         var period = _period;
-        if (key.FirstPeriod == period || key.IsReadAgain || _isLooking || ReadScope.IsRecording)
+        var isAgain = (key.FirstPeriod != 0 && period - key.FirstPeriod > 1) || ReadScope.CurrentReload is not null;
+        if (key.FirstPeriod != 0 && !isAgain)
         {
             return;
         }
@@ -103,8 +110,7 @@ internal sealed class KeyTracker
             (key.FixedValue, key.FirstPeriod) = (key.IsKept ? key.FixedValue : value, period);
         }
 
-        // A listener will read it again at the next change.
-        key.IsReadAgain = key.FirstPeriod != period || ReadScope.CurrentReload is not null;
+        key.IsReadAgain = isAgain;
         Volatile.Write(ref _hasNews, true);
     }
 

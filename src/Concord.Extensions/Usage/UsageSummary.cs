@@ -38,9 +38,12 @@ internal static class UsageSummary
             .Concat(now.Values.Keys)
             .SelectMany(GroupsOf)
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
+
+        // After the start, the name of an unset key may be made from a request, and contain a token.
         var read = tracked
             .Where(one =>
-                now.Values.ContainsKey(one.Key) || !(one.Value.WasSet || groups.Contains(one.Key) || IsOfHost(one.Key))
+                now.Values.ContainsKey(one.Key)
+                || !(one.Value.WasSet || one.Value.FirstPeriod > 1 || groups.Contains(one.Key) || IsOfHost(one.Key))
             )
             .ToList();
         var withFixed = tracked

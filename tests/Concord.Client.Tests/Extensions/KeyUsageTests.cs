@@ -76,8 +76,11 @@ public sealed class KeyUsageTests : IDisposable
         server.Publish(("Shop:Db:Host", "b"), ("Shop:Old", "1"));
         Assert.Null((await ReportAsync(server, 2)).Usage);
 
-        Assert.Null(builder.Configuration["Region"]);
-        await server.NextAsync(static request => request.Report?.Usage?.Live.Contains("Shop:Region") == true);
+        Assert.Null(builder.Configuration["Revoked:a-token"] ?? builder.Configuration["Region"]);
+        var later = await server.NextAsync(static request =>
+            request.Report?.Usage?.Live.Contains("Shop:Region") == true
+        );
+        Assert.DoesNotContain("a-token", later.ToString(), StringComparison.Ordinal);
     }
 
     private static async Task<Report> ReportAsync(FakeConfigServer server, long release) =>

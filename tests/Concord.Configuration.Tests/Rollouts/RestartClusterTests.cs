@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
+using Concord.Client;
+using Concord.Extensions.Following;
 using Concord.Tests.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Rollouts;
 
@@ -59,6 +62,31 @@ public sealed class RestartClusterTests : IAsyncLifetime
             new Uri(new(_cluster.Servers.ClientUrl(1)), "/v1/apps/shop/prod/effective/watch")
         );
         await UntilUsageAsync("timeuot +unknown +3 unread, 1 unknown");
+    }
+
+    [Fact]
+    public async Task A_start_that_hangs_with_an_aborted_release_is_ended()
+    {
+        await _cluster.RunAsync(0, "", "config put shop/prod other=1");
+        await _cluster.RunAsync(0, "", "rollout start shop/prod -m other --strategy restart --steps 100");
+        await using var client = new ConcordClient(TestClients.Options(new Uri(_cluster.Servers.ClientUrl(0))));
+        var starting = client.Subscribe(new("shop", "prod"), new() { Workload = "w0", HoldReports = true });
+        var (time, exits) = (new FakeTimeProvider(), 0);
+        using var guard = new StartGuard(starting, time, () => exits++);
+        await Wait.UntilAsync(() => starting.Current is { IsStaged: true }, "the release");
+        time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(0, exits);
+
+        await _cluster.RunAsync(0, "", "rollout abort 2");
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMinutes(1));
+                return exits == 1;
+            },
+            "the exit"
+        );
     }
 
     private Task UntilUsageAsync(string pattern) => _cluster.UntilAsync(pattern, "config usage shop/prod");

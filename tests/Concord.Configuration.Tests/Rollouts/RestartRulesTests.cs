@@ -66,15 +66,33 @@ public sealed class RestartRulesTests
         Assert.Equal([GateVerdict.NoData, GateVerdict.Fail], verdicts[^2..]);
     }
 
-    [Theory]
-    [InlineData(2, 1)]
-    [InlineData(1, 0)]
-    public void After_an_abort_a_dead_canary_holds_up_only_the_last_instance(int waiting, int asked)
+    [Fact]
+    public void After_an_abort_nobody_is_stopped_while_a_canary_cannot_start()
     {
         var recovery = new RestartRecovery();
-        var fleet = Of([.. Waiting(waiting).Select(static one => one with { Uptake = Uptake.Superseded })], gone: 1);
-        var counts = Enumerable.Range(0, 400).Select(i => recovery.Next(Rollout.Plan, At(i, fleet))?.Count).ToList();
-        Assert.Equal((0, asked, null), (counts[59], counts[60], counts[^1]));
+        var fleet = Of([.. Waiting(2).Select(static one => one with { Uptake = Uptake.Superseded })], gone: 1);
+        Assert.Equal(
+            [0, null],
+            Enumerable.Range(0, 400).Select(i => recovery.Next(Rollout.Plan, At(i, fleet))?.Count).Distinct().ToList()
+        );
+    }
+
+    [Fact]
+    public void The_last_healthy_instance_is_not_stopped()
+    {
+        var fleet = new Fleet(2, Of(Waiting(1)).Chosen, Waiting(2), [new(["h1"], [], "", false, null)]);
+        Assert.Empty(new RestartPacer().Choose(fleet, Uptake.Applied));
+    }
+
+    [Fact]
+    public void A_process_that_follows_two_applications_is_chosen_and_paced_as_one()
+    {
+        List<Subscriber> both =
+        [
+            .. Waiting(2).Concat(Waiting(2, "cart")).Select(static one => one with { Id = one.Host }),
+        ];
+        Assert.Equal(2, new Fleet(2, default, both, []).Choose(RolloutStep.Parse("1"))!.Value.Count);
+        Assert.Single(new RestartPacer().Choose(Of(both), Uptake.Applied));
     }
 
     [Fact]

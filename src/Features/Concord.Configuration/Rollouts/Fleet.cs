@@ -121,6 +121,14 @@ internal sealed class Fleet
     public IReadOnlyList<Finding> Failures =>
         field ??= [.. Watched.Select(static one => one.Failure).OfType<Finding>()];
 
+    private ILookup<string, Subscriber> ById => field ??= Subscribers.ToLookup(static one => one.Id);
+
+    /// <summary>A process that follows several applications is a workload of each. They count together.</summary>
+    public IEnumerable<Subscriber> Linked(Subscriber one) =>
+        one.Workload is null
+            ? [one]
+            : Processes[one.Name].SelectMany(process => ById[process.Id]).DistinctBy(static other => other.Name);
+
     public bool IsRegistered(Subscriber one) => _byHost.Contains(one.Host);
 
     /// <summary>True from the moment that a process stops for a restart until its successor is ready.</summary>
@@ -147,7 +155,7 @@ internal sealed class Fleet
             .ThenByDescending(static one => one.Reports)
             .ThenByDescending(one => _byHost[one.Host].Any(static registered => registered.IsHealthy))
             .ThenBy(KeyOf);
-        return count == 0 ? null : Chosen.With(ordered.Take(count).Select(KeyOf));
+        return count == 0 ? null : Chosen.With(ordered.Take(count).SelectMany(Linked).Select(KeyOf));
     }
 
     private bool Matches(RolloutStep step, Subscriber one) =>

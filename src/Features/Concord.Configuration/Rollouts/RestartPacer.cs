@@ -26,24 +26,43 @@ internal sealed class RestartPacer
         );
     }
 
+    /// <summary>It never chooses the last healthy workload of several.</summary>
     /// <param name="settled">The uptake of a canary that has answered its present settings.</param>
-    /// <param name="givenUp">So many unavailable canaries are not expected back.</param>
-    public IReadOnlyList<string> Choose(Fleet fleet, Uptake settled, int givenUp = 0)
+    public IReadOnlyList<string> Choose(Fleet fleet, Uptake settled)
     {
         var (unavailable, sizes) = (Unavailable(fleet, settled), SizesOf(fleet));
-        return
-        [
-            .. from one in Automatic(fleet)
-            where one.Uptake == settled
-            orderby fleet.KeyOf(one)
-            group one.Name by EnvironmentOf(one) into waiting
-            let size = sizes[waiting.Key]
-            let isLast = size - (unavailable - fleet.Counts.Disconnected) <= 1
-            let permits = Math.Max(1, size * UnavailablePercent / 100)
-                - Math.Max(0, unavailable - (isLast ? 0 : givenUp))
-            from workload in waiting.Take(permits)
-            select workload,
-        ];
+        var permits = sizes.ToDictionary(
+            static one => one.Key,
+            one => Math.Max(1, one.Value * UnavailablePercent / 100) - unavailable
+        );
+        var serving = fleet.Canaries.Concat(fleet.Rest).Where(IsServing).CountBy(EnvironmentOf).ToDictionary();
+        List<string> chosen = [];
+        foreach (var one in Automatic(fleet).Where(one => one.Uptake == settled).OrderBy(fleet.KeyOf))
+        {
+            var (environments, lost) = (
+                fleet.Linked(one).Where(static other => other.Workload is not null).Select(EnvironmentOf).ToList(),
+                IsServing(one) ? 1 : 0
+            );
+            if (
+                environments.TrueForAll(name =>
+                    permits[name] > 0 && (lost == 0 || sizes[name] == 1 || serving.GetValueOrDefault(name) > 1)
+                )
+            )
+            {
+                environments.ForEach(name =>
+                    (permits[name], serving[name]) = (permits[name] - 1, serving.GetValueOrDefault(name) - lost)
+                );
+                chosen.Add(one.Name);
+            }
+        }
+
+        return chosen;
+
+        bool IsServing(Subscriber one) =>
+            !fleet.IsRestarting(one)
+            && (
+                !fleet.IsRegistered(one) || fleet.RegistrationsOf([one]).Any(static registered => registered.IsHealthy)
+            );
     }
 
     /// <summary>

@@ -8,32 +8,25 @@ namespace Concord.Configuration.Rollouts;
 /// </summary>
 internal sealed class RestartRecovery
 {
-    /// <summary>The canary that has caused the abort may never return. The others wait this long for it.</summary>
+    /// <summary>Even with a short gate timeout, a supervisor gets this long to bring a canary back.</summary>
     private const long ReturnMs = 60_000;
 
     private readonly RestartPacer _pacer = new();
     private int _fewestLeft = int.MaxValue;
     private Streak _stalled;
 
-    /// <summary>Those that have been unavailable in every observation, at most.</summary>
-    private int _absent = int.MaxValue;
-    private Streak _age;
-
+    /// <summary>
+    /// A canary that stays away keeps its permit. It may be unable to start with the stable settings too, and then so
+    /// would the next one.
+    /// </summary>
     /// <returns>The workloads that should restart now. Null if nothing more can be done.</returns>
     public IReadOnlyList<string>? Next(RolloutPlan plan, Observation seen)
     {
-        var (waiting, unavailable) = (
-            RestartPacer.Automatic(seen.Fleet).Count(),
-            _pacer.Unavailable(seen.Fleet, Uptake.Superseded)
-        );
-        _age.Observe(true, seen.NowMs);
-        _stalled.Observe(waiting + unavailable >= _fewestLeft, seen.NowMs);
-        (_fewestLeft, _absent) = (Math.Min(_fewestLeft, waiting + unavailable), Math.Min(_absent, unavailable));
-
-        // A canary that is connected may still be starting with the release.
-        var areGone = waiting == 0 && unavailable == seen.Fleet.Counts.Disconnected;
-        return waiting + unavailable == 0 || _stalled.Ms >= ReturnMs + (areGone ? 0 : plan.TimeoutMs)
+        var left = RestartPacer.Automatic(seen.Fleet).Count() + _pacer.Unavailable(seen.Fleet, Uptake.Superseded);
+        _stalled.Observe(left >= _fewestLeft, seen.NowMs);
+        _fewestLeft = Math.Min(_fewestLeft, left);
+        return left == 0 || _stalled.Ms >= Math.Max(ReturnMs, plan.TimeoutMs)
             ? null
-            : _pacer.Choose(seen.Fleet, Uptake.Superseded, _age.Ms >= ReturnMs ? _absent : 0);
+            : _pacer.Choose(seen.Fleet, Uptake.Superseded);
     }
 }
