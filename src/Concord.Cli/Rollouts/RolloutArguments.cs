@@ -42,6 +42,8 @@ internal sealed class RolloutArguments
     private readonly Option<string?> _max = Text("--max", "NUMBER", "Abort if the query gives more");
     private readonly Option<string?> _min = Text("--min", "NUMBER", "Abort if the query gives less");
     private readonly Option<string?> _webhook = Text("--webhook", "URL", "A gate that must answer {\"pass\": true}");
+    private readonly GateHeaderOption _prometheusHeader = new("--prometheus");
+    private readonly GateHeaderOption _webhookHeader = new("--webhook");
 
     public void AddTo(Command command)
     {
@@ -58,6 +60,8 @@ internal sealed class RolloutArguments
             _max,
             _min,
             _webhook,
+_prometheusHeader,
+_webhookHeader,
         ];
         Array.ForEach(options, command.Add);
     }
@@ -77,6 +81,8 @@ internal sealed class RolloutArguments
     private IEnumerable<RolloutGate> Gates(Invocation call)
     {
         var (url, query, min, max) = (Url(call, _prometheus), call.Get(_query), Number(call, _min), Number(call, _max));
+        var prometheusHeaders = _prometheusHeader.Read(call, _prometheus);
+        var webhookHeaders = _webhookHeader.Read(call, _webhook);
         if (url is not null && query is not null && (min is null) != (max is null))
         {
             yield return new(url)
@@ -84,6 +90,7 @@ internal sealed class RolloutArguments
                 Query = query,
                 Min = min,
                 Max = max,
+SecretHeaders = prometheusHeaders,
             };
         }
         else if ((url, query, min, max) is not (null, null, null, null))
@@ -97,7 +104,7 @@ internal sealed class RolloutArguments
 
         if (Url(call, _webhook) is { } webhook)
         {
-            yield return new(webhook);
+            yield return new(webhook) { SecretHeaders = webhookHeaders };
         }
     }
 

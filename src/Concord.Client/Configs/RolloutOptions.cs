@@ -36,4 +36,9 @@ public sealed record RolloutGate(Uri Url)
     public double? Min { get; init; }
 
     public double? Max { get; init; }
+
+    /// <summary>
+    /// For each header, the published secret that is its value: <c>APP/ENV:KEY</c> or <c>APP/ENV/NAME:KEY</c>.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? SecretHeaders { get; init; }
 }

@@ -57,6 +57,7 @@ internal static class RolloutsMapping
     private static V1.RolloutSpec.Types.Gate ToMessage(RolloutGate gate)
     {
         var message = new V1.RolloutSpec.Types.Gate { Url = gate.Url.OriginalString, Query = gate.Query };
+        message.SecretHeaders.Add(gate.SecretHeaders?.ToDictionary() ?? []);
         if (gate.Min is { } min)
         {
             message.Min = min;

@@ -47,7 +47,7 @@ public sealed class RemoteGateTests
     [InlineData("""{"data":{"resultType":"vector","result":[7]}}""")]
     public void An_unexpected_answer_is_no_pass(string json)
     {
-        Assert.Equal(GateVerdict.NoData, WebhookGate.Judge(JsonElement.Parse(json)).Verdict);
+        Assert.Equal(GateVerdict.NoData, WebhookGate.Judge(new(""), JsonElement.Parse(json)).Verdict);
         Assert.NotEqual(GateVerdict.Pass, PrometheusGate.Judge(new("", "up", Max: 1), JsonElement.Parse(json)).Verdict);
     }
 

@@ -79,7 +79,10 @@ internal sealed record RolloutPlan(
 
 internal sealed record RemoteGate(string Url, string? Query = null, double? Min = null, double? Max = null)
 {
-    public Model.RemoteGate ToModel() => new(Url, Query, Min, Max);
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? SecretHeaders { get; init; }
+
+    public Model.RemoteGate ToModel() => new(Url, Query, Min, Max) { Headers = GateHeader.From(SecretHeaders) };
 }
 
 internal sealed record BegunStep(long StartedUnixMs, int Canaries, int Fleet);

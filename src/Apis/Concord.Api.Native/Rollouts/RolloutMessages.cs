@@ -80,7 +80,7 @@ internal static class RolloutMessages
         };
 
     private static RemoteGate Gate(RolloutSpec.Types.Gate gate) =>
-        new(gate.Url, gate.Query, gate.HasMin ? gate.Min : null, gate.HasMax ? gate.Max : null);
+        new(gate.Url, gate.Query, gate.HasMin ? gate.Min : null, gate.HasMax ? gate.Max : null) { Headers = GateHeader.From(gate.SecretHeaders) };
 
     private static RolloutSpec.Types.Gate Gate(RemoteGate gate) =>
         gate switch

@@ -5,6 +5,7 @@ using Concord.Api.Native.Rpc;
 using Concord.Checks;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Rollouts;
+using Concord.Configuration.Storage;
 using Concord.Protocol;
 using Concord.Store;
 
@@ -16,7 +17,7 @@ public static class RolloutsSlice
     public static IServiceCollection AddRollouts(this IServiceCollection services)
     {
         services.AddSingleton<IRolloutRegistry, RolloutRegistry>();
-        services.AddSingleton(static all => new GateClient(() => Handler(all.GetRequiredService<CheckTargets>())));
+        services.AddSingleton(static all => new GateClient(all.GetRequiredService<ConfigStore>(), () => Handler(all.GetRequiredService<CheckTargets>())));
         services.AddSingleton<ClusterCensus>();
         services.AddSingleton<ReleaseOutcomes>();
         services.AddHostedService(static all => all.GetRequiredService<ReleaseOutcomes>());

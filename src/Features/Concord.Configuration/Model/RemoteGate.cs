@@ -10,8 +10,11 @@ public sealed record RemoteGate(string Url, string? Query = null, double? Min = 
     /// <summary>The record of a rollout repeats its gates, and is written often.</summary>
     private const int CharactersMax = 2_000;
 
+    public IReadOnlyList<GateHeader>? Headers { get; init; }
+
     internal RemoteGate Checked()
     {
+        GateHeader.Check(Headers ?? []);
         RequestText.CheckLength(Url ?? "", CharactersMax, Field + ".url");
         RequestText.CheckLength(Query ?? "", CharactersMax, Field + ".query");
         if (

@@ -50,6 +50,7 @@ public sealed class ConfigRollouts(
         CancellationToken cancellation
     )
     {
+        plan = await GateSecrets.BindAsync(store, plan, cancellation);
         request = request with { Rollout = plan };
         if (
             plan.Service.Length > 0
@@ -69,6 +70,7 @@ public sealed class ConfigRollouts(
             var preview = (await releases.PublishAsync(targets, request with { DryRun = true }, cancellation)).Plan;
             store.State().Rights.RequirePublish(preview.Paths, targets);
             store.Context?.ReleasePermit();
+            await GateSecrets.AuditAsync(store, plan, cancellation);
             var trial = new Rollout(
                 preview.Number,
                 0,
@@ -84,7 +86,7 @@ public sealed class ConfigRollouts(
                 throw RolloutPlan.Invalid(
                     $"The gate '{broken.Name}' does not work: {broken.Summary}.",
                     "plan.gates",
-                    "Correct its address or its query. Nothing is published."
+                    "Correct its address, its headers or its query. Nothing is published."
                 );
             }
         }
@@ -336,6 +338,7 @@ public sealed class ConfigRollouts(
                         gate with
                         {
                             Url = new Uri(gate.Url).GetLeftPart(UriPartial.Authority),
+Headers = null,
                         }
                     ),
                 ],

@@ -1,12 +1,14 @@
 using System.Net;
 using System.Text.Json;
 using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
+using Concord.Documents.Model;
 
 namespace Concord.Configuration.Rollouts;
 
 /// <summary>Asks the sources of remote gates. Their failures become readings. Thread-safe.</summary>
 /// <param name="handler">Decides which addresses may be reached. It is called at the first use.</param>
-public sealed class GateClient(Func<HttpMessageHandler> handler) : IDisposable
+public sealed class GateClient(ConfigStore store, Func<HttpMessageHandler> handler) : IDisposable
 {
     /// <summary>A series for each of ten thousand instances fits.</summary>
     private const int AnswerBytesMax = 4 << 20;
@@ -62,6 +64,11 @@ public sealed class GateClient(Func<HttpMessageHandler> handler) : IDisposable
             using var request = gate.Query is null
                 ? WebhookGate.Request(gate, rollout, fleet)
                 : PrometheusGate.Request(gate, fleet);
+            foreach (var header in gate.Headers ?? [])
+            {
+                request.Headers.TryAddWithoutValidation(header.Name, GateSecrets.Open(store.State(), header));
+            }
+
             using var response = await _http.Value.SendAsync(request, cancellation);
 
             // Prometheus explains these two in its body.
@@ -73,7 +80,7 @@ public sealed class GateClient(Func<HttpMessageHandler> handler) : IDisposable
 
             using var answer = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellation));
             return gate.Query is null
-                ? WebhookGate.Judge(answer.RootElement)
+                ? WebhookGate.Judge(gate, answer.RootElement)
                 : PrometheusGate.Judge(gate, answer.RootElement);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -82,7 +89,14 @@ public sealed class GateClient(Func<HttpMessageHandler> handler) : IDisposable
         }
         catch (HttpRequestException error)
         {
-            return (GateVerdict.Error, null, error.GetBaseException().Message.TrimEnd('.'));
+            // The message for a malformed answer quotes it.
+            var message = error.GetBaseException().Message.TrimEnd('.');
+            var isUnsent = error.HttpRequestError is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError;
+            return (GateVerdict.Error, null, isUnsent ? message : gate.Quote(message));
+        }
+        catch (ConfigException error)
+        {
+            return (GateVerdict.Error, null, $"the secret of a header cannot be read ({error.Error.Word})");
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

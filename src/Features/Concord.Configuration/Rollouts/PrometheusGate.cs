@@ -23,7 +23,8 @@ internal static class PrometheusGate
                 : query;
         }
 
-        return new(HttpMethod.Post, url.Uri) { Content = new FormUrlEncodedContent([new("query", query)]) };
+        // By default, Thanos answers without the stores that are down. Prometheus ignores the parameter.
+        return new(HttpMethod.Post, url.Uri) { Content = new FormUrlEncodedContent([new("query", query), new("partial_response", "false")]) };
     }
 
     /// <summary>The worst series decides. A series without a finite value prevents a pass.</summary>
@@ -31,7 +32,7 @@ internal static class PrometheusGate
     {
         if (answer.Member("error") is { ValueKind: JsonValueKind.String } error)
         {
-            return (GateVerdict.Error, null, $"Prometheus refuses the query: {error.Line()}");
+            return (GateVerdict.Error, null, $"Prometheus refuses the query: {gate.Quote(error.Line())}");
         }
 
         var result = answer.Member("data").Member("result");
@@ -49,14 +50,24 @@ internal static class PrometheusGate
             return (GateVerdict.Error, null, "the answer is neither a scalar nor an instant vector");
         }
 
+        // Remarks on the query itself begin with "PromQL". Other warnings come from a store that has failed.
+        List<string> warnings = answer.Member("warnings") is { ValueKind: JsonValueKind.Array } listed
+            ? [.. listed.EnumerateArray().Select(static one => one.Line())]
+            : [];
+        if (warnings.Find(static one => !one.StartsWith("PromQL ", StringComparison.Ordinal)) is { } failure)
+        {
+            return (GateVerdict.NoData, null, $"the answer is partial: {gate.Quote(failure)}");
+        }
+
+        var remark = warnings is [var first, ..] ? $", with a warning: {gate.Quote(first)}" : "";
         var finite = values.Where(double.IsFinite).Cast<double?>().ToList();
         var worst = gate.Max is null ? finite.Min() : finite.Max();
         var summary = string.Create(
             CultureInfo.InvariantCulture,
-            $"the value is {worst:G6} ({(gate.Max is null ? "min" : "max")} {gate.Max ?? gate.Min})"
+            $"the value is {worst:G6} ({(gate.Max is null ? "min" : "max")} {gate.Max ?? gate.Min}){remark}"
         );
         return worst > gate.Max || worst < gate.Min ? (GateVerdict.Fail, worst, summary)
-            : worst is null || finite.Count < values.Count ? (GateVerdict.NoData, null, "the query has no finite value")
+            : worst is null || finite.Count < values.Count ? (GateVerdict.NoData, null, $"the query has no finite value{remark}")
             : (GateVerdict.Pass, worst, summary);
     }
 

@@ -24,9 +24,9 @@ internal static class WebhookGate
     }
 
     /// <summary>A pass must be explicit, because any web server can answer 200.</summary>
-    public static (GateVerdict Verdict, double? Value, string Summary) Judge(JsonElement answer)
+    public static (GateVerdict Verdict, double? Value, string Summary) Judge(RemoteGate gate, JsonElement answer)
     {
-        var reason = answer.Member("reason").Line() is { Length: > 0 } given ? $": {given}" : "";
+        var reason = answer.Member("reason").Line() is { Length: > 0 } given ? $": {gate.Quote(given)}" : "";
         return answer.Member("pass").ValueKind switch
         {
             JsonValueKind.True => (GateVerdict.Pass, 0, $"the webhook agrees{reason}"),
