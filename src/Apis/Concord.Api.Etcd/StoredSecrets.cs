@@ -39,6 +39,8 @@ public static class StoredSecrets
         new(KeyRange.Single(Bytes(RegionKeys.List)), static value => Without(RegionList.Decode(value)).Encode()),
         // It says why releases of any application are refused.
         new(KeyRange.Single(Bytes(RegionKeys.Health)), static _ => []),
+        // These have documents of any application, and the URLs of gates.
+        new(KeyRange.Prefix(Bytes(RegionKeys.Rollouts)), static _ => []),
         // These have the next list of regions, and copies of the releases for all regions.
         new(KeyRange.Prefix(Bytes(RegionKeys.AllAccepted)), static _ => []),
         // Services may read the shared values, but a release has the documents of any application.

@@ -44,6 +44,11 @@ internal sealed class RolloutArguments
     private readonly Option<string?> _webhook = Text("--webhook", "URL", "A gate that must answer {\"pass\": true}");
     private readonly GateHeaderOption _prometheusHeader = new("--prometheus");
     private readonly GateHeaderOption _webhookHeader = new("--webhook");
+    private readonly Option<string?> _regions = Text(
+        "--regions",
+        "NAME,…",
+        "Run it in these regions in turn, beginning with this one. An abort takes all of them back. Needs root"
+    );
 
     public void AddTo(Command command)
     {
@@ -60,8 +65,9 @@ internal sealed class RolloutArguments
             _max,
             _min,
             _webhook,
-_prometheusHeader,
-_webhookHeader,
+            _prometheusHeader,
+            _webhookHeader,
+            _regions,
         ];
         Array.ForEach(options, command.Add);
     }
@@ -76,6 +82,7 @@ _webhookHeader,
             TolerancePercent = int.CreateSaturating(call.Get(_tolerate) ?? 0),
             Service = call.Get(_service) ?? "",
             Gates = [.. Gates(call)],
+            Regions = call.Get(_regions)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
         };
 
     private IEnumerable<RolloutGate> Gates(Invocation call)
@@ -90,7 +97,7 @@ _webhookHeader,
                 Query = query,
                 Min = min,
                 Max = max,
-SecretHeaders = prometheusHeaders,
+                SecretHeaders = prometheusHeaders,
             };
         }
         else if ((url, query, min, max) is not (null, null, null, null))

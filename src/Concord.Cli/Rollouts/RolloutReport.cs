@@ -14,11 +14,17 @@ internal static class RolloutReport
             return;
         }
 
-        call.Screen.Line($"Rollout {rollout.Release} is ", State(rollout), Visible.Of($". {rollout.Reason}".TrimEnd()));
+        var reason = rollout is { State: RolloutPhase.Completed, Regional: { } all } ? all.AbortReason : rollout.Reason;
+        call.Screen.Line($"Rollout {rollout.Release} is ", State(rollout), Visible.Of($". {reason}".TrimEnd()));
         Reasons(call.Screen, rollout.Gates.SelectMany(static gate => gate.Findings));
         if (rollout.RevertedBy is { } release)
         {
             call.Screen.Line($"Release {release} has restored the stable settings.");
+        }
+
+        if (rollout.Regional is { } regional)
+        {
+            RegionalReport.Write(call.Screen, regional);
         }
     }
 
@@ -104,6 +110,7 @@ internal static class RolloutReport
     private static Ink State(RolloutProgress rollout) =>
         rollout.State switch
         {
+            RolloutPhase.Completed when rollout.Regional is { } all => RegionalReport.State(all),
             RolloutPhase.Completed => new("completed", Palette.Added),
             RolloutPhase.Aborted => new("aborted", Palette.Problem),
             RolloutPhase.Paused => new("paused", Palette.Warning),

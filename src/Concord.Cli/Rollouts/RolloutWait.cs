@@ -24,6 +24,11 @@ internal static class RolloutWait
                 );
             }
 
+            if (rollout is { Ended: not null, Regional: not null })
+            {
+                return await RegionalReport.WaitAsync(call, release, stop);
+            }
+
             if (rollout.Ended is not null)
             {
                 RolloutReport.Summary(call, rollout);

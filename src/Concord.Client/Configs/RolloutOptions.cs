@@ -25,6 +25,11 @@ public sealed record RolloutOptions
 
     /// <summary>Gates in addition to those that every rollout has.</summary>
     public IReadOnlyList<RolloutGate> Gates { get; init; } = [];
+
+    /// <summary>
+    /// The regions that run the rollout in turn, beginning with the one that this client uses. It needs root.
+    /// </summary>
+    public IReadOnlyList<string> Regions { get; init; } = [];
 }
 
 /// <summary>Asks Prometheus if it has a query and one limit, and otherwise a webhook.</summary>

@@ -57,6 +57,9 @@ public sealed record RolloutProgress
     public required RolloutInstances Instances { get; init; }
 
     public required IReadOnlyList<GateProgress> Gates { get; init; }
+
+    /// <summary>Set for a rollout across regions. All other properties are about this region.</summary>
+    public RegionalProgress? Regional { get; init; }
 }
 
 /// <param name="Started">Null, with counts of 0, until the step begins.</param>

@@ -8,8 +8,9 @@ namespace Concord.Client.Configs;
 public sealed class RolloutsClient
 {
     private readonly V1.Rollouts.RolloutsClient _rollouts;
+    private readonly V1.Regions.RegionsClient _regions;
 
-    internal RolloutsClient(CallInvoker invoker) => _rollouts = new(invoker);
+    internal RolloutsClient(CallInvoker invoker) => (_rollouts, _regions) = (new(invoker), new(invoker));
 
     /// <summary>Makes a release of the drafts, which at first only the canaries get.</summary>
     public async Task<PublishResult> StartAsync(
@@ -25,7 +26,18 @@ public sealed class RolloutsClient
             Publish = ConfigsClient.PublishRequest(targets, publish),
             Plan = rollout.ToMessage(),
         };
-        var call = _rollouts.StartRolloutAsync(request, cancellationToken: cancellationToken);
+        var call =
+            rollout.Regions.Count == 0
+                ? _rollouts.StartRolloutAsync(request, cancellationToken: cancellationToken)
+                : _regions.StartRegionalRolloutAsync(
+                    new()
+                    {
+                        Publish = request.Publish,
+                        Plan = request.Plan,
+                        Regions = { rollout.Regions },
+                    },
+                    cancellationToken: cancellationToken
+                );
         return (await call.ResponseAsync.ConfigureAwait(false)).ToRecord();
     }
 

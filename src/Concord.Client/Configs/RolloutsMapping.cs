@@ -37,6 +37,7 @@ internal static class RolloutsMapping
             Baked = TimeSpan.FromMilliseconds(status.BakedMs),
             Instances = ToRecord(status.Instances),
             Gates = [.. status.Gates.Select(ToRecord)],
+            Regional = status.Regional is { } all ? ToRecord(all) : null,
         };
 
     public static ReleaseUptake ToRecord(this V1.GetOutcomeResponse outcome) =>
@@ -90,6 +91,12 @@ internal static class RolloutsMapping
             gate.Summary,
             [.. gate.Findings.Select(ToRecord)]
         );
+
+    private static RegionalProgress ToRecord(V1.RegionalStatus all) =>
+        new(all.HasEnded, all.AbortReason.Length == 0 ? null : all.AbortReason, [.. all.Regions.Select(ToRecord)]);
+
+    private static RegionProgress ToRecord(V1.RegionalStatus.Types.Part part) =>
+        new(part.Name, (RegionPhase)part.Stage, part.Release == 0 ? null : part.Release, part.Detail);
 
     private static InstanceReason ToRecord(V1.InstanceFinding finding) => new(finding.Instance, finding.Reason);
 

@@ -48,7 +48,7 @@ public sealed class RegionDriftPolicy : IChangePolicy
         }
     }
 
-    private static bool Holds(ConfigState state, string application, string environment, SharedRelease shared) =>
+    internal static bool Holds(ConfigState state, string application, string environment, SharedRelease shared) =>
         state.Heads(application, environment).Count(static head => !head.Removed) == shared.Documents.Count
         && shared.Documents.All(one =>
             state.PublishedDocument(ConfigPath.From(application, environment, one.Name, one.Labels, "name"))

@@ -8,6 +8,7 @@ using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
+using Concord.Regions.Rollouts;
 using Concord.Store;
 
 namespace Concord.Regions;
@@ -152,6 +153,7 @@ public sealed class SharedReleases(
         var state = configs.State(view);
         var target = state.Spelled([ReleaseTarget.From(application, environment, "", [], null)])[0];
         (application, environment) = (target.Application, target.Environment);
+        UnprovenChangePolicy.RequireNone(state, [new(application, environment)]);
 
         // The newest release may be a rollout, whose documents are not published yet.
         var heads = state.Heads(application, environment);
@@ -227,13 +229,7 @@ public sealed class SharedReleases(
                     static one => one.Document.Content.Length,
                     "Divide the configuration into several applications."
                 )
-                .Select(static one => new SharedDocument(
-                    one.Path.Name,
-                    one.Path.Selector.Items.ToDictionary(),
-                    one.Document.Format.ToString(),
-                    one.Document.Text,
-                    one.Document.KeepsReferences
-                )),
+                .Select(static one => Shared(one.Path, one.Document)),
         ];
 
     /// <summary>
@@ -264,13 +260,6 @@ public sealed class SharedReleases(
             return null;
         }
 
-        // The message may already have the maximum length.
-        var origin = $" (from region {release.Region})";
-        var room = ConfigLimits.MessageCharacters - origin.Length;
-        var message =
-            release.Message.Length <= room
-                ? release.Message
-                : release.Message[..(char.IsLowSurrogate(release.Message[room]) ? room - 1 : room)];
         var note = noted.Adopted(value.Version);
         var isOld = false;
         try
@@ -293,7 +282,7 @@ public sealed class SharedReleases(
                             ? throw NothingToPublish.Error("This was published before.", "No action is needed.")
                             : Documents(known, release);
                     },
-                    new(release.Author, $"{message}{origin}".TrimStart()) { OriginClearance = clearance },
+                    new(release.Author, From(release.Region, release.Message)) { OriginClearance = clearance },
                     cancellation
                 )
                 .ConfigureAwait(false);
@@ -317,6 +306,24 @@ public sealed class SharedReleases(
             return error.Message;
         }
     }
+
+    /// <summary>Adds the origin to a message, which may already have the maximum length.</summary>
+    internal static string From(string region, string message)
+    {
+        var origin = $" (from region {region})";
+        var room = ConfigLimits.MessageCharacters - origin.Length;
+        var kept = message.Length <= room ? message : message[..(char.IsLowSurrogate(message[room]) ? room - 1 : room)];
+        return $"{kept}{origin}".TrimStart();
+    }
+
+    internal static SharedDocument Shared(ConfigPath path, ConfigDocument document) =>
+        new(
+            path.Name,
+            path.Selector.Items.ToDictionary(),
+            document.Format.ToString(),
+            document.Text,
+            document.KeepsReferences
+        );
 
     internal static Dictionary<ConfigPath, ConfigDocument> Documents(ReleaseTarget target, SharedRelease release) =>
         release.Documents.ToDictionary(

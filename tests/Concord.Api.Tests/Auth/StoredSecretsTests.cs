@@ -28,6 +28,7 @@ public sealed class StoredSecretsTests : IAsyncLifetime
         [RegionKeys.List] = (Regions with { Next = Regions }).Encode(),
         [RegionKeys.Accepted(1) + RegionKeys.Next] = Regions.Encode(),
         [RegionKeys.Accepted(1) + RegionKeys.Releases + "billing/prod"] = Encoding.UTF8.GetBytes(Secret),
+        [RegionKeys.Rollouts + "parts/1"] = Encoding.UTF8.GetBytes(Secret),
         [RegionKeys.Values + RegionKeys.Releases + "billing/prod"] = Encoding.UTF8.GetBytes(Secret),
         [EngineRecords.MoveKey] = Encoding.UTF8.GetBytes($"damaged {Secret}"),
         [EngineRecords.StateKey] = EngineRecords.Encode(new EngineState(Url, 0, "", IsDone: true, null)),

@@ -40,6 +40,20 @@ public sealed class RemoteGateTests
     }
 
     [Theory]
+    [InlineData("store eu-1 is unreachable", 0, GateVerdict.NoData)]
+    [InlineData("store eu-1 is unreachable", 2, GateVerdict.NoData)]
+    [InlineData("PromQL info: metric might not be a counter", 0, GateVerdict.Pass)]
+    public void A_partial_answer_is_no_data(string warning, int value, GateVerdict verdict)
+    {
+        var answer = JsonElement.Parse(
+            $$"""{"warnings": ["{{warning}}"], "data": {"resultType":"scalar","result":[1,"{{value}}"]} }"""
+        );
+        var reading = PrometheusGate.Judge(new("", "up", Max: 1), answer);
+        Assert.Equal(verdict, reading.Verdict);
+        Assert.EndsWith(warning, reading.Summary, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("null")]
     [InlineData("[true]")]
     [InlineData("""{"pass":"true","data":1}""")]

@@ -5,6 +5,7 @@ using Concord.Configuration.Delivery;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Regions;
+using Concord.Regions.Rollouts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Concord.Api.Native.Configs;
@@ -16,7 +17,7 @@ public static class ConfigsSlice
     {
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ConfigStore>();
-        services.AddSingleton(ChangePipeline.Default.With(new RegionDriftPolicy()));
+        services.AddSingleton(ChangePipeline.Default.With(new RegionDriftPolicy()).With(new UnprovenChangePolicy()));
         services.AddSingleton<ConfigAccess>();
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<ConfigReader>();

@@ -1,5 +1,6 @@
 using Concord.Api.Errors;
 using Concord.Api.Native.Configs.Rpc;
+using Concord.Api.Native.Rollouts;
 using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
@@ -38,6 +39,22 @@ public sealed partial class RegionsService
                 response.RollbackTo > 0 ? $"Repeat the command with --to {response.RollbackTo}" : "Repeat the command";
             await SpreadAllAsync(request.Draft ? [] : targets, response.Release, retry, context);
             return response;
+        });
+
+    public override Task<PublishResponse> StartRegionalRollout(
+        StartRegionalRolloutRequest request,
+        ServerCallContext context
+    ) =>
+        TryAsync(async () =>
+        {
+            var publish = request.Publish ?? new();
+            var targets = Requests.Targets(publish.Targets, publish.Selections);
+            await RequireRegionsAsync(targets, context);
+            var plan = RolloutMessages.Plan(request.Plan ?? new());
+            var across = await rollouts.AcrossAsync(context.GetHttpContext(), request.Regions);
+            return Messages.Outcome(
+                await across.StartAsync(targets, Requests.Release(publish), plan, context.CancellationToken)
+            );
         });
 
     private async Task RequireRegionsAsync(IReadOnlyList<ReleaseTarget> targets, ServerCallContext call)

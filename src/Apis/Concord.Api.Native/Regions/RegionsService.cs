@@ -1,5 +1,6 @@
 using Concord.Api.Errors;
 using Concord.Api.Native.Configs;
+using Concord.Api.Native.Rollouts;
 using Concord.Api.Native.Rpc;
 using Concord.Http;
 using Concord.Mvcc;
@@ -7,6 +8,7 @@ using Concord.Operations;
 using Concord.Paxos;
 using Concord.Protocol.V1;
 using Concord.Regions;
+using Concord.Regions.Rollouts;
 using Concord.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -23,6 +25,7 @@ public sealed partial class RegionsService(
     GlobalValues values,
     SharedReleases releases,
     RegionKeeper keeper,
+    RolloutAccess rollouts,
     MemberEditor members
 ) : Protocol.V1.Regions.RegionsBase
 {
@@ -332,6 +335,8 @@ public static class RegionsSlice
         services.AddSingleton<SharedReleases>();
         services.AddSingleton<RegionKeeper>();
         services.AddHostedService(static provider => provider.GetRequiredService<RegionKeeper>());
+        services.AddSingleton<RegionalRollouts>();
+        services.AddHostedService<RegionalDriver>();
         services.AddSingleton<RegionsService>();
         return services;
     }

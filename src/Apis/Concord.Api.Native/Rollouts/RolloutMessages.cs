@@ -1,6 +1,7 @@
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Protocol.V1;
+using Concord.Regions.Rollouts;
 
 namespace Concord.Api.Native.Rollouts;
 
@@ -79,8 +80,28 @@ internal static class RolloutMessages
             Silent = { outcome.Silent },
         };
 
+    public static RegionalStatus Regional(RegionalRollout all) =>
+        new()
+        {
+            HasEnded = all.HasEnded,
+            AbortReason = all.AbortReason ?? "",
+            Regions = { all.Parts.Select(Part) },
+        };
+
+    private static RegionalStatus.Types.Part Part(RegionPart part) =>
+        new()
+        {
+            Name = part.Name,
+            Stage = (RegionalStatus.Types.Stage)part.Stage,
+            Release = part.Release,
+            Detail = part.Detail,
+        };
+
     private static RemoteGate Gate(RolloutSpec.Types.Gate gate) =>
-        new(gate.Url, gate.Query, gate.HasMin ? gate.Min : null, gate.HasMax ? gate.Max : null) { Headers = GateHeader.From(gate.SecretHeaders) };
+        new(gate.Url, gate.Query, gate.HasMin ? gate.Min : null, gate.HasMax ? gate.Max : null)
+        {
+            Headers = GateHeader.From(gate.SecretHeaders),
+        };
 
     private static RolloutSpec.Types.Gate Gate(RemoteGate gate) =>
         gate switch

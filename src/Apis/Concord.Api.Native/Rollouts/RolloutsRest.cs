@@ -103,10 +103,6 @@ internal static class RolloutsRest
             whenEmpty: new()
         );
         var author = RestRequests.Author(http.Request, body.Author);
-        return TypedResults.Ok(
-            Rollout.Of(
-                await access.For(http).ControlAsync(number, command, author, body.Reason ?? "", http.RequestAborted)
-            )
-        );
+        return TypedResults.Ok(Rollout.Of(await access.ControlAsync(http, number, command, author, body.Reason ?? "")));
     }
 }

@@ -22,7 +22,10 @@ public sealed class RolloutsService(RolloutAccess access, ConfigAccess configs) 
     }
 
     public override async Task<RolloutStatus> GetRollout(GetRolloutRequest request, ServerCallContext context) =>
-        RolloutMessages.Status(await For(context).GetAsync(request.Release, context.CancellationToken));
+        access.Status(
+            context.GetHttpContext(),
+            await For(context).GetAsync(request.Release, context.CancellationToken)
+        );
 
     public override async Task<ListRolloutsResponse> ListRollouts(
         ListRolloutsRequest request,
@@ -37,22 +40,22 @@ public sealed class RolloutsService(RolloutAccess access, ConfigAccess configs) 
                 request.Before,
                 context.CancellationToken
             );
-        return new() { Rollouts = { page.Select(RolloutMessages.Status) }, More = more };
+        return new() { Rollouts = { page.Select(one => access.Status(context.GetHttpContext(), one)) }, More = more };
     }
 
     public override async Task<RolloutStatus> ControlRollout(
         ControlRolloutRequest request,
         ServerCallContext context
     ) =>
-        RolloutMessages.Status(
-            await For(context)
-                .ControlAsync(
-                    request.Release,
-                    (RolloutCommand)request.Command,
-                    request.Author,
-                    request.Reason,
-                    context.CancellationToken
-                )
+        access.Status(
+            context.GetHttpContext(),
+            await access.ControlAsync(
+                context.GetHttpContext(),
+                request.Release,
+                (RolloutCommand)request.Command,
+                request.Author,
+                request.Reason
+            )
         );
 
     public override async Task<RedraftRolloutResponse> RedraftRollout(

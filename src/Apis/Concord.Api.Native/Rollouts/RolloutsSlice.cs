@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Concord.Api.Native.Configs;
 using Concord.Api.Native.Overview;
 using Concord.Api.Native.Rpc;
 using Concord.Checks;
@@ -17,7 +16,9 @@ public static class RolloutsSlice
     public static IServiceCollection AddRollouts(this IServiceCollection services)
     {
         services.AddSingleton<IRolloutRegistry, RolloutRegistry>();
-        services.AddSingleton(static all => new GateClient(all.GetRequiredService<ConfigStore>(), () => Handler(all.GetRequiredService<CheckTargets>())));
+        services.AddSingleton(static all => new GateClient(all.GetRequiredService<ConfigStore>(), () =>
+            Handler(all.GetRequiredService<CheckTargets>())
+        ));
         services.AddSingleton<ClusterCensus>();
         services.AddSingleton<ReleaseOutcomes>();
         services.AddHostedService(static all => all.GetRequiredService<ReleaseOutcomes>());
@@ -48,17 +49,4 @@ public static class RolloutsSlice
                 ),
             resumes: false
         );
-}
-
-/// <summary>Gives rollouts to a request, with the rights of its caller.</summary>
-public sealed class RolloutAccess(
-    ConfigAccess access,
-    ReleaseOutcomes outcomes,
-    IRolloutRegistry registry,
-    GateClient gates,
-    FleetInstances fleet
-)
-{
-    public ConfigRollouts For(HttpContext http) =>
-        new(access.Store(http), access.Releases(http), outcomes, registry, gates, fleet);
 }

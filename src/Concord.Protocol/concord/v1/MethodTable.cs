@@ -92,6 +92,7 @@ internal static class MethodTable
             ["Regions/SpreadRelease"] = Root,
             ["Regions/PublishEverywhere"] = Root,
             ["Regions/UndoEverywhere"] = Root,
+            ["Regions/StartRegionalRollout"] = Root,
             ["Registry/Register"] = Subscription | OutlivesJwt | Forwarded,
             ["Registry/RegisterInstance"] = Forwarded,
             ["Registry/Renew"] = Forwarded,

@@ -36,6 +36,9 @@ public static class RegionKeys
     /// <summary>The versions of the releases for all regions that were published here.</summary>
     public const string Followed = "/concord/regions/followed/";
 
+    /// <summary>The rollouts across regions in which this region takes part.</summary>
+    public const string Rollouts = "/concord/regions/rollouts/";
+
     /// <summary>Releases for all regions: <c>release/APPLICATION/ENVIRONMENT</c>.</summary>
     public const string Releases = "release/";
 

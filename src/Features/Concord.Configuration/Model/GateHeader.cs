@@ -50,7 +50,10 @@ public sealed record GateHeader(string Name, string Secret)
     /// <summary>The error does not quote the text, because people paste the credential itself there.</summary>
     internal (ConfigPath Path, string Key) Source() =>
         Secret.Split(':', 2) is [var place, { Length: > 0 } key] && place.Split('/') is { Length: 2 or 3 } names
-            ? (ConfigPath.From(names[0], names[1], names.ElementAtOrDefault(2) ?? ConfigNames.DefaultName, [], Field), key)
+            ? (
+                ConfigPath.From(names[0], names[1], names.ElementAtOrDefault(2) ?? ConfigNames.DefaultName, [], Field),
+                key
+            )
             : throw Refusal.Invalid(
                 $"The header {Name} does not name a secret.",
                 Field,

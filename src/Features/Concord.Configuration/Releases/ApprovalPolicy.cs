@@ -135,11 +135,11 @@ public sealed class ApprovalPolicy : IChangePolicy
         }
     }
 
-    /// <summary>Another region's release is adopted at once. Its rollout has run there.</summary>
+    /// <summary>A release for all regions is adopted at once. Its rollout has run there.</summary>
     internal static void RequireRollout(PolicyCheck check, RolloutPlan? plan)
     {
         var context = check.Context;
-        if (context.Change.Kind == ChangeKind.Adoption || check.Strategy is not { } strategy)
+        if ((context.Change.Kind == ChangeKind.Adoption && plan is null) || check.Strategy is not { } strategy)
         {
             return;
         }

@@ -338,7 +338,7 @@ public sealed class ConfigRollouts(
                         gate with
                         {
                             Url = new Uri(gate.Url).GetLeftPart(UriPartial.Authority),
-Headers = null,
+                            Headers = null,
                         }
                     ),
                 ],

@@ -91,7 +91,11 @@ public sealed class GateClient(ConfigStore store, Func<HttpMessageHandler> handl
         {
             // The message for a malformed answer quotes it.
             var message = error.GetBaseException().Message.TrimEnd('.');
-            var isUnsent = error.HttpRequestError is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError;
+            var isUnsent =
+                error.HttpRequestError
+                is HttpRequestError.NameResolutionError
+                    or HttpRequestError.ConnectionError
+                    or HttpRequestError.SecureConnectionError;
             return (GateVerdict.Error, null, isUnsent ? message : gate.Quote(message));
         }
         catch (ConfigException error)

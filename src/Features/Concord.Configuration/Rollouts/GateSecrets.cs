@@ -24,7 +24,14 @@ internal static class GateSecrets
 
         store.RequireNewFeatures("Headers of gates", FeatureLevel.Fourth);
         var gates = await store.ReadAsync(
-            state => plan.Gates.Select(gate => gate with { Headers = gate.Headers?.Select(one => Bind(state, one)).ToList() }).ToList(),
+            state =>
+                plan.Gates.Select(gate =>
+                        gate with
+                        {
+                            Headers = gate.Headers?.Select(one => Bind(state, one)).ToList(),
+                        }
+                    )
+                    .ToList(),
             cancellation
         );
         return plan with { Gates = gates };
@@ -67,7 +74,9 @@ internal static class GateSecrets
         state.Rights.RequireReadSecrets(path);
         var mask = SecretSealer
             .SecretsOf(path, state.PublishedDocument(path))
-            .Where(one => KeyText.Identity.Equals(one.Key, key) || KeyText.Identity.Equals(one.Key, KeyText.Normalise(key)))
+            .Where(one =>
+                KeyText.Identity.Equals(one.Key, key) || KeyText.Identity.Equals(one.Key, KeyText.Normalise(key))
+            )
             .Select(static one => one.Value.Text)
             .FirstOrDefault();
         if (mask is null || SecretMask.AllIn(mask).First() != mask)

@@ -24,7 +24,10 @@ internal static class PrometheusGate
         }
 
         // By default, Thanos answers without the stores that are down. Prometheus ignores the parameter.
-        return new(HttpMethod.Post, url.Uri) { Content = new FormUrlEncodedContent([new("query", query), new("partial_response", "false")]) };
+        return new(HttpMethod.Post, url.Uri)
+        {
+            Content = new FormUrlEncodedContent([new("query", query), new("partial_response", "false")]),
+        };
     }
 
     /// <summary>The worst series decides. A series without a finite value prevents a pass.</summary>
@@ -67,7 +70,8 @@ internal static class PrometheusGate
             $"the value is {worst:G6} ({(gate.Max is null ? "min" : "max")} {gate.Max ?? gate.Min}){remark}"
         );
         return worst > gate.Max || worst < gate.Min ? (GateVerdict.Fail, worst, summary)
-            : worst is null || finite.Count < values.Count ? (GateVerdict.NoData, null, $"the query has no finite value{remark}")
+            : worst is null || finite.Count < values.Count
+                ? (GateVerdict.NoData, null, $"the query has no finite value{remark}")
             : (GateVerdict.Pass, worst, summary);
     }
 
