@@ -162,8 +162,8 @@ internal sealed class RemoteRegion : IRegionStore
         }
     }
 
-    /// <summary>The first key after all keys with this prefix. All prefixes end with '/', and '0' follows it.</summary>
-    private static string EndOf(string prefix) => prefix[..^1] + "0";
+    /// <summary>The first key after all keys with a prefix, which ends with an ASCII character.</summary>
+    private static string EndOf(string prefix) => prefix[..^1] + (char)(prefix[^1] + 1);
 
     private static EtcdCompare Comparison(RegionCondition condition)
     {

@@ -205,7 +205,7 @@ public sealed class RegionalRolloutTests : IAsyncLifetime
         await OkAsync(0, $"config put {application}/prod mode=new");
     }
 
-    /// <summary>Completes the first region. The start is repeated, because regions wait only briefly for each other.</summary>
+    /// <summary>Completes the first region. It repeats the start, which waits only briefly for others.</summary>
     private async Task StartAsync(string application, string regions, int region = 0)
     {
         await ShowsAsync(region, $"rollout start {application}/prod -m m {regions}", "has started");

@@ -15,6 +15,21 @@ namespace Concord.Tests.Rollouts;
 public sealed class RolloutRightsTests
 {
     [Fact]
+    public async Task Only_root_starts_across_regions_and_sees_their_reasons()
+    {
+        await using var team = await Approvals.Team.StartAsync();
+        await team.OkAsync("pat", "config put orders/dev a=1");
+        await team.RefusedAsync("pat", "rollout start orders/dev -m m --regions eu,us", "denied");
+        await team.OkAsync("pat", "rollout start orders/dev -m m", "rollout promote 4 --full");
+        await StoredRegions.AddAsync(team.Server.Server.Services, 4);
+
+        await team.ShowsAsync("root", "rollout status 4", "Region us: starting. It is frozen.");
+        await team.ShowsAsync("pat", "rollout status 4", "Region us: starting.\n");
+        await team.RefusedAsync("eve", "rollout abort 4", "denied");
+        await team.RefusedAsync("pat", "rollout abort 4", "has not confirmed the abort");
+    }
+
+    [Fact]
     public async Task Only_the_user_of_a_stream_reports_for_it()
     {
         await using var server = await AuthServer.EnabledAsync();

@@ -24,6 +24,13 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
 
         await visitor.SubmitAsync(page.Form("apps/shop/prod/changes"), null, HttpStatusCode.OK, ("strategy", "canary"));
         Assert.Equal("/console/rollouts/2", visitor.Place.AbsolutePath);
+        await StoredRegions.AddAsync(server.Services, 2);
+        Assert.Contains(
+            "It is frozen.",
+            (await visitor.OpenAsync("rollouts/2"))
+                .QuerySelectorAll("#rollout td")
+                .Select(static cell => cell.TextContent)
+        );
         await Wait.UntilAsync(
             async () =>
                 (page = await visitor.OpenAsync("rollouts/2")).QuerySelectorAll(".gates .mark.good").Length == 4,

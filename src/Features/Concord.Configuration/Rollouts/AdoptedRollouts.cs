@@ -82,10 +82,12 @@ public static class AdoptedRollouts
         {
             var keys = merged
                 .Collisions.Where(static one => one.Key.Length > 0)
-                .Select(static one => $"'{ConfigNames.Shorten(one.Key)}'");
+                .Select(static one => $"'{ConfigNames.Shorten(one.Key)}'")
+                .DefaultIfEmpty("the whole document")
+                .ToList();
             throw Refusal.Of(
                 ConfigErrorCode.Conflict,
-                $"{path} differs from the first region in {Refusal.Some(keys.DefaultIfEmpty("the whole document").ToList())}.",
+                $"{path} differs from the first region in {Refusal.Some(keys)}.",
                 "Align the regions first, or make the change in each of them."
             );
         }

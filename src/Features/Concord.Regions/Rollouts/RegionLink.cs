@@ -4,7 +4,7 @@ namespace Concord.Regions.Rollouts;
 
 internal static class RegionLink
 {
-    /// <summary>Runs a step in one region. Another cluster at its address, such as a restored one, gets nothing.</summary>
+    /// <summary>Runs a step in one region. Another cluster at its address gets nothing.</summary>
     /// <exception cref="RegionException">The region does not answer, or does not have this list of regions.</exception>
     public static async Task<RegionStepResult> RunAsync(
         this RegionDirectory regions,

@@ -45,7 +45,7 @@ public sealed class RegionalRollouts(RegionDirectory regions, IStore store)
         return new RegionalStartPolicy(Guid.CreateVersion7(store.Time.GetUtcNow()).ToString("N"), parts);
     }
 
-    /// <summary>What a rollout of this region is a part of, or null. The caller must be allowed to see that one.</summary>
+    /// <summary>What a rollout of this region is a part of, or null. It does not check who may see it.</summary>
     public RegionalRollout? Find(ConfigStore caller, long release)
     {
         var view = store.View;

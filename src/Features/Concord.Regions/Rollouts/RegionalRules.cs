@@ -16,7 +16,7 @@ internal enum RegionDuty
 internal static class RegionalRules
 {
     /// <summary>The step of the first region. The result must be stored before another region gets it.</summary>
-    /// <param name="reports">For each region, its part as read after <paramref name="stored"/>, or else the known one.</param>
+    /// <param name="reports">Each part as read after <paramref name="stored"/>, or else the known one.</param>
     public static RegionalRollout Next(RegionalRollout stored, IReadOnlyList<RegionPart> reports)
     {
         var reason = stored.AbortReason ?? reports.Select(Failure).FirstOrDefault(static one => one is not null);
