@@ -25,7 +25,7 @@ public sealed class RolloutRightsTests
 
         await team.ShowsAsync("root", "rollout status 4", "Region us: starting. It is frozen.");
         await team.ShowsAsync("pat", "rollout status 4", "Region us: starting.\n");
-        await team.RefusedAsync("eve", "rollout abort 4", "denied");
+        await team.RefusedAsync("eve", "rollout abort 4", "may not publish");
         await team.RefusedAsync("pat", "rollout abort 4", "has not confirmed the abort");
     }
 
