@@ -39,6 +39,9 @@ public sealed class ConcordCredentials
     /// <summary>The file that is read at each sign-in. Null if there is none.</summary>
     public string? TokenFile { get; private init; }
 
+    /// <summary>Gets a new token for each sign-in.</summary>
+    internal Func<Task<string>>? Issue { get; private init; }
+
     /// <param name="token">An access token, or the JWT of a trusted issuer.</param>
     public static ConcordCredentials FromToken(string token)
     {
@@ -107,6 +110,9 @@ public sealed class ConcordCredentials
     }
 
     public override string ToString() => User;
+
+    internal static ConcordCredentials FromIssuer(Func<Task<string>> issue) =>
+        new(TokenUser, "") { IsToken = true, Issue = issue };
 
     /// <summary>The token of a sign-in can be a JWT too, but it names no issuer.</summary>
     private static bool CanSignIn(string token) =>

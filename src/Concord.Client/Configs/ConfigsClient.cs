@@ -356,11 +356,20 @@ public sealed class ConfigsClient
         CancellationToken cancellationToken = default
     ) => GetAsync(view, render, V1.SecretAccess.Reveal, cancellationToken);
 
+    /// <summary>As <see cref="GetEffectiveAsync"/>, for a subscriber that may be a canary.</summary>
+    internal Task<ConfigurationSnapshot> GetForAsync(
+        string instanceId,
+        ConfigurationView view,
+        DocumentFormat render,
+        CancellationToken cancellationToken
+    ) => GetAsync(view, render, V1.SecretAccess.Deliver, cancellationToken, instanceId);
+
     private async Task<ConfigurationSnapshot> GetAsync(
         ConfigurationView view,
         DocumentFormat render,
         V1.SecretAccess secrets,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        string instanceId = ""
     )
     {
         var request = new V1.GetEffectiveRequest
@@ -368,6 +377,7 @@ public sealed class ConfigsClient
             View = view.ToMessage(),
             Render = (V1.Format)render,
             Secrets = secrets,
+            InstanceId = instanceId,
         };
         var response = await _configs
             .GetEffectiveAsync(request, cancellationToken: cancellationToken)

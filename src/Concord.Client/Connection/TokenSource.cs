@@ -92,8 +92,9 @@ internal sealed class TokenSource(ConcordCredentials credentials, CallInvoker an
         Signed signed;
         try
         {
-            var secret = credentials.TokenFile is { } file
-                ? await ReadAsync(file).ConfigureAwait(false)
+            var secret =
+                credentials.Issue is { } issue ? await issue().ConfigureAwait(false)
+                : credentials.TokenFile is { } file ? await ReadAsync(file).ConfigureAwait(false)
                 : credentials.Password;
             var request = new Etcd.AuthenticateRequest { Name = credentials.User, Password = secret };
             signed = new((await _auth.AuthenticateAsync(request).ResponseAsync.ConfigureAwait(false)).Token);

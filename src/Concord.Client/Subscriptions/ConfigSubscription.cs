@@ -216,6 +216,22 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// <summary>Stops following. <see cref="Current"/> stays readable.</summary>
     public ValueTask DisposeAsync() => _stream.RemoveAsync(this);
 
+    /// <summary>Reports for <see cref="ConfigSubscriptionOptions.OnBehalfOf"/>. A repetition sends nothing.</summary>
+    internal void ReportOnBehalf(SettingsSnapshot snapshot, string? rejection)
+    {
+        lock (_gate)
+        {
+            if (_verdict == (snapshot, rejection))
+            {
+                return;
+            }
+
+            (_verdict, _reportDue) = ((snapshot, rejection), true);
+        }
+
+        _stream.Wake();
+    }
+
     /// <summary>Adds the messages that are due on this connection.</summary>
     /// <returns>The time until the next message is due. Null if there is none before something happens.</returns>
     internal TimeSpan? TakeDue(int connection, V1.Instance instance, List<V1.WatchConfigRequest> due)
@@ -393,7 +409,8 @@ public sealed class ConfigSubscription : IAsyncDisposable
         {
             _knownRevision = Math.Max(_knownRevision, snapshot.Revision);
             _wantsFullView = false;
-            (_verdict, _reportDue) = ((snapshot, _state.RejectedReason), true);
+            _verdict = _options.OnBehalfOf is null ? (snapshot, _state.RejectedReason) : _verdict;
+            _reportDue = true;
         }
 
         _first.TrySetResult(snapshot);
@@ -546,7 +563,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
         {
             Subscription = Number,
             View = View.ToMessage(),
-            Instance = new(instance) { Workload = _options.Workload },
+            Instance = _options.OnBehalfOf ?? new(instance) { Workload = _options.Workload },
         };
         if (_received is { } known && !_wantsFullView)
         {

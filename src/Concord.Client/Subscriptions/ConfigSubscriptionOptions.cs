@@ -28,6 +28,12 @@ public sealed record ConfigSubscriptionOptions
     public string Workload { get; init; } = "";
 
     /// <summary>
+    /// The instance for which this process subscribes. Only <see cref="ConfigSubscription.ReportOnBehalf"/> then
+    /// reports, because its verdict can take minutes, and the stream cannot wait.
+    /// </summary>
+    internal Protocol.V1.Instance? OnBehalfOf { get; init; }
+
+    /// <summary>
     /// Makes room for new settings. Without room, they are rejected and not even kept as the base of the next change.
     /// </summary>
     internal Func<SettingsSnapshot, bool>? TryHold { get; init; }

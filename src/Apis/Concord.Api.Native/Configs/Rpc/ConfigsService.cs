@@ -302,9 +302,13 @@ public sealed class ConfigsService(
     )
     {
         var render = Requests.OptionalFormat(request.Render, "render");
+        var query = new ConfigQuery(Requests.View(request.View, "view"))
+        {
+            Instance = request.InstanceId.Length == 0 ? null : InstanceIdentity.From(request.InstanceId, "", 0, ""),
+        };
         var view = await access
             .Reader(context.GetHttpContext())
-            .GetAsync(new(Requests.View(request.View, "view")), request.Secrets, context.CancellationToken);
+            .GetAsync(query, request.Secrets, context.CancellationToken);
         var message = Messages.Effective(view);
         message.Rendered = render is { } format ? ViewRenderer.Render(view, format) : "";
         return message;
