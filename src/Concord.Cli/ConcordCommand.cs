@@ -10,6 +10,7 @@ using Concord.Cli.Coordination;
 using Concord.Cli.Engines;
 using Concord.Cli.FeatureFlags;
 using Concord.Cli.Files;
+using Concord.Cli.Kubernetes;
 using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Migrate;
@@ -59,6 +60,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(KvCommands.Create());
         Add(new RunCommand());
         Add(new RenderCommand());
+        Add(new CommandGroup("sync", "Deliver settings to the workloads of a platform.", new SyncKubernetesCommand()));
         Add(new LockCommand());
         Add(new ElectCommand());
         Add(new StatusCommand());

@@ -71,12 +71,16 @@ internal sealed class Invocation : IAsyncDisposable
 
     public T? GetOptional<T>(Argument<T> argument) => Parsed.GetValue(argument);
 
-    public ConcordClient Connect(IReadOnlyList<Uri> endpoints, TimeSpan? callTimeout = null) =>
+    public ConcordClient Connect(
+        IReadOnlyList<Uri> endpoints,
+        TimeSpan? callTimeout = null,
+        ConcordCredentials? credentials = null
+    ) =>
         new(
             new ConcordClientOptions
             {
                 Endpoints = endpoints,
-                Credentials = _global.CredentialsOf(Parsed, Host),
+                Credentials = credentials ?? _global.CredentialsOf(Parsed, Host),
                 // Users expect that the first endpoint in their list is tried first.
                 SpreadOverEndpoints = false,
                 CallTimeout = callTimeout ?? Timeout,

@@ -93,7 +93,7 @@ podAnnotations: {}
 priorityClassName: ""
 serviceAccountName: ""
 
-# Also for the gateway and the agent.
+# Also for the gateway, the agent and the sync.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1654
@@ -127,6 +127,23 @@ agent:
   tokenSecret: ""
   # MetalLB and others use 7946 on the nodes.
   gossipPort: 7947
+  flags: {}
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 512Mi }
+  nodeSelector: {}
+  tolerations: []
+
+# Gives annotated Deployments and StatefulSets their settings. The guide is docs/connect/kubernetes.md.
+sync:
+  enabled: false
+  # One is active. Without a second one, a slow restart aborts running rollouts.
+  replicas: 2
+  # They must exist. 'shop' signs in as its ServiceAccount concord-reader, which needs a trust rule.
+  # 'shop=orders/prod,billing' reads only those applications, with tokenSecret.
+  namespaces: []
+  # As for the gateway.
+  tokenSecret: ""
   flags: {}
   resources:
     requests: { cpu: 50m, memory: 128Mi }

@@ -7,6 +7,9 @@ namespace Concord.Cli.Sidecar;
 /// <param name="Allowed">The protected variables that settings may set.</param>
 internal sealed partial record EnvironmentVariables(bool IsUpper, string Prefix, string[] Allowed, Action<string> Warn)
 {
+    /// <summary>The option that gives <see cref="Allowed"/>.</summary>
+    public string AllowedBy { get; init; } = "--allow";
+
     /// <summary>For a process. Dots and hyphens stay, because .NET's log categories need them.</summary>
     /// <exception cref="CommandException">A setting cannot be a variable.</exception>
     public SortedDictionary<string, string> Of(IEnumerable<KeyValuePair<string, string>> settings) =>
@@ -65,7 +68,9 @@ internal sealed partial record EnvironmentVariables(bool IsUpper, string Prefix,
 
             if (Protected().IsMatch(name) && !Allowed.Contains(name))
             {
-                Warn($"'{key}' is left out, because {name} controls how programs run. To set it, add --allow {name}.");
+                Warn(
+                    $"'{key}' is left out, because {name} controls how programs run. To set it, add {AllowedBy} {name}."
+                );
                 continue;
             }
 

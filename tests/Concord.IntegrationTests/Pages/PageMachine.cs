@@ -43,7 +43,7 @@ internal sealed class PageMachine : IDisposable
             Directory.CreateDirectory(_folder[name]);
         }
 
-        foreach (var script in new[] { "boot.sh", "machine.sh" })
+        foreach (var script in new[] { "boot.sh", "machine.sh", "kubernetes.sh", "kubelet.py" })
         {
             File.Copy(Repository.PathOf($"tests/Concord.IntegrationTests/Pages/{script}"), _folder[script]);
         }
@@ -76,6 +76,7 @@ internal sealed class PageMachine : IDisposable
     {
         Directory.CreateSymbolicLink(_folder["checkout/samples"], Repository.PathOf("samples"));
         Directory.CreateSymbolicLink(_folder["checkout/clients"], Repository.PathOf("clients"));
+        Directory.CreateSymbolicLink(_folder["checkout/deploy"], Repository.PathOf("deploy"));
         foreach (var project in Directory.EnumerateDirectories(Built.Programs))
         {
             var links = Directory

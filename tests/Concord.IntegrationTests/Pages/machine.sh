@@ -113,6 +113,13 @@ serve() {
   terminal "$text" "$page/serve-${#terminals[@]}"
 }
 
+# Starts Kubernetes, and a "database" that accepts connections at 10.0.0.1:5432.
+kubernetes() {
+  . "$page/kubernetes.sh"
+  python3 -m http.server --bind 10.0.0.1 5432 >"$page/database.log" 2>&1 &
+  start_kubernetes "$HOME/.kube" 6443 8002 12379 12380
+}
+
 # Starts a member of a cluster on its own host, such as n2 on 10.0.0.2, with further flags.
 member() {
   local name=$1 host=http://10.0.0.${1#n}

@@ -41,7 +41,7 @@ labels:
 
 {{/* What all pods share. Takes (list $ VALUES), with the values of the component. */}}
 {{- define "concord.pod" -}}
-automountServiceAccountToken: false
+automountServiceAccountToken: {{ (last .).callsKubernetes | default false }}
 # Otherwise Kubernetes sets CONCORD_PORT and others, which look like settings.
 enableServiceLinks: false
 securityContext: {{ toJson (first .).Values.podSecurityContext }}
@@ -59,7 +59,8 @@ imagePullSecrets:
 {{- define "concord.container" -}}
 {{- $image := (first .).Values.image -}}
 name: {{ index . 1 }}
-image: "{{ with $image.registry }}{{ . }}/{{ end }}concord-{{ index . 1 }}:{{ $image.tag | default (first .).Chart.AppVersion }}"
+{{- /* The server's image has the command line. */}}
+image: "{{ with $image.registry }}{{ . }}/{{ end }}concord-{{ index . 1 | replace "sync" "server" }}:{{ $image.tag | default (first .).Chart.AppVersion }}"
 args:
   {{- range $flag, $value := mergeOverwrite (fromYaml (last .)) (index . 2).flags }}
   {{- /* Helm would print a large number as 1e+09. */}}

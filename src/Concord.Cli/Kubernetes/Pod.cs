@@ -1,0 +1,60 @@
+using System.Text.Json.Nodes;
+
+namespace Concord.Cli.Kubernetes;
+
+/// <summary>What the sync keeps of a pod.</summary>
+/// <param name="Owner">The uid of its controller.</param>
+/// <param name="Reason">
+/// Why it is not ready. It has codes but no messages, which could quote secrets that Concord cannot recognise.
+/// </param>
+internal sealed record Pod(
+    string Name,
+    string Uid,
+    string Owner,
+    string Secret,
+    bool IsReady,
+    bool Crashes,
+    string Reason
+)
+{
+    /// <summary>Null for a pod that is ending or was evicted, which says nothing about its settings.</summary>
+    public static Pod? Of(JsonNode pod)
+    {
+        var (metadata, status) = (pod["metadata"]!, pod["status"]);
+        if (metadata["deletionTimestamp"] is not null || status.Text("phase") is "Failed" or "Succeeded")
+        {
+            return null;
+        }
+
+        var container = status
+            .Items("initContainerStatuses")
+            .Concat(status.Items("containerStatuses"))
+            .Where(static one => (bool?)one["ready"] != true)
+            .MaxBy(IsCrashing);
+        var end = container?["state"]?["terminated"] ?? container?["lastState"]?["terminated"];
+        var condition = status.Items("conditions").FirstOrDefault(static one => one.Text("reason").Length > 0);
+        var code = (string?)(container?["state"]?["waiting"] ?? condition)?["reason"] ?? status.Text("phase");
+        return new(
+            metadata.Text("name"),
+            metadata.Text("uid"),
+            metadata
+                .Items("ownerReferences")
+                .FirstOrDefault(static one => (bool?)one["controller"] == true)
+                .Text("uid"),
+            SecretReference.Of(pod["spec"]!).Secret,
+            status.Items("conditions").Any(static one => (one.Text("type"), one.Text("status")) == ("Ready", "True")),
+            container is not null && IsCrashing(container),
+            end is null
+                ? code
+                : $"{code}; container {container.Text("name")} exited with {end["exitCode"]} ({end["reason"]})"
+        );
+    }
+
+    /// <summary>One failed start is tolerated, since a sidecar or the network may not have been ready.</summary>
+    private static bool IsCrashing(JsonNode container) =>
+        container.Number("restartCount") > 0
+        && (
+            container["state"]?["terminated"] is not null
+            || (container["state"]?["waiting"]).Text("reason") == "CrashLoopBackOff"
+        );
+}

@@ -1,0 +1,18 @@
+using Concord.Cli.Sidecar;
+
+namespace Concord.Cli.Kubernetes;
+
+/// <summary>What the parts of a running <see cref="SyncKubernetesCommand"/> share.</summary>
+internal sealed record SyncContext(
+    Invocation Call,
+    KubernetesApi Api,
+    SidecarLog Log,
+    string? Cluster,
+    TimeSpan StartTime,
+    TimeSpan CollectInterval
+)
+{
+    public TimeProvider Time => Call.Host.Time;
+
+    public Task TickAsync(CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(1), Time, stop);
+}

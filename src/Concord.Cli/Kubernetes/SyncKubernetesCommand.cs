@@ -1,0 +1,177 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Security.Cryptography;
+
+namespace Concord.Cli.Kubernetes;
+
+internal sealed class SyncKubernetesCommand : CliCommand
+{
+    private const string PodAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
+
+    private readonly Option<string[]> _namespaces = new("--namespace")
+    {
+        HelpName = "NAME[=APP[/ENV],…]",
+        Description =
+            $"A namespace to serve; may be given several times. It signs in as its ServiceAccount {NamespaceSync.Reader}"
+            + ". With a list, it reads only those applications, with this command's credentials",
+        Required = true,
+    };
+    private readonly Option<string?> _server = new("--api-server")
+    {
+        HelpName = "URL",
+        Description = "The API server, or 'kubectl proxy'. Default: that of the pod",
+    };
+    private readonly Option<string?> _account = new("--service-account-dir")
+    {
+        HelpName = "DIRECTORY",
+        Description = "Has the files 'token' and 'ca.crt' for an API server with https. Default: those of the pod",
+    };
+    private readonly Option<string?> _lease = new("--lease")
+    {
+        HelpName = "NAMESPACE/NAME",
+        Description = "The Lease that elects the active replica. Default: concord-sync in the first namespace",
+    };
+    private readonly Option<string?> _cluster = new("--cluster")
+    {
+        HelpName = "NAME",
+        Description = "Ends the host of each workload, WORKLOAD.NAMESPACE, to tell Kubernetes clusters apart",
+    };
+    private readonly Option<TimeSpan?> _startTime = TimeOption.Create(
+        "--start-time",
+        "How long all pods must stay ready before a release is applied. Default: 10s",
+        canBeZero: true
+    );
+    private readonly Option<TimeSpan?> _collectInterval = TimeOption.Create(
+        "--collect-interval",
+        "How often unused Secrets are deleted. Default: 10m"
+    );
+
+    public SyncKubernetesCommand()
+        : base("kubernetes", "Give annotated Deployments and StatefulSets their settings as Secrets, until Ctrl-C.") =>
+        Array.ForEach<Option>([_namespaces, _server, _account, _lease, _cluster, _startTime, _collectInterval], Add);
+
+    public override IReadOnlyList<string> Examples { get; } =
+    [
+        "concord sync kubernetes --namespace shop --namespace billing",
+        "concord sync kubernetes --api-server http://127.0.0.1:8001 --namespace shop=orders/prod",
+    ];
+
+    protected override ExitCode WhenInterrupted => ExitCode.Ok;
+
+    public override TimeSpan StopTimeOf(ParseResult parsed) => TimeSpan.FromSeconds(10);
+
+    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
+    {
+        var spaces = Array.ConvertAll(call.Get(_namespaces)!, NamespaceGrant.Parse);
+        if (spaces.CountBy(static one => one.Name).FirstOrDefault(static one => one.Value > 1).Key is { } twice)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"--namespace has {twice} twice.",
+                "Join its lists with a comma."
+            );
+        }
+
+        var leaseName = (call.Get(_lease) ?? $"{spaces[0].Name}/concord-sync").Split('/');
+        if (leaseName.Length != 2 || !leaseName.All(NamespaceGrant.IsName))
+        {
+            throw new CommandException(ExitCode.Usage, $"--lease is '{call.Get(_lease)}'.", "Write NAMESPACE/NAME.");
+        }
+
+        using var api = Connect(call);
+        var context = new SyncContext(
+            call,
+            api,
+            new(call.ErrorScreen),
+            call.Get(_cluster),
+            call.Get(_startTime) ?? TimeSpan.FromSeconds(10),
+            call.Get(_collectInterval) ?? TimeSpan.FromMinutes(10)
+        );
+        var lease = new LeaderLease(context, leaseName[0], leaseName[1]);
+        try
+        {
+            while (true)
+            {
+                await lease.AcquireAsync(stop);
+                await LeadAsync(context, lease, spaces, stop);
+            }
+        }
+        catch (KubernetesException error)
+        {
+            throw new CommandException(
+                error.Status is null ? ExitCode.Unavailable : ExitCode.Failure,
+                error.Message,
+                "Check --api-server, --lease and the rights of the ServiceAccount."
+            );
+        }
+    }
+
+    private static async Task LeadAsync(
+        SyncContext context,
+        LeaderLease lease,
+        NamespaceGrant[] spaces,
+        CancellationToken stop
+    )
+    {
+        context.Log.Note($"Serving the namespaces {string.Join(", ", spaces.Select(static one => one.Name))}.");
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task[] tasks =
+        [
+            lease.KeepAsync(term.Token),
+            .. spaces.SelectMany(space => new NamespaceSync(context, space).Start(term.Token)),
+        ];
+        await Task.WhenAny(tasks);
+        await term.CancelAsync();
+        try
+        {
+            await Task.WhenAll(tasks);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            context.Log.Warn("This replica has lost the lease.");
+        }
+        finally
+        {
+            await lease.ReleaseAsync();
+        }
+    }
+
+    private static string ServerOfPod(CliHost host) =>
+        host.Variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } address
+        && ushort.TryParse(host.Variable("KUBERNETES_SERVICE_PORT"), CultureInfo.InvariantCulture, out var port)
+            ? new UriBuilder("https", address, port).ToString()
+            : throw new CommandException(
+                ExitCode.Usage,
+                "--api-server is missing, and this is not a pod.",
+                "Run 'kubectl proxy', and add --api-server http://127.0.0.1:8001."
+            );
+
+    private KubernetesApi Connect(Invocation call)
+    {
+        var text = call.Get(_server) ?? ServerOfPod(call.Host);
+        if (
+            !Uri.TryCreate($"{text.TrimEnd('/')}/", UriKind.Absolute, out var server)
+            || server is not ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true })
+        )
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"--api-server is '{text}'.",
+                "Write https://HOST:PORT. Secrets are sent there, so http is only for this host."
+            );
+        }
+
+        try
+        {
+            return new(server, server.Scheme == "https" ? call.Get(_account) ?? PodAccount : null);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"--service-account-dir cannot be read: {error.Message}",
+                "Name a directory with 'token' and 'ca.crt'."
+            );
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Concord.Cli.Kubernetes;
+
+/// <summary>Settings whose Secret exists.</summary>
+/// <param name="IsStaged">The workload is a canary, and the release may be taken back.</param>
+internal sealed record Candidate(SecretReference Reference, long Release, bool IsStaged = false);
+
+/// <param name="Images">Those that failed. Others may understand the settings, so they get another attempt.</param>
+internal sealed record Rejection(string Reason, string Images);
+
+/// <summary>All that a successor must know of a workload. It is stored in an annotation, so keep its names.</summary>
+/// <param name="Good">The last settings that worked, and that no abort can take back.</param>
+internal sealed record SyncState(
+    Candidate? Wanted = null,
+    bool IsApplied = false,
+    Rejection? Rejection = null,
+    SecretReference? Good = null
+)
+{
+    public const string Annotation = WorkloadOptions.Domain + "state";
+
+    /// <summary>What the template should have. Null before the first settings.</summary>
+    [JsonIgnore]
+    public SecretReference? Target => Rejection is not null && Good is not null ? Good : Wanted?.Reference;
+
+    /// <exception cref="FormatException">Somebody has edited it.</exception>
+    public static SyncState Parse(string? text)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(text ?? "{}", SyncStateJson.Default.SyncState) ?? new();
+        }
+        catch (JsonException error)
+        {
+            throw new FormatException($"The annotation {Annotation} is damaged. Remove it.", error);
+        }
+    }
+
+    public string ToJson() => JsonSerializer.Serialize(this, SyncStateJson.Default.SyncState);
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true
+)]
+[JsonSerializable(typeof(SyncState))]
+internal sealed partial class SyncStateJson : JsonSerializerContext;
