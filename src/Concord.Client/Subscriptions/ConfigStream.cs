@@ -1,0 +1,171 @@
+using Concord.Client.Configs;
+using Concord.Client.Connection;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using V1 = Concord.Protocol.V1;
+
+namespace Concord.Client.Subscriptions;
+
+/// <summary>One stream for many subscriptions. It ends with the last subscription.</summary>
+/// <remarks>
+/// Each subscription knows what it has to send: its request, or its newest report. If reports follow quickly, only the
+/// last one is sent.
+/// </remarks>
+internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions options)
+    : ReconnectingDuplexStream<V1.WatchConfigRequest, V1.WatchConfigResponse>(
+        invoker,
+        options,
+        "Concord.Client.Configs"
+    )
+{
+    private readonly Dictionary<int, ConfigSubscription> _subscriptions = [];
+    private readonly List<int> _removed = [];
+    private readonly V1.Instance _instance = InstanceIdentity.Of(options.Host);
+    private int _lastNumber;
+    private int _connection;
+
+    /// <summary>The number of its subscriptions.</summary>
+    public int Count
+    {
+        get
+        {
+            lock (Gate)
+            {
+                return _subscriptions.Count;
+            }
+        }
+    }
+
+    protected override string Name => "configuration";
+
+    protected override bool HasUsers_NeedsGate => _subscriptions.Count > 0;
+
+    public ConfigSubscription Add(ConfigurationView view, ConfigSubscriptionOptions subscriptionOptions)
+    {
+        lock (Gate)
+        {
+            var subscription = new ConfigSubscription(this, ++_lastNumber, view, subscriptionOptions, Options, Log);
+            _subscriptions.Add(subscription.Number, subscription);
+            Start_NeedsGate();
+            return subscription;
+        }
+    }
+
+    public async ValueTask RemoveAsync(ConfigSubscription subscription)
+    {
+        Task running;
+        lock (Gate)
+        {
+            if (!_subscriptions.Remove(subscription.Number))
+            {
+                return;
+            }
+
+            subscription.EndWaits();
+            _removed.Add(subscription.Number);
+            Wake();
+            if (_subscriptions.Count > 0)
+            {
+                return;
+            }
+
+            running = Stop_NeedsGate();
+        }
+
+        await running.ConfigureAwait(false);
+    }
+
+    protected override AsyncDuplexStreamingCall<V1.WatchConfigRequest, V1.WatchConfigResponse> Open(
+        CallInvoker endpoint,
+        CallOptions call
+    ) => new V1.Configs.ConfigsClient(endpoint).Watch(call);
+
+    protected override void EndUsers_NeedsGate()
+    {
+        foreach (var subscription in _subscriptions.Values)
+        {
+            subscription.EndWaits();
+        }
+    }
+
+    protected override void Begin_NeedsGate()
+    {
+        _connection++;
+        _removed.Clear();
+    }
+
+    protected override TimeSpan TakeDue_NeedsGate(List<V1.WatchConfigRequest> due)
+    {
+        foreach (var number in _removed)
+        {
+            due.Add(new V1.WatchConfigRequest { Unsubscribe = new() { Subscription = number } });
+        }
+
+        _removed.Clear();
+        var next = Timeout.InfiniteTimeSpan;
+        foreach (var subscription in _subscriptions.Values)
+        {
+            if (
+                subscription.TakeDue(_connection, _instance, due) is { } wait
+                && (next == Timeout.InfiniteTimeSpan || wait < next)
+            )
+            {
+                next = wait;
+            }
+        }
+
+        return next;
+    }
+
+    /// <summary>
+    /// The first answer must come within the time for a call. Later the server may be silent for some heartbeats.
+    /// </summary>
+    protected override TimeSpan SilenceLimit_NeedsGate() => WasHeard ? Options.SilenceLimit : Options.CallTimeout;
+
+    protected override void OnAnswer(V1.WatchConfigResponse answer, Uri endpoint)
+    {
+        if (MaySignInAgain && answer.Refusal?.Error is { Code: CallErrors.Unauthenticated } refusal)
+        {
+            // The server has begun to check access, or the token has expired. The token belongs to the stream, so all
+            // subscriptions continue on a new one.
+            throw CallErrors.TokenRefused(refusal.Message);
+        }
+
+        ConfigSubscription? subscription;
+        lock (Gate)
+        {
+            subscription = _subscriptions.GetValueOrDefault(answer.Subscription);
+        }
+
+        if (subscription?.NeedsAnotherMember(answer, Invoker.Ring.Count) == true)
+        {
+            throw new ConcordServerException(StatusCode.Unavailable, answer.Refusal!.Error, inner: null);
+        }
+
+        subscription?.OnMessage(answer, endpoint);
+    }
+
+    protected override void OnLost(LostStream lost)
+    {
+        ClientTelemetry.StreamLost();
+        ConfigSubscription[] subscriptions;
+        lock (Gate)
+        {
+            subscriptions = [.. _subscriptions.Values];
+        }
+
+        foreach (var subscription in subscriptions)
+        {
+            subscription.OnDisconnected(lost.Endpoint, ReasonOf(lost), lost.HaveAllFailed);
+        }
+    }
+
+    protected override void OnBack(Uri endpoint, int failures) =>
+        ClientLog.StreamBack(Log, CallErrors.Name(endpoint), failures);
+
+    protected override void LogLost(LogLevel level, LostStream lost) =>
+        ClientLog.StreamLost(Log, level, CallErrors.Name(lost.Endpoint), ReasonOf(lost), lost.Wait);
+
+    private static string ReasonOf(LostStream lost) =>
+        lost.Reason is ConcordUnavailableException { TimedOut: true } ? "no sign of life" : lost.Reason.Message;
+}
