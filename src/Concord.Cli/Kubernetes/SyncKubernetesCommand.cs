@@ -12,8 +12,9 @@ internal sealed class SyncKubernetesCommand : CliCommand
     {
         HelpName = "NAME[=APP[/ENV],…]",
         Description =
-            $"A namespace to serve; may be given several times. It signs in as its ServiceAccount {NamespaceSync.Reader}"
-            + ". With a list, it reads only those applications, with this command's credentials",
+            "A namespace to serve; may be given several times. "
+            + $"It signs in as its ServiceAccount {NamespaceSync.Reader}. "
+            + "With a list, it reads only those applications, with this command's credentials",
         Required = true,
     };
     private readonly Option<string?> _server = new("--api-server")

@@ -127,7 +127,7 @@ eventually has 'crashes' concord config instances web/prod
 step 'The file of a canary has both its release and one that passes the rollout.'
 eventually has 'crashes' concord config instances db/prod
 concord config put db/prod Mode=third
-concord rollout start db/prod -m test --steps 100 --bake 1h --gate-timeout 4m
+concord rollout start db/prod -m test --strategy restart --steps 100 --bake 1h --gate-timeout 4m
 eventually state_is $db .wanted.isStaged
 publish db/prod Fast=true
 eventually has '{"Fast":"true","Mode":"third"}' jq -c . db.json
