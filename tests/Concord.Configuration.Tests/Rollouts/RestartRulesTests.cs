@@ -85,6 +85,14 @@ public sealed class RestartRulesTests
     }
 
     [Fact]
+    public void One_of_two_is_not_stopped_while_the_other_is_down()
+    {
+        var (pacer, alone) = (new RestartPacer(), Of(Waiting(1)));
+        Assert.Single(pacer.Choose(new(2, alone.Chosen, Waiting(2), []), Uptake.Applied));
+        Assert.Empty(pacer.Choose(alone, Uptake.Applied));
+    }
+
+    [Fact]
     public void A_process_that_follows_two_applications_is_chosen_and_paced_as_one()
     {
         List<Subscriber> both =

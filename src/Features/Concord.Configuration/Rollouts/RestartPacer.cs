@@ -13,6 +13,9 @@ internal sealed class RestartPacer
 
     private readonly HashSet<string> _onceRegistered = [];
 
+    /// <summary>The environments that have had several workloads. One that is down is not in the fleet.</summary>
+    private readonly HashSet<string> _onceSeveral = [];
+
     /// <summary>
     /// The canaries that wait for a request to restart. The processes of a workload stop together, so they get none
     /// if they are all that their environment has.
@@ -31,6 +34,7 @@ internal sealed class RestartPacer
     public IReadOnlyList<string> Choose(Fleet fleet, Uptake settled)
     {
         var (unavailable, sizes) = (Unavailable(fleet, settled), SizesOf(fleet));
+        _onceSeveral.UnionWith(sizes.Where(static one => one.Value > 1).Select(static one => one.Key));
         var permits = sizes.ToDictionary(
             static one => one.Key,
             one => Math.Max(1, one.Value * UnavailablePercent / 100) - unavailable
@@ -45,7 +49,8 @@ internal sealed class RestartPacer
             );
             if (
                 environments.TrueForAll(name =>
-                    permits[name] > 0 && (lost == 0 || sizes[name] == 1 || serving.GetValueOrDefault(name) > 1)
+                    permits[name] > 0
+                    && (lost == 0 || !_onceSeveral.Contains(name) || serving.GetValueOrDefault(name) > 1)
                 )
             )
             {
