@@ -103,7 +103,9 @@ public sealed class GateSecretTests : IAsyncLifetime
         await _team.RefusedAsync("root", $"{hook} {Header}", "one line");
 
         Assert.Equal(["/moved", "/api/v1/query"], _got.Select(static one => one.Path));
-        Assert.Equal("query=up&partial_response=false", _got.Last().Body);
+        Assert.Equal("query=up", _got.Last().Body);
+        using var afterTrial = PrometheusGate.Request(new(Url, "up"), new(0, default, [], []), isTrial: false);
+        Assert.Equal("query=up&partial_response=false", await afterTrial.Content!.ReadAsStringAsync());
     }
 
     private Task<string> PublishAsync(string token) =>

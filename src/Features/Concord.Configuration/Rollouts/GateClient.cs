@@ -63,7 +63,7 @@ public sealed class GateClient(ConfigStore store, Func<HttpMessageHandler> handl
         {
             using var request = gate.Query is null
                 ? WebhookGate.Request(gate, rollout, fleet)
-                : PrometheusGate.Request(gate, fleet);
+                : PrometheusGate.Request(gate, fleet, isTrial: rollout.Steps.Count == 0);
             foreach (var header in gate.Headers ?? [])
             {
                 request.Headers.TryAddWithoutValidation(header.Name, GateSecrets.Open(store.State(), header));

@@ -11,7 +11,7 @@ internal static class PrometheusGate
     public const string Stable = "$stable";
 
     /// <summary>The query is in the body, because it may name thousands of instances.</summary>
-    public static HttpRequestMessage Request(RemoteGate gate, Fleet fleet)
+    public static HttpRequestMessage Request(RemoteGate gate, Fleet fleet, bool isTrial)
     {
         var url = new UriBuilder(gate.Url);
         url.Path = url.Path.TrimEnd('/') + "/api/v1/query";
@@ -24,9 +24,12 @@ internal static class PrometheusGate
         }
 
         // By default, Thanos answers without the stores that are down. Prometheus ignores the parameter.
+        // The trial omits it, because an error there refuses the rollout.
         return new(HttpMethod.Post, url.Uri)
         {
-            Content = new FormUrlEncodedContent([new("query", query), new("partial_response", "false")]),
+            Content = new FormUrlEncodedContent(
+                isTrial ? [new("query", query)] : [new("query", query), new("partial_response", "false")]
+            ),
         };
     }
 
