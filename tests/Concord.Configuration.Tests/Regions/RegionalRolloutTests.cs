@@ -1,3 +1,4 @@
+using System.Net;
 using Concord.Configuration.Encryption;
 using Concord.Regions.Rollouts;
 using Concord.Store;
@@ -5,6 +6,9 @@ using Concord.Tests.Administration;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Regions;
@@ -23,6 +27,7 @@ public sealed class RegionalRolloutTests : IAsyncLifetime
         _world = await RegionWorld.StartAsync(3, configure: static (_, options) =>
             options with
             {
+                CheckPrivateTargets = [new(IPAddress.Loopback, 32)],
                 Secrets = new() { Key = LocalMasterKey.Generate() },
             }
         );
@@ -100,6 +105,27 @@ public sealed class RegionalRolloutTests : IAsyncLifetime
         await RunAsync(0, "rollout status shop/prod --wait", 1, "region2 (rollout 2): aborted");
         await ModesAsync("shop", "old", "old", "old");
         await RunAsync(0, "config get shop/prod later", 0, "kept");
+    }
+
+    [Fact]
+    public async Task A_secret_is_audited_before_the_release_and_a_revert_asks_for_restarts()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var gate = builder.Build();
+        gate.Run(static http => http.Response.WriteAsync("""{"pass": true}"""));
+        await gate.StartAsync();
+        await DraftAsync("shop");
+        string[] secret = ["config put gate/prod key=t0ken --secret", "config publish gate/prod -m m"];
+        await OkAsync(0, secret);
+        await OkAsync(1, [.. secret, "config put shop/prod own=1", "rollout start shop/prod -m busy"]);
+
+        var hook = $"--webhook {gate.Urls.Single()} --webhook-header A=gate/prod:key";
+        await StartAsync("shop", $"{Two} --strategy restart {hook}");
+
+        await ShowsAsync(1, "audit list -o json", "secret.send");
+        await ShowsAsync(0, "rollout abort shop/prod", "Rollout 3 is");
+        await ShowsAsync(0, "rollout status shop/prod", "Restart its instances");
     }
 
     [Fact]

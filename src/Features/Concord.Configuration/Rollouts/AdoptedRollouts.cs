@@ -22,6 +22,11 @@ public static class AdoptedRollouts
                 or ConfigErrorCode.Contention
                 or ConfigErrorCode.SecretsUnavailable;
 
+    /// <summary>Records the secrets that the gates will send. Call it before <see cref="StartAsync"/>.</summary>
+    /// <exception cref="ConfigException">This region lacks one of them.</exception>
+    public static async Task AuditAsync(ConfigStore store, RolloutPlan plan, CancellationToken cancellation) =>
+        await GateSecrets.AuditAsync(store, await GateSecrets.BindAsync(store, plan, cancellation), cancellation);
+
     /// <param name="changes">The documents of the other region. Only what differs between them is applied.</param>
     /// <exception cref="ConfigException">This region refuses the change, or has it already.</exception>
     public static async Task StartAsync(
@@ -35,7 +40,6 @@ public static class AdoptedRollouts
         releases.Store.RequireNewFeatures("Rollouts across regions", FeatureLevel.Fourth);
         plan = await GateSecrets.BindAsync(releases.Store, plan, cancellation);
         await releases.ReleaseAsync(Plan, [], request with { Rollout = plan }, cancellation);
-        await GateSecrets.AuditAsync(releases.Store, plan, cancellation);
 
         ChangeSet Plan(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor)
         {

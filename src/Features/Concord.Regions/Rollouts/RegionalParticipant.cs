@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Rollouts;
@@ -12,6 +13,9 @@ namespace Concord.Regions.Rollouts;
 /// <summary>Does the <see cref="RegionDuty"/> of this region. It needs no other region for that.</summary>
 internal sealed class RegionalParticipant(IStore store, ConfigStore configs, ConfigReleases releases)
 {
+    /// <summary>Ids of rollouts. A start that waits is repeated often, which must not fill the audit log.</summary>
+    private readonly ConcurrentDictionary<string, bool> _audited = new();
+
     /// <param name="retries">A release that was refused is tried again.</param>
     public async Task StepAsync(
         RegionalRollout rollout,
@@ -70,6 +74,12 @@ internal sealed class RegionalParticipant(IStore store, ConfigStore configs, Con
 
         try
         {
+            if (!_audited.ContainsKey(rollout.Id))
+            {
+                await AdoptedRollouts.AuditAsync(configs, change.Plan, cancellation);
+                _audited[rollout.Id] = true;
+            }
+
             await AdoptedRollouts.StartAsync(
                 releases.With(new PartPolicy(rollout, own, RegionStage.Running)),
                 [.. change.Documents.Select(static one => one.ToChange())],
@@ -80,6 +90,7 @@ internal sealed class RegionalParticipant(IStore store, ConfigStore configs, Con
                 change.Plan,
                 cancellation
             );
+            _audited.TryRemove(rollout.Id, out _);
             return null;
         }
         catch (ConfigException error)
@@ -116,9 +127,10 @@ internal sealed class RegionalParticipant(IStore store, ConfigStore configs, Con
             return own with { Stage = RegionStage.Reverted, Detail = "It has the release for all regions." };
         }
 
+        var advice = change.Plan.Restarts ? " Restart its instances, because a revert restarts none." : "";
         try
         {
-            await new ConfigUndo(releases.With(new PartPolicy(rollout, own, RegionStage.Reverted))).ApplyAsync(
+            await new ConfigUndo(releases.With(new PartPolicy(rollout, own, RegionStage.Reverted, advice))).ApplyAsync(
                 new(targets) { Revert = own.Release },
                 new("concord", $"Revert rollout {own.Release}, which is aborted in all regions"),
                 cancellation
@@ -129,7 +141,11 @@ internal sealed class RegionalParticipant(IStore store, ConfigStore configs, Con
         {
             return error.Error.Code switch
             {
-                ConfigErrorCode.NothingToPublish => own with { Stage = RegionStage.Reverted, Detail = error.Message },
+                ConfigErrorCode.NothingToPublish => own with
+                {
+                    Stage = RegionStage.Reverted,
+                    Detail = error.Message + advice,
+                },
                 ConfigErrorCode.ReleasePruned => own with { Stage = RegionStage.Unknown, Detail = error.Message },
                 _ => own with
                 {
@@ -150,7 +166,8 @@ internal sealed class RegionalParticipant(IStore store, ConfigStore configs, Con
         select here;
 
     /// <summary>Commits the part with its release, so that no leader makes that release a second time.</summary>
-    private sealed class PartPolicy(RegionalRollout rollout, RegionPart own, RegionStage stage) : IChangePolicy
+    private sealed class PartPolicy(RegionalRollout rollout, RegionPart own, RegionStage stage, string advice = "")
+        : IChangePolicy
     {
         public void Apply(ChangeContext context)
         {
@@ -170,7 +187,7 @@ internal sealed class RegionalParticipant(IStore store, ConfigStore configs, Con
                     }
                     : own with
                     {
-                        Detail = $"Release {context.Number} has taken it back.",
+                        Detail = $"Release {context.Number} has taken it back.{advice}",
                     };
             context.Write(PutPart(rollout.Id, next with { Stage = stage }));
 
