@@ -62,11 +62,17 @@ internal sealed class FileRenderer(
         }
     }
 
-    /// <summary>Only the server knows types and lists. With the number of its release, a canary gets its own.</summary>
+    /// <summary>Only the server knows types and lists. A canary asks by its id, or older servers by release.</summary>
     private async Task<string> DocumentAsync(SettingsSnapshot settings, CancellationToken stop)
     {
         var (configs, wanted) = (context.Call.Client.Configs, Enum.Parse<DocumentFormat>(format, ignoreCase: true));
         var newest = await configs.GetEffectiveAsync(context.View, wanted, stop);
+        if (newest.Version != settings.Version)
+        {
+            var id = InstanceIdentity.Of(context.Call.Client.Options.Host).Id;
+            newest = await configs.GetForAsync(id, context.View, wanted, stop);
+        }
+
         return newest.Version == settings.Version
             ? newest.Rendered
             : (

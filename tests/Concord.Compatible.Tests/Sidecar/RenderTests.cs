@@ -67,6 +67,22 @@ public sealed class RenderTests : SidecarHost
         Assert.Equal((0, "{\n  \"n\": 1,\n  \"text\": \"1\"\n}\n"), (run.ExitCode, Read("a.json")));
     }
 
+    [Fact]
+    public async Task A_canary_keeps_its_values_when_another_release_passes_the_rollout()
+    {
+        await Host.PublishAsync("orders/prod", """{"n":1}""");
+        _ = RunAsync("render", "--to", PathOf("a.json"));
+        await Host.UntilPrintsAsync("config instances orders/prod -o json", "\"applied\"");
+        await Host.StartRolloutAsync("n=2");
+        await UntilAsync("a.json", "\"n\": 2");
+
+        await Host.CliAsync("config", "put", "orders/prod", "other=passed");
+        await Host.CliAsync("config", "publish", "orders/prod", "-m", "test");
+
+        await UntilAsync("a.json", "passed");
+        Assert.Contains("\"n\": 2", Read("a.json"), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("--check")]
     [InlineData("--reload")]
