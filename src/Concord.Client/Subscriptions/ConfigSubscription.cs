@@ -221,7 +221,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_verdict == (snapshot, rejection))
+            if (_verdict == (snapshot, rejection) || snapshot != _received)
             {
                 return;
             }
@@ -405,7 +405,16 @@ public sealed class ConfigSubscription : IAsyncDisposable
         {
             _knownRevision = Math.Max(_knownRevision, snapshot.Revision);
             _wantsFullView = false;
-            _verdict = _options.OnBehalfOf is null ? (snapshot, _state.RejectedReason) : _verdict;
+            if (_options.OnBehalfOf is null)
+            {
+                _verdict = (snapshot, _state.RejectedReason);
+            }
+            else if (_verdict is { } old && old.Snapshot.Version != snapshot.Version)
+            {
+                // Without its version, the old verdict cannot count for a later release of the same content.
+                _verdict = (SettingsSnapshot.From(new() { Release = old.Snapshot.Release }), old.Rejection);
+            }
+
             _reportDue = true;
         }
 
@@ -560,6 +569,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
             Subscription = Number,
             View = View.ToMessage(),
             Instance = _options.OnBehalfOf ?? new(instance) { Workload = _options.Workload },
+            KnownRevision = _options.KnownRevision,
         };
         if (_received is { } known && !_wantsFullView)
         {

@@ -33,6 +33,9 @@ public sealed record ConfigSubscriptionOptions
     /// </summary>
     internal Protocol.V1.Instance? OnBehalfOf { get; init; }
 
+    /// <summary>Without <see cref="Known"/>: a member that is behind this revision must not answer.</summary>
+    internal long KnownRevision { get; init; }
+
     /// <summary>
     /// Makes room for new settings. Without room, they are rejected and not even kept as the base of the next change.
     /// </summary>

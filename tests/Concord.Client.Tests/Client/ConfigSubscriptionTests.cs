@@ -110,6 +110,24 @@ public sealed class ConfigSubscriptionTests
         Assert.True(subscription.State.Connected);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("It crashes.")]
+    public async Task On_behalf_of_another_it_resumes_from_a_revision_and_withdraws_an_old_verdict(string? rejection)
+    {
+        await using var server = await FakeConfigServer.StartAsync(("a", "1"));
+        await using var client = new ConcordClient(TestClients.Options(server.Endpoint));
+        var subscription = client.Subscribe(TestClients.Orders, new() { OnBehalfOf = new(), KnownRevision = 101 });
+        Assert.Equal(101, (await server.NextSubscribeAsync()).KnownRevision);
+        subscription.ReportOnBehalf(await subscription.WaitForServerAsync(Stop), rejection);
+        Assert.NotEmpty((await server.NextReportAsync()).Version);
+
+        server.Publish(("a", "2"));
+
+        var report = await server.NextReportAsync();
+        Assert.Equal(("", 1L, rejection ?? ""), (report.Version, report.Release, report.Reason));
+    }
+
     [Fact]
     public async Task A_heartbeat_moves_the_revision_that_it_resumes_from()
     {

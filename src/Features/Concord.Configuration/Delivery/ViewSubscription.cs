@@ -131,10 +131,14 @@ public sealed class ViewSubscription(
     /// <summary>The time since when the sent change had waited. 0 if it was the first answer.</summary>
     public long TakeChanged() => Interlocked.Exchange(ref _changed, 0);
 
-    /// <summary>A report that only has news about keys is not counted again.</summary>
+    /// <summary>A report that only has news about keys, or withdraws its version, is not counted again.</summary>
     public void Take(ApplyReport report)
     {
-        if (
+        if (report.Version.Length == 0 && (report.Release, report.Applied) == (_report?.Release, _report?.Applied))
+        {
+            Keep(report);
+        }
+        else if (
             !report.Applied
             || _report is not { Applied: true } last
             || (last.Version, last.Release) != (report.Version, report.Release)
