@@ -17,6 +17,8 @@ internal sealed record Pod(
     string Reason
 )
 {
+    public bool IsUnschedulable => Reason == "Unschedulable";
+
     /// <summary>Null for a pod that is ending or was evicted, which says nothing about its settings.</summary>
     public static Pod? Of(JsonNode pod)
     {

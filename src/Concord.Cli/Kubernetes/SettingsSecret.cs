@@ -17,12 +17,13 @@ internal static partial class SettingsSecret
     /// <summary>Kubernetes' limit.</summary>
     private const int BytesMax = 1 << 20;
 
-    /// <summary>The version covers masks instead of secret values, so the name lets nobody test guesses.</summary>
-    public static string NameOf(Workload workload, string version)
+    /// <summary>It covers masks instead of secret values, so the name lets nobody test guesses.</summary>
+    /// <param name="masked">The document with masks, if there is one. The version ignores types.</param>
+    public static string NameOf(Workload workload, string version, string? masked)
     {
         var options = workload.Options!;
         var form = $"{options.File}\n{options.IsUpper}\n{options.Prefix}\n{string.Join(',', options.Allowed)}";
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{workload.Uid}\n{version}\n{form}"));
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{workload.Uid}\n{version}\n{form}\n{masked}"));
         var name = workload.Name[..Math.Min(workload.Name.Length, 200)].TrimEnd('.');
         return $"{name}-concord-{Convert.ToHexStringLower(hash, 0, 6)}";
     }
@@ -34,7 +35,13 @@ internal static partial class SettingsSecret
 
     /// <param name="document">The settings in the workload's format, if that is JSON, YAML or properties.</param>
     /// <exception cref="CommandException">No Secret can hold these settings.</exception>
-    public static JsonObject Of(Workload workload, SettingsSnapshot settings, string? document, Action<string> warn)
+    public static JsonObject Of(
+        string name,
+        Workload workload,
+        SettingsSnapshot settings,
+        string? document,
+        Action<string> warn
+    )
     {
         var options = workload.Options!;
         var variables = new EnvironmentVariables(options.IsUpper, options.Prefix, options.Allowed, warn)
@@ -62,7 +69,7 @@ internal static partial class SettingsSecret
         {
             ["metadata"] = new JsonObject
             {
-                ["name"] = NameOf(workload, settings.Version),
+                ["name"] = name,
                 ["labels"] = new JsonObject { [Label] = Manager },
                 ["ownerReferences"] = new JsonArray(workload.ToObjectReference()),
             },

@@ -9,10 +9,9 @@ internal sealed record SyncContext(
     SidecarLog Log,
     string? Cluster,
     TimeSpan StartTime,
-    TimeSpan CollectInterval
+    TimeSpan CollectInterval,
+    TimeProvider Time
 )
 {
-    public TimeProvider Time => Call.Host.Time;
-
     public Task TickAsync(CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(1), Time, stop);
 }

@@ -86,7 +86,8 @@ internal sealed class SyncKubernetesCommand : CliCommand
             new(call.ErrorScreen),
             call.Get(_cluster),
             call.Get(_startTime) ?? TimeSpan.FromSeconds(10),
-            call.Get(_collectInterval) ?? TimeSpan.FromMinutes(10)
+            call.Get(_collectInterval) ?? TimeSpan.FromMinutes(10),
+            call.Host.Time
         );
         var lease = new LeaderLease(context, leaseName[0], leaseName[1]);
         try

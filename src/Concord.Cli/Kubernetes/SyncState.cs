@@ -5,7 +5,8 @@ namespace Concord.Cli.Kubernetes;
 
 /// <summary>Settings whose Secret exists.</summary>
 /// <param name="IsStaged">The workload is a canary, and the release may be taken back.</param>
-internal sealed record Candidate(SecretReference Reference, long Release, bool IsStaged = false);
+/// <param name="Revision">That of Concord's store. A successor takes no settings from a member behind it.</param>
+internal sealed record Candidate(SecretReference Reference, long Release, bool IsStaged = false, long Revision = 0);
 
 /// <param name="Images">Those that failed. Others may understand the settings, so they get another attempt.</param>
 internal sealed record Rejection(string Reason, string Images);

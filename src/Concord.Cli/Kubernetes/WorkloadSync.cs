@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Runtime.ExceptionServices;
 using System.Text.Json.Nodes;
 using Concord.Client;
 using Concord.Client.Configs;
@@ -23,6 +24,9 @@ internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, Co
     /// <summary>The last settings that no Secret can hold.</summary>
     private (string Secret, string Reason) _unfit;
 
+    /// <summary>The last Secret, so that a step without a change reads no document.</summary>
+    private (SettingsSnapshot Settings, string UntypedName, string Secret) _stored;
+
     public void ResetTimers() => _controller.ResetTimers();
 
     public async Task SubscribeAsync(Workload workload)
@@ -37,7 +41,10 @@ internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, Co
             instance.Id = _id = $"{instance.Host[..Math.Min(instance.Host.Length, 150)]}-{workload.Uid[..8]}";
             instance.ProcessId = 0;
             instance.Client = instance.Client.Replace("dotnet", "sync", StringComparison.Ordinal);
-            _subscription = view is null ? null : client.Subscribe(view, new() { OnBehalfOf = instance });
+            var known = workload.State.Wanted?.Revision ?? 0;
+            _subscription = view is null
+                ? null
+                : client.Subscribe(view, new() { OnBehalfOf = instance, KnownRevision = known });
         }
 
         _reports = workload.Rolls;
@@ -88,14 +95,34 @@ internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, Co
         CancellationToken stop
     )
     {
-        var offered = settings is null ? null : await StoreAsync(workload, settings, seen, stop);
-        var state = _controller.Next(workload, offered, seen.PodsBySecret, seen.Secrets.ContainsKey, seen.At);
+        Candidate? offered = null;
+        ExceptionDispatchInfo? failure = null;
+        try
+        {
+            offered = settings is null ? null : await StoreAsync(workload, settings, seen, stop);
+        }
+        catch (Exception error) when (error is KubernetesException or ConcordException)
+        {
+            // The release under way must still be judged, and taken back if it fails or is aborted.
+            failure = ExceptionDispatchInfo.Capture(error);
+        }
+
+        var isUnfit = settings is not null && offered is null && failure is null;
+        var isSuperseded = isUnfit || (failure?.SourceException is KubernetesException && !settings!.IsStaged);
+        var state = _controller.Next(
+            workload,
+            offered,
+            seen.PodsBySecret,
+            seen.Secrets.ContainsKey,
+            seen.At,
+            isSuperseded
+        );
         if (state.Target is not null)
         {
             await WriteAsync(workload, state, seen, stop);
         }
 
-        var isUnfit = settings is not null && offered is null;
+        failure?.Throw();
         var reason = isUnfit ? _unfit.Reason : state.Rejection?.Reason;
         if (settings is not null && _reports && (reason is not null || state.IsApplied))
         {
@@ -109,7 +136,7 @@ internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, Co
     {
         if (state == workload.State && state.Target == workload.Reference)
         {
-            foreach (var pod in WorkloadController.StuckPods(workload, seen.PodsByOwner[workload.Uid]))
+            foreach (var pod in _controller.StuckPods(workload, seen.PodsByOwner[workload.Uid], seen.At))
             {
                 await context.Api.DeleteAsync(space.PathOf($"pods/{pod.Name}"), pod.Uid, stop);
                 context.Log.Note($"{NameOf(workload)}: Deleted the pod {pod.Name}, which blocked the update.");
@@ -145,30 +172,38 @@ internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, Co
         CancellationToken stop
     )
     {
-        var name = SettingsSecret.NameOf(workload, settings.Version);
-        if (name != _unfit.Secret && !seen.Secrets.ContainsKey(name))
+        var untyped = SettingsSecret.NameOf(workload, settings.Version, masked: null);
+        if (_stored.Settings != settings || _stored.UntypedName != untyped || IsMissing(_stored.Secret))
         {
+            var (document, masked) = await DocumentAsync(workload.Options!, settings, stop);
+            var name = SettingsSecret.NameOf(workload, settings.Version, masked);
             try
             {
-                List<string> omissions = [];
-                var document = await DocumentAsync(workload.Options!, settings, stop);
-                var secret = SettingsSecret.Of(workload, settings, document, omissions.Add);
-                await context.Api.SendAsync(HttpMethod.Post, space.PathOf("secrets"), secret, stop);
-                await WarnAsync(workload, omissions.Count == 0 ? null : string.Join(' ', omissions), stop);
+                if (IsMissing(name))
+                {
+                    List<string> omissions = [];
+                    var secret = SettingsSecret.Of(name, workload, settings, document, omissions.Add);
+                    await context.Api.SendAsync(HttpMethod.Post, space.PathOf("secrets"), secret, stop);
+                    await WarnAsync(workload, omissions.Count == 0 ? null : string.Join(' ', omissions), stop);
+                }
             }
             catch (CommandException error)
             {
                 _unfit = (name, $"{error.Message} {error.Remedy}");
             }
+
+            _stored = (settings, untyped, name);
         }
 
-        return name == _unfit.Secret
+        return _stored.Secret == _unfit.Secret
             ? null
-            : new(new(name, workload.Options!.File), settings.Release, settings.IsStaged);
+            : new(new(_stored.Secret, workload.Options!.File), settings.Release, settings.IsStaged, settings.Revision);
+
+        bool IsMissing(string name) => name != _unfit.Secret && !seen.Secrets.ContainsKey(name);
     }
 
     /// <summary>Only the server knows types and lists. A Secret never changes, so the version must be exact.</summary>
-    private async Task<string?> DocumentAsync(
+    private async Task<(string? Text, string? Masked)> DocumentAsync(
         WorkloadOptions options,
         SettingsSnapshot settings,
         CancellationToken stop
@@ -176,13 +211,19 @@ internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, Co
     {
         if (options.Format is null or "env")
         {
-            return null;
+            return default;
         }
 
         var format = Enum.Parse<DocumentFormat>(options.Format, ignoreCase: true);
         var document = await client.Configs.GetForAsync(_id, options.View, format, stop);
-        return document.Version == settings.Version
-            ? document.Rendered
+        var masked =
+            settings.Masks.Count == 0
+                ? document
+                : await client.Configs.GetMaskedForAsync(_id, options.View, format, stop);
+        return
+            document.Version == settings.Version
+            && (masked.Version, masked.Release) == (document.Version, document.Release)
+            ? (document.Rendered, masked.Rendered)
             : throw new ConcordUnavailableException(
                 $"The server did not send the file of release {settings.Release}. If this repeats, update the servers."
             );

@@ -364,6 +364,14 @@ public sealed class ConfigsClient
         CancellationToken cancellationToken
     ) => GetAsync(view, render, V1.SecretAccess.Deliver, cancellationToken, instanceId);
 
+    /// <summary>As <see cref="GetForAsync"/>, with masks instead of secrets.</summary>
+    internal Task<ConfigurationSnapshot> GetMaskedForAsync(
+        string instanceId,
+        ConfigurationView view,
+        DocumentFormat render,
+        CancellationToken cancellationToken
+    ) => GetAsync(view, render, V1.SecretAccess.Mask, cancellationToken, instanceId);
+
     private async Task<ConfigurationSnapshot> GetAsync(
         ConfigurationView view,
         DocumentFormat render,

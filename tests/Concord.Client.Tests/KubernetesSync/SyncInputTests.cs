@@ -88,7 +88,7 @@ public sealed class SyncInputTests
         var settings = new SettingsSnapshot(new Dictionary<string, string> { [key] = new('x', length) }, "v", 1, 1, []);
 
         var error = Assert.Throws<CommandException>(() =>
-            SettingsSecret.Of(With("concord/upper", "false"), settings, null, Assert.Fail)
+            SettingsSecret.Of("name", With("concord/upper", "false"), settings, null, Assert.Fail)
         );
 
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);

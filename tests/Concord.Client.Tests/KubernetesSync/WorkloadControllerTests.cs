@@ -123,14 +123,40 @@ public sealed class WorkloadControllerTests
     public void Only_pods_that_block_a_stateful_set_are_deleted()
     {
         Pod[] pods = [Ready(Stable), Starting(Stable), Crashing(Stable), Ready(New), Starting(New), Crashing(New)];
+        var updating = _workload with { Reference = New.Reference };
 
-        Assert.Equal([Starting(New), Crashing(New)], WorkloadController.StuckPods(_workload, pods));
-        Assert.Equal(
-            [Crashing(Stable)],
-            WorkloadController.StuckPods(_workload with { Reference = New.Reference }, pods)
-        );
-        Assert.Empty(WorkloadController.StuckPods(_workload with { IsObserved = false }, pods));
-        Assert.Empty(WorkloadController.StuckPods(_workload with { Rolls = false }, pods));
+        Assert.Equal("45", Stuck(0, _workload, pods));
+        Assert.Equal("2", Stuck(10, updating, pods));
+        Assert.Equal("2", Stuck(39, updating, pods));
+        Assert.Equal("12", Stuck(40, updating, pods));
+        Assert.Empty(Stuck(99, _workload with { IsObserved = false }, pods));
+        Assert.Empty(Stuck(99, _workload with { Rolls = false }, pods));
+        Assert.Equal("0", Stuck(99, updating with { State = new(New) }, Starting(New) with { Secret = "" }));
+
+        string Stuck(int second, Workload workload, params Pod[] owned) =>
+            string.Concat(
+                _controller
+                    .StuckPods(
+                        workload,
+                        owned.Select((pod, i) => pod with { Uid = $"{i}" }),
+                        TimeSpan.FromSeconds(second)
+                    )
+                    .Select(pod => pod.Uid)
+            );
+    }
+
+    [Theory]
+    [InlineData(false, true, "new")]
+    [InlineData(false, false, "stable")]
+    [InlineData(true, true, "stable")]
+    public void A_full_cluster_alone_does_not_undo_a_stable_release(bool isStaged, bool isOtherReady, string secret)
+    {
+        var offered = New with { IsStaged = isStaged };
+        Pod[] pods = [Starting(New) with { Reason = "Unschedulable" }, Starting(New) with { IsReady = isOtherReady }];
+        Step(0, offered);
+        Step(1, offered, pods);
+
+        Assert.Equal(secret, Step(999, offered, pods).Target?.Secret);
     }
 
     private static Pod Starting(Candidate with) => new("p", "", "uid", with.Reference.Secret, false, false, "Code");

@@ -1,0 +1,124 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+using Concord.Cli.Kubernetes;
+using Concord.Client;
+using Concord.Client.Configs;
+using Concord.Tests.Client;
+using Concord.Tests.Mirrors;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+
+namespace Concord.Tests.Compatible;
+
+/// <summary>A real server, and a stand-in for the API server that keeps Secrets and the state.</summary>
+[SystemTest]
+public sealed class WorkloadSyncTests : SidecarHost
+{
+    private readonly ConcurrentDictionary<string, string> _secrets = new() { ["good"] = "" };
+    private SyncState _state = new(new(new("new"), 1), Good: new("good"));
+    private bool _isFull;
+
+    [Fact]
+    public async Task The_name_of_a_secret_covers_types_and_masks()
+    {
+        await Host.PublishSecretAsync("orders/default", "password", "correct-horse");
+        await using var client = new ConcordClient(Host.Cluster.ClientUrl(0));
+        foreach (var port in new[] { "\"8081\"", "8081" })
+        {
+            await Host.PublishAsync("orders/prod", $$"""{"port":{{port}}}""");
+
+            var workload = await UntilPatchedAsync("/a.json");
+
+            var masked = await client.Configs.GetMaskedForAsync(
+                "",
+                workload.Options!.View,
+                DocumentFormat.Json,
+                default
+            );
+            var name = SettingsSecret.NameOf(workload, masked.Version, masked.Rendered);
+            Assert.Equal((name, masked.Revision), (_state.Target!.Secret, _state.Wanted!.Revision));
+            Assert.DoesNotContain("correct-horse", masked.Rendered, StringComparison.Ordinal);
+            Assert.Matches($"correct-horse\",\\s+\"port\": {port}", _secrets[name]);
+        }
+    }
+
+    [Theory]
+    [InlineData("Größe", false, true)]
+    [InlineData("Size", true, true)]
+    [InlineData("Size", true, false)]
+    public async Task Without_a_new_secret_an_aborted_or_crashing_release_is_left(
+        string key,
+        bool isFull,
+        bool isStaged
+    )
+    {
+        await Host.PublishAsync("orders/prod", $$"""{"{{key}}":1}""");
+        (_isFull, _state) = (isFull, _state with { Wanted = new(new("new"), 1, isStaged) });
+
+        await UntilPatchedAsync(file: null, crashes: !isStaged);
+
+        Assert.Equal("good", _state.Target!.Secret);
+    }
+
+    /// <param name="crashes">The pod crashes once the sync has tried to create a Secret.</param>
+    private async Task<Workload> UntilPatchedAsync(string? file, bool crashes = false)
+    {
+        List<Pod> pods = [];
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var server = builder.Build();
+        server.Run(async http =>
+        {
+            var body = (await JsonNode.ParseAsync(http.Request.Body))!;
+            if (http.Request.Method == "PATCH")
+            {
+                _state = SyncState.Parse(body["metadata"]!["annotations"].Text(SyncState.Annotation));
+            }
+            else if (_isFull)
+            {
+                http.Response.StatusCode = 403;
+                pods = [new("p", "", "", "new", false, crashes, "")];
+            }
+            else if (body["stringData"] is { } data)
+            {
+                _secrets[body["metadata"].Text("name")] = data.Text(SecretReference.FileKey);
+            }
+
+            await http.Response.WriteAsync("{}");
+        });
+        await server.StartAsync();
+        using var api = new KubernetesApi(new(server.Urls.Single()), account: null);
+        await using var client = new ConcordClient(Host.Cluster.ClientUrl(0));
+        var context = new SyncContext(
+            null!,
+            api,
+            new(new(TextWriter.Null, false, false, 80, TimeProvider.System)),
+            null,
+            default,
+            default,
+            TimeProvider.System
+        );
+        await using var sync = new WorkloadSync(context, new("shop", null), client);
+        var workload = new Workload(Workload.Deployment, "web", "01234567", "1")
+        {
+            Options = new(new("orders", "prod"), file, false, "", [], [], Deadline: TimeSpan.MaxValue),
+            PodSpec = """{"containers":[{"name":"main"}]}""",
+            State = _state,
+            Reference = _state.Target,
+            Rolls = true,
+        };
+        await sync.SubscribeAsync(workload);
+        var minute = 0;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                var found = pods.ToLookup(pod => pod.Secret);
+                await sync.StepAsync(workload, new(found, found, _secrets, TimeSpan.FromMinutes(minute++)), default);
+                return _state != workload.State;
+            },
+            "it is patched"
+        );
+        return workload;
+    }
+}
