@@ -25,10 +25,11 @@ internal static class FleetCommand
             Description = "Seconds for each step.",
             DefaultValueFactory = _ => 60,
         };
+        var perHost = new Option<int>("--per-host") { Description = "So many share a connection, during a rollout." };
         var command = new Command(
             "fleet",
             "Starts a fleet, changes a setting, and restarts the servers. "
-                + "It calls the functions serve, ready and set_up of bench/fleet.sh."
+                + "It calls the functions of bench/fleet-servers.sh."
         )
         {
             system,
@@ -37,6 +38,7 @@ internal static class FleetCommand
             password,
             signal,
             limit,
+            perHost,
         };
         command.SetAction(
             async (arguments, cancellation) =>
@@ -45,11 +47,7 @@ internal static class FleetCommand
                     [.. arguments.GetRequiredValue(members).Split(',').Select(CommonOptions.Parse)],
                     arguments.GetValue(password)
                 );
-                var name = arguments.GetRequiredValue(system);
-                FleetInstance[] fleet =
-                [
-                    .. Enumerable.Range(0, arguments.GetValue(instances)).Select(_ => InstanceFor(name, target)),
-                ];
+                var (name, count) = (arguments.GetRequiredValue(system), arguments.GetValue(instances));
                 FleetServer[] servers =
                 [
                     .. target.Members.Select(static (_, index) => new FleetServer($"serve {index}")),
@@ -57,7 +55,24 @@ internal static class FleetCommand
                 try
                 {
                     await FleetServer.ShellAsync("set_up", cancellation);
-                    var run = new FleetRun(fleet, servers, TimeSpan.FromSeconds(arguments.GetValue(limit)), WriteCell);
+                    var time = TimeSpan.FromSeconds(arguments.GetValue(limit));
+                    if (arguments.GetValue(perHost) is > 0 and var sharing)
+                    {
+                        return await new LargeFleetRun(target.Members, servers, time).RunAsync(
+                            count,
+                            sharing,
+                            cancellation
+                        )
+                            ? 0
+                            : 1;
+                    }
+
+                    var run = new FleetRun(
+                        [.. Enumerable.Range(0, count).Select(_ => InstanceFor(name, target))],
+                        servers,
+                        time,
+                        WriteCell
+                    );
                     await run.RunAsync(
                         arguments.GetRequiredValue(signal),
                         index => FleetServer.ShellAsync($"ready {index}", cancellation),

@@ -10,7 +10,7 @@ internal class ConcordInstance(FleetTarget target) : GrpcInstance(target)
 {
     private const string Configs = "/concord.v1.Configs/";
 
-    private static readonly ViewId View = new() { Application = "fleet", Environment = "prod" };
+    public static readonly ViewId View = new() { Application = "fleet", Environment = "prod" };
 
     private readonly long _nonce = Random.Shared.NextInt64(1, long.MaxValue);
     private string _version = "";
@@ -19,6 +19,17 @@ internal class ConcordInstance(FleetTarget target) : GrpcInstance(target)
 
     protected override (TimeSpan Handshake, TimeSpan Response) Timeouts =>
         (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10));
+
+    public static WatchConfigRequest Applied(string version, long release) =>
+        new()
+        {
+            Report = new()
+            {
+                Version = version,
+                Release = release,
+                Outcome = WatchConfigRequest.Types.Outcome.Applied,
+            },
+        };
 
     public override async Task<long> PublishAsync(Dictionary<string, string> settings, CancellationToken cancellation)
     {
@@ -120,17 +131,7 @@ internal class ConcordInstance(FleetTarget target) : GrpcInstance(target)
                 throw new InvalidDataException($"Unexpected settings: {other.Refusal?.Error.Message}");
         }
 
-        stream.Send(
-            new WatchConfigRequest
-            {
-                Report = new()
-                {
-                    Version = _version,
-                    Release = release,
-                    Outcome = WatchConfigRequest.Types.Outcome.Applied,
-                },
-            }
-        );
+        stream.Send(Applied(_version, release));
     }
 
     private void OnRegistration(StreamCall stream, ReadOnlySpan<byte> message)

@@ -29,7 +29,7 @@ internal abstract class GrpcInstance(FleetTarget target) : FleetInstance(target)
     /// <summary>How long the client waits for a TLS handshake, and for a response.</summary>
     protected abstract (TimeSpan Handshake, TimeSpan Response) Timeouts { get; }
 
-    protected static T ParseShared<T>(ReadOnlySpan<byte> bytes, MessageParser<T> parser)
+    public static T ParseShared<T>(ReadOnlySpan<byte> bytes, MessageParser<T> parser)
         where T : IMessage<T>
     {
         if (!Parsed.TryGetValue(bytes.Length, out var known) || !bytes.SequenceEqual(known.Bytes))
