@@ -162,7 +162,10 @@ done
 for name in a b c; do finish "$name"; done
 
 say "a fleet in a rolling restart"
-CONCORD=$WORK/recorded BENCH=$BIN/Concord.Benchmarks/release/concord-bench SKIP_BUILD=1 OUT=$WORK/fleet \
-  SYSTEMS=concord INSTANCES=60 MODES=secure MEMBERS=3 "$ROOT/bench/fleet.sh"
+export CONCORD=$WORK/recorded BENCH=$BIN/Concord.Benchmarks/release/concord-bench SKIP_BUILD=1 OUT=$WORK/fleet
+SYSTEMS=concord INSTANCES=60 MODES=secure MEMBERS=3 "$ROOT/bench/fleet.sh"
+
+say "fleets that have to queue"
+SYSTEMS='concord nacos' INSTANCES=500 MODES=plain "$ROOT/bench/fleet.sh"
 
 "$RECORDER" "$WORK" "$ROOT/src/Concord.Server/precompiled.mibc" >&4

@@ -143,7 +143,9 @@ internal sealed class LargeFleetRun(DnsEndPoint[] members, FleetServer[] servers
             if (clock.Elapsed.TotalSeconds >= progressAt + 10)
             {
                 await (_running.Find(static task => task.IsFaulted) ?? Task.CompletedTask);
-                Output.Progress($"{progressAt += 10} s: {Up():n0} up. {_progress} {string.Join(' ', _events)}");
+                Output.Progress(
+                    $"{progressAt += 10} s: {Up():n0} up. {_progress} {_events.Values.Sum():n0} stream errors"
+                );
             }
 
             if (clock.Elapsed > limit)

@@ -17,8 +17,14 @@ public sealed partial record WorkClass
 
     // Transports
 
-    /// <summary>A connection waits here before its first byte is read.</summary>
-    public static WorkClass NewConnection { get; } = Cpu("new_connection", Cores, Address) with { IsArrival = true };
+    /// <summary>
+    /// A connection waits here before its first byte is read. Those that start together share flushes.
+    /// </summary>
+    public static WorkClass NewConnection { get; } =
+        Cpu("new_connection", 8 * Cores, Address) with
+        {
+            IsArrival = true,
+        };
 
     /// <summary>A connection with much input yields here after each slice of it.</summary>
     public static WorkClass ConnectionInput { get; } = Cpu("connection_input", Math.Max(16, 4 * Cores), Address);

@@ -25,7 +25,8 @@ public sealed class ConfigSnapshot
 
     /// <summary>The first stage alone. A protocol that caches its encoding of a view may need nothing more.</summary>
     /// <exception cref="InvalidDataException">A stored record of the view cannot be read.</exception>
-    public ViewSelection Select(ConfigQuery query) => new(_state, query);
+    public ViewSelection Select(ConfigQuery query) =>
+        _resolver.Cache.Find(query, _state.Store)?.Selection ?? new(_state, query);
 
     /// <summary>The view as services get it. It is empty if nothing is published.</summary>
     /// <param name="selection">A selection from this snapshot.</param>

@@ -49,7 +49,7 @@ public sealed class KeyReports(ConfigStore store, InstanceChangeSignal news)
     public void Take(ViewSubscription subscription, KeyReport? report)
     {
         subscription.RestartMode = report?.Mode ?? RestartMode.Manual;
-        subscription.RestartKeys = report is null
+        subscription.RestartKeys = report is null or { Restart.Count: 0, Changed.Count: 0 }
             ? []
             :
             [

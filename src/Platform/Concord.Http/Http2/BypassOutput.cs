@@ -371,8 +371,9 @@ public sealed class BypassOutput : PipeWriter
             WriteWaiting();
         }
 
-        // Kestrel may abort the connection right after its last frame.
-        if (_sender.IsFull || _isClosing)
+        // Kestrel may abort the connection right after its last frame. And a long batch gains nothing by waiting, while
+        // thousands of them would empty the pool of buffers.
+        if (_sender.Outgoing.Length >= Frame.LengthMax || _isClosing)
         {
             _sender.SendNow();
         }
