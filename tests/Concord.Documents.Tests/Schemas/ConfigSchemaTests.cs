@@ -24,6 +24,11 @@ public sealed class ConfigSchemaTests
     [InlineData("'enum': ['eu', 2, '3']", "k=3", "k=EU", "k enum")]
     [InlineData("'enum': ['Warning'], 'x-ignore-case': true", "k=warning", "k=warn", "k enum")]
     [InlineData("'format': 'uri'", "k=https://example.org", "k=no uri", "k format")]
+    [InlineData("'format': 'uri'", "k=https://+:443", "k=https://+:port", "k format")]
+    [InlineData("'format': 'uri'", "k=mongodb://u:p@a:1,[::1]:2/d?w=1", "k=mongodb://a:1,b:70000", "k format")]
+    [InlineData("'format': 'uri'", "k=postgresql://app@/d?host=/run", "k=http://", "k format")]
+    [InlineData("'format': 'iri'", "k=https://*.example.org/{id}", "k=http://a b", "k format")]
+    [InlineData("'format': 'ipv4'", "k=10.0.0.1", "k=ten", "k format")]
     [InlineData("'format': 'own', 'minLength': 2", "k=ab", "k=a", "k minLength")]
     [InlineData("'anyOf': [{'type': 'integer', 'minimum': 1}, {'type': 'null'}]", "k=1", "k=0", "k minimum")]
     [InlineData("'anyOf': [{'minimum': 1, 'type': 'integer'}, {'const': 'auto'}]", "k=auto", "k=0", "k anyOf")]
@@ -58,9 +63,37 @@ public sealed class ConfigSchemaTests
         Assert.All([Parse(text), Parse(text)], schema => Assert.Equal(["a:b maximum"], Violations(schema, "a.b=2")));
     }
 
+    [Fact]
+    public void Draft_4_has_booleans_for_exclusive_bounds()
+    {
+        var schema = Parse(
+            "{'$schema': 'http://json-schema.org/draft-04/schema#', 'id': 'a', "
+                + "'properties': {'k': {'$ref': '#/definitions/n'}}, 'definitions': {'n': "
+                + "{'minimum': 0, 'exclusiveMinimum': true, 'maximum': 5, 'exclusiveMaximum': false}}}"
+        );
+
+        Assert.Equal(["k exclusiveMinimum"], Violations(schema, "k=0"));
+        Assert.Empty(Violations(schema, "k=5"));
+    }
+
+    [Theory]
+    [InlineData("http://json-schema.org/schema#", true)]
+    [InlineData("http://json-schema.org/draft/2020-12/schema#", true)]
+    [InlineData("https://json-schema.org/draft-06/schema", true)]
+    [InlineData("http://json-schema.org/draft-07/schema#", false)]
+    [InlineData("http://json-schema.org/draft-07/schema", false)]
+    public void A_dialect_has_several_spellings(string url, bool isTranslated)
+    {
+        var schema = Parse($"{{'$schema': '{url}', /* why */ 'additionalProperties': {{'format': 'uri'}},}}");
+
+        Assert.Equal(["b format"], Violations(schema, "a=http://*:80\nb=no uri"));
+        Assert.Equal(isTranslated, schema.IsTranslated);
+    }
+
     [Theory]
     [InlineData(Draft7)]
     [InlineData(Draft2019)]
+    [InlineData("'$schema': 'https://json-schema.org/draft-07/schema'")]
     public void Older_dialects_have_other_keywords_for_lists(string head)
     {
         var schema = Parse(
@@ -92,7 +125,7 @@ public sealed class ConfigSchemaTests
     [InlineData("{'type': 'int'}", "not valid")]
     [InlineData("{'pattern': '('}", "not valid")]
     [InlineData("{'title': '\\ud800'}", "not valid")]
-    [InlineData("{'$schema': 'urn:other'}", "not valid")]
+    [InlineData("{'$schema': 'urn:other'}", "Concord does not know")]
     [InlineData("{'$ref': 'urn:other'}", "not a path inside it")]
     [InlineData("{'$ref': '#/$defs/none'}", "not a path inside it")]
     [InlineData("{'allOf': [{'$ref': '#'}]}", "refers to itself")]

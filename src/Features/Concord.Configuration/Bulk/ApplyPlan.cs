@@ -139,6 +139,8 @@ internal sealed class ApplyPlan
         : after is null ? KeyChangeKind.Removed
         : KeyChangeKind.Changed;
 
+    private static string? SchemaText(string? text) => text is null ? null : ConfigDocument.WithLineFeeds(text);
+
     private void CompareDocuments(ApplicationFiles application, ExportStamp stamp)
     {
         var paths = application.Files.Select(file => _state.Spelled(file.Path)).ToList();
@@ -197,9 +199,12 @@ internal sealed class ApplyPlan
         var published = _state.PublishedDocument(path);
         file = file.Text == published?.Text ? file : FileSecrets.WithCurrentMasks(path, file, published);
         if (
-            file.Text == published?.Text
-            && file.Format == published.Format
-            && (file.KeepsReferences ?? published.KeepsReferences) == published.KeepsReferences
+            published?.EqualsExceptLineEnds(
+                file with
+                {
+                    KeepsReferences = file.KeepsReferences ?? published.KeepsReferences,
+                }
+            ) == true
         )
         {
             return published;
@@ -219,10 +224,12 @@ internal sealed class ApplyPlan
 
         if (!path.IsImports && _warnings.Count < ConfigLimits.ProblemsListed)
         {
-            _warnings.AddRange(CredentialNote.Of(path, file.Parse(path.Name), []));
+            _warnings.AddRange(ContentNotes.Of(path, file, file.Parse(path.Name), []));
         }
 
-        return file;
+        // Another checkout of the same commit must not replace the draft that is under review.
+        var draft = _state.Rights.MayReadDraft(path) ? _state.Draft(path)?.Record.Document : null;
+        return Array.Find([published, draft], file.EqualsExceptLineEnds) ?? file;
     }
 
     /// <summary>The heads do not show a rollout, but it would go on although the files have taken it back.</summary>
@@ -231,7 +238,7 @@ internal sealed class ApplyPlan
         var release = _state.StagedIn(new(path.Application, path.Environment))!.Release;
         var staged = _state.StagedDocument(path, release);
         _warnings.Add($"Release {release} of {path} is still being rolled out.");
-        if (staged != desired)
+        if (staged != desired && staged?.EqualsExceptLineEnds(desired) != true)
         {
             _contradicted[path] = new(
                 path.Text,
@@ -291,7 +298,7 @@ internal sealed class ApplyPlan
     {
         var (path, stored) = (application.SchemaPath, StoredSchema.Find(_state, application.Name));
         var applied = AppliedVersions.Of(_state, path);
-        if (application.Schema?.TrimStart('\uFEFF') == stored?.Content.TrimStart('\uFEFF'))
+        if (SchemaText(application.Schema) == SchemaText(stored?.Content))
         {
             if (
                 stored is not null

@@ -50,7 +50,7 @@ public sealed class OfflineCheck
         {
             var tree = document.Parse(path.Name, isNew: true);
             TrafficCheck.Layer(path, tree);
-            _warnings.AddRange(CredentialNote.Of(path, tree, []));
+            _warnings.AddRange(ContentNotes.Of(path, document, tree, []));
         }
 
         return DraftReferences.Decide(_empty, path, document);

@@ -150,7 +150,11 @@ internal sealed class DraftBatch(ConfigStore store, ConfigState state, string au
         Add(
             new(
                 [Unchanged.In(state.Store, key)],
-                [schema is null ? new DeleteOperation(KeyRange.Single(key)) : new PutOperation(key, schema.Encode())],
+                [
+                    schema is null
+                        ? new DeleteOperation(KeyRange.Single(key))
+                        : new PutOperation(key, schema.EncodeFor(store)),
+                ],
                 []
             ),
             state.Rights.ToUse(Protocol.V1.ConfigurationRight.Owner, application, "*")

@@ -50,7 +50,7 @@ internal static class DraftNotes
         }
 
         var tree = document.Parse(path.Name);
-        notes.AddRange(CredentialNote.Of(path, tree, keys));
+        notes.AddRange(ContentNotes.Of(path, document, tree, keys));
         notes.AddRange(DottedKeys.Notes(tree, keys, state.Checkpoint));
         notes.AddRange(BracketList.Notes(tree, keys));
         notes.AddRange(keys.Count == 0 ? ForeignExports.Notes(document, tree) : []);

@@ -46,7 +46,7 @@ public sealed class ConfigSchemas(ConfigStore store)
                 return ifRevision is null || ifRevision == revision
                     ? (
                         Check(state, application, record.Compile()),
-                        new PutOperation(StoredSchema.KeyOf(application), record.Encode())
+                        new PutOperation(StoredSchema.KeyOf(application), record.EncodeFor(store))
                     )
                     : throw new ConfigException(
                         new ConfigError(

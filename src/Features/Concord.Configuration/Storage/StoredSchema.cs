@@ -58,7 +58,16 @@ public sealed record StoredSchema(int Version, string Content, string Author, lo
             .SelectMany(application => Find(state, application)!.Compile().NeedingRestart(keys))
             .ToHashSet(KeyText.Identity);
 
-    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, SchemaJson.Unescaped.StoredSchema);
+    /// <summary>A member that cannot compile the schema would refuse all releases of its application.</summary>
+    internal byte[] EncodeFor(ConfigStore store)
+    {
+        if (Compile().IsTranslated)
+        {
+            store.RequireNewFeatures("This '$schema'", Store.FeatureLevel.Fourth);
+        }
+
+        return JsonSerializer.SerializeToUtf8Bytes(this, SchemaJson.Unescaped.StoredSchema);
+    }
 
     internal ConfigSchema Compile()
     {

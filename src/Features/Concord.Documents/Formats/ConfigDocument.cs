@@ -32,6 +32,19 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
 
     public override int GetHashCode() => HashCode.Combine(Format, KeepsReferences, Content);
 
+    /// <summary>
+    /// True if the documents are equal, or differ only in line ends that are no part of a value, as two checkouts do.
+    /// </summary>
+    public bool EqualsExceptLineEnds(ConfigDocument? other) =>
+        (Format, KeepsReferences) == (other?.Format, other?.KeepsReferences)
+        && (
+            Text == other!.Text
+            || (WithLineFeeds(Text) == WithLineFeeds(other.Text) && Parse("").HasSettingsOf(other.Parse("")))
+        );
+
+    public static string WithLineFeeds(string text) =>
+        WithoutMark(text).Replace("\r\n", "\n", StringComparison.Ordinal);
+
     /// <summary>Reads the document.</summary>
     /// <param name="name">The configuration's name: the key of a plain text.</param>
     /// <param name="isNew">True for a document that somebody writes now: it must follow every rule of its format. False
@@ -53,6 +66,12 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
             return tree.Root;
         }
 
+        // Only in this format is every line a valid setting.
+        if (isNew && Format == ConfigFormat.Properties)
+        {
+            ConflictMarkers.Refuse(text);
+        }
+
         try
         {
             // An empty document has no settings, in every format.
@@ -61,7 +80,8 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
         catch (ConfigException e)
             when (e.Error is { Code: ConfigErrorCode.MalformedDocument, Line: > 0 and var line }
                 && (
-                    ForeignExports.Hint(this)
+                    ConflictMarkers.Hint(text)
+                    ?? ForeignExports.Hint(this)
                     ?? ForeignExports.Hint(this, line)
                     ?? ConfusableCharacters.Hint(text, line)
                 )

@@ -130,16 +130,30 @@ internal ref struct EnvReader
     private string ReadLiteral()
     {
         var start = _at++;
-        var length = _text[_at..].IndexOf('\'');
-        if (length < 0)
+        var value = new StringBuilder();
+        while (_text[_at..].IndexOf('\'') is >= 0 and var length)
         {
-            throw Unclosed(start);
+            value.Append(_text.Slice(_at, length));
+            _at += length;
+            if (!Skip(@"'\''") && !Skip("'\"'\"'"))
+            {
+                _valueEnd = ++_at;
+                ExpectLineEnd();
+                return _tree.KeepsReferences ? value.ToString() : ReferenceText.Escape(value.ToString());
+            }
+
+            // Tools that quote for a shell write an apostrophe in one of these two ways.
+            value.Append('\'');
         }
 
-        var value = _text.Slice(_at, length).ToString();
-        _valueEnd = _at += length + 1;
-        ExpectLineEnd();
-        return _tree.KeepsReferences ? value : ReferenceText.Escape(value);
+        throw Unclosed(start);
+    }
+
+    private bool Skip(string expected)
+    {
+        var isNext = _text[_at..].StartsWith(expected, StringComparison.Ordinal);
+        _at += isNext ? expected.Length : 0;
+        return isNext;
     }
 
     private string ReadEscaped()

@@ -37,12 +37,20 @@ public sealed class ConfigSchema
             source.WriteTo(writer);
         }
 
+        if (SchemaDialects.Translate(source) is { } translated)
+        {
+            (source, IsTranslated) = (translated, true);
+        }
+
         Root = SchemaReader.Read(source);
 
         // The global registry would keep every schema, and refuse a second one with the same $id.
         _compiled = JsonSchema.Build(source, new() { Dialect = Dialect.Draft202012, SchemaRegistry = new() });
         LimitPatterns(_compiled.Root);
     }
+
+    /// <summary>True if earlier versions refuse its <c>$schema</c>.</summary>
+    public bool IsTranslated { get; }
 
     internal Subschema Root { get; }
 
@@ -82,8 +90,11 @@ public sealed class ConfigSchema
         {
             throw new ConfigException(
                 SchemaReader.Invalid(
-                    $"The schema is not valid: {e.Message}",
-                    "Write it in JSON Schema 2020-12, or name 2019-09, draft-07 or draft-06 in '$schema'."
+                    // The evaluator's own advice, to register the dialect, is meant for programmers.
+                    e.Message.StartsWith("Cannot find dialect", StringComparison.Ordinal)
+                        ? "'$schema' names a dialect that Concord does not know."
+                        : $"The schema is not valid: {e.Message}",
+                    SchemaDialects.Remedy
                 ),
                 e
             );
@@ -141,7 +152,12 @@ public sealed class ConfigSchema
         {
             return _compiled.Evaluate(
                 settings,
-                new() { OutputFormat = OutputFormat.Hierarchical, RequireFormatValidation = true }
+                new()
+                {
+                    OutputFormat = OutputFormat.Hierarchical,
+                    RequireFormatValidation = true,
+                    FormatRegistry = AddressFormats.Registry,
+                }
             );
         }
         catch (Exception e) when (IsCausedBySchema(e))

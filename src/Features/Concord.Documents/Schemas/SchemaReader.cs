@@ -53,6 +53,14 @@ internal sealed class SchemaReader
         return schema;
     }
 
+    /// <summary>Where the schema and its subschemas are.</summary>
+    public static IEnumerable<JsonPointer> PlacesIn(JsonElement root)
+    {
+        var reader = new SchemaReader(root);
+        reader.Read(root, JsonPointer.Empty, depth: 0);
+        return reader._read.Keys;
+    }
+
     /// <summary>A pattern that backtracks without end must not hold up all releases.</summary>
     public static Regex Pattern(string text) => new(text, RegexOptions.ECMAScript, TimeSpan.FromSeconds(1));
 

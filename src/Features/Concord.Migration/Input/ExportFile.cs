@@ -1,4 +1,5 @@
 using System.Text.Unicode;
+using Concord.Documents.Formats;
 using Concord.Migration.Model;
 using Concord.Routing;
 
@@ -32,7 +33,13 @@ public sealed record ExportFile(string Path, Func<byte[]> Read)
 
         try
         {
-            return DocumentBytes.Decode(bytes, Extension, Utf8.IsValid(bytes) ? null : Encoding);
+            var text = DocumentBytes.Decode(bytes, Extension, Utf8.IsValid(bytes) ? null : Encoding);
+            if (ConflictMarkers.Hint(text) is { } conflict)
+            {
+                set.Note(Path, conflict);
+            }
+
+            return text;
         }
         catch (DocumentEncodingException e)
         {
