@@ -10,7 +10,7 @@ namespace Concord.Cli.Snapshot;
 internal sealed class SaveCommand : CliCommand
 {
     private readonly Argument<string> _file = SnapshotPath.Argument(
-        "The file to write. An existing file is replaced only when the backup is complete and on the disk"
+        "The file or pipe to write, or - for standard output. A file is replaced only by a complete backup"
     );
 
     private readonly Option<bool> _local = new("--local")
@@ -36,7 +36,70 @@ internal sealed class SaveCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var path = SnapshotPath.Of(call.Get(_file));
+        var file = call.Get(_file);
+        var isOutput = file is "-" or "/dev/stdout" or "/dev/fd/1";
+        if (isOutput && call.Host.OutIsTerminal)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                "A backup is binary, and standard output is a terminal.",
+                "Redirect it, or name a file."
+            );
+        }
+
+        var (summary, member) =
+            isOutput || UnixFile.IsSpecial(file)
+                ? await SendAsync(call, file, isOutput, stop)
+                : await SaveAsync(call, SnapshotPath.Of(file), stop);
+        if (call.WantsJson)
+        {
+            Json.Write(isOutput ? call.Host.Error : call.Host.Out, summary, OutputJson.Pretty.SnapshotSummary);
+            return ExitCode.Ok;
+        }
+
+        var screen = isOutput ? call.ErrorScreen : call.Screen;
+        screen.Line(
+            "saved ",
+            Ink.Strong(summary.File),
+            $"  revision {summary.Revision}, {ByteSize.Of(summary.FileBytes)}, from {member}"
+        );
+        screen.Hint("The file contains all values in clear text. Check it with 'concord snapshot status'.");
+        return ExitCode.Ok;
+    }
+
+    /// <summary>A pipe cannot take anything back, so the backup is first completed in a private directory.</summary>
+    private async Task<Saved> SendAsync(Invocation call, string file, bool isOutput, CancellationToken stop)
+    {
+        DirectoryInfo? directory = null;
+        try
+        {
+            // Opening a named pipe blocks until it has a reader. It comes first, so that a failure ends the reader too.
+            await using var pipe = isOutput
+                ? null
+                : await Task.Run(() => File.Open(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite), stop)
+                    .WaitAsync(stop);
+            directory = Directory.CreateTempSubdirectory("concord-");
+            var saved = await SaveAsync(call, new(directory.FullName, "backup"), stop);
+            await using var backup = File.OpenRead(saved.Summary.File);
+            await backup.CopyToAsync(pipe ?? call.Host.OutStream, stop).WaitAsync(stop);
+            return saved with { Summary = saved.Summary with { File = file } };
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(
+                ExitCode.Failure,
+                $"The backup was not sent to '{file}': {error.Message}",
+                "Check its reader, and that TMPDIR has room for a copy."
+            );
+        }
+        finally
+        {
+            directory?.Delete(recursive: true);
+        }
+    }
+
+    private async Task<Saved> SaveAsync(Invocation call, SnapshotPath path, CancellationToken stop)
+    {
         using var download = await call.Client.Cluster.SaveSnapshotAsync(call.Get(_local), stop);
         var header = download.Header;
         var membership = MembershipCodec.Decode(header.Membership.Memory)
@@ -59,8 +122,7 @@ internal sealed class SaveCommand : CliCommand
             writer.Commit();
         }
 
-        Write(call, Path.Combine(path.Directory, path.Name), download, membership);
-        return ExitCode.Ok;
+        return new(SummaryOf(Path.Combine(path.Directory, path.Name), download, membership), header.MemberName);
     }
 
     private static async Task CopyAsync(
@@ -87,9 +149,8 @@ internal sealed class SaveCommand : CliCommand
         }
     }
 
-    private static void Write(Invocation call, string file, SnapshotDownload download, Membership membership)
-    {
-        var summary = new SnapshotSummary
+    private static SnapshotSummary SummaryOf(string file, SnapshotDownload download, Membership membership) =>
+        new()
         {
             File = file,
             FileBytes = new FileInfo(file).Length,
@@ -99,17 +160,6 @@ internal sealed class SaveCommand : CliCommand
             Revision = download.Header.Revision,
             CompactedRevision = download.Header.CompactedRevision,
         };
-        if (call.WantsJson)
-        {
-            call.WriteJson(summary, OutputJson.Pretty.SnapshotSummary);
-            return;
-        }
 
-        call.Screen.Line(
-            "saved ",
-            Ink.Strong(file),
-            $"  revision {summary.Revision}, {ByteSize.Of(summary.FileBytes)}, from {download.Header.MemberName}"
-        );
-        call.Screen.Hint("The file contains all values in clear text. Check it with 'concord snapshot status'.");
-    }
+    private sealed record Saved(SnapshotSummary Summary, string Member);
 }

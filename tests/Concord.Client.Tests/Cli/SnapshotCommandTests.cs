@@ -54,6 +54,31 @@ public sealed class SnapshotCommandTests : CliTests
         );
     }
 
+    [Theory]
+    [SystemTest]
+    [LinuxOnly("its shell commands")]
+    [InlineData("save - -o json | cat >sent")]
+    [InlineData("mkfifo pipe; cat pipe >sent & save pipe; test -p pipe; wait")]
+    public async Task A_pipe_gets_the_same_bytes_as_a_file(string script)
+    {
+        Fill();
+        await RunAsync("snapshot", "save", File);
+        var here = new DirectoryInfo(AppContext.BaseDirectory);
+        var built = Path.Combine(here.FullName, "../../Concord.Cli", here.Name, "concord.dll");
+
+        await using var shell = new OutsideProgram(
+            "sh",
+            "-ec",
+            $$"""
+            save() { TMPDIR=$PWD dotnet '{{built}}' snapshot save "$@" --endpoints {{Server.Endpoint}} --timeout 1m; }
+            cd '{{_files.Path}}'; {{script}}; cmp sent '{{File}}'
+            """
+        );
+
+        await shell.FinishAsync();
+        Assert.Empty(Directory.GetDirectories(_files.Path));
+    }
+
     [Fact]
     public async Task A_copy_that_breaks_off_or_arrives_changed_leaves_what_was_there()
     {

@@ -1,0 +1,67 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Concord.Cli;
+
+/// <summary>The type and the owner of a file, which .NET does not expose. Only Linux is asked for them.</summary>
+internal static partial class UnixFile
+{
+    private const int WorkingDirectory = -100;
+    private const uint TypeUserAndGroup = 0x1 | 0x8 | 0x10;
+    private const int TypeBits = 0xF000;
+    private const int RegularType = 0x8000;
+    private const int DirectoryType = 0x4000;
+    private const uint Unchanged = uint.MaxValue;
+
+    /// <summary>True for a pipe, a device or a socket. Renaming a file to its name would destroy it.</summary>
+    public static bool IsSpecial(string path) =>
+        StatusOf(path) is { } status && (status.Mode & TypeBits) is not (RegularType or DirectoryType);
+
+    /// <summary>Gives a file the user and the group of another. False if either is not permitted.</summary>
+    public static bool TryCopyOwner(string from, SafeFileHandle to)
+    {
+        if (StatusOf(from) is not { } status)
+        {
+            return true;
+        }
+
+        // Only root may give a file away, but every member of a group may set that group.
+        var hasGroup = ChangeOwner(to, Unchanged, status.Group) == 0;
+        return ChangeOwner(to, status.User, Unchanged) == 0 && hasGroup;
+    }
+
+    private static Status? StatusOf(string path)
+    {
+        try
+        {
+            return OperatingSystem.IsLinux() && Stat(WorkingDirectory, path, 0, TypeUserAndGroup, out var status) == 0
+                ? status
+                : null;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // Older C libraries lack statx.
+            return null;
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Stat(int directory, string path, int flags, uint fields, out Status status);
+
+    [LibraryImport("libc", EntryPoint = "fchown")]
+    private static partial int ChangeOwner(SafeFileHandle file, uint user, uint group);
+
+    /// <summary>struct statx, which is the same on all processors.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct Status
+    {
+        [FieldOffset(20)]
+        public uint User;
+
+        [FieldOffset(24)]
+        public uint Group;
+
+        [FieldOffset(28)]
+        public ushort Mode;
+    }
+}
