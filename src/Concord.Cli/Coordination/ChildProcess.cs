@@ -17,6 +17,7 @@ internal sealed partial class ChildProcess : IDisposable
 
     private readonly Process _process;
     private readonly ProcessTree _tree;
+    private readonly Lock _searching = new();
 
     private ChildProcess(Process process, string mark) =>
         (_process, _tree) = (process, new ProcessTree(process.Id, mark));
@@ -37,9 +38,7 @@ internal sealed partial class ChildProcess : IDisposable
 
         try
         {
-            var process = Process.Start(start)
-                ?? throw new UnreachableException("A new process is always started without the shell.");
-            return new(process, $"{mark}={environment[mark]}");
+            return new(Launcher.Start(start, mayBeLocal: true), $"{mark}={environment[mark]}");
         }
         catch (Win32Exception error)
         {
@@ -93,7 +92,12 @@ internal sealed partial class ChildProcess : IDisposable
     public bool HasLeftProcesses() => Processes().Count > 0;
 
     /// <summary>Windows has no such signals. There, the console tells all its processes itself.</summary>
-    public void Signal(int signal) => Signal(OperatingSystem.IsWindows() ? [] : [_process.Id], signal);
+    public void Signal(int signal)
+    {
+        // The signal may end a start script, through which alone its server can be found.
+        _ = Processes();
+        Signal(OperatingSystem.IsWindows() ? [] : [_process.Id], signal);
+    }
 
     public void Dispose() => _process.Dispose();
 
@@ -113,7 +117,13 @@ internal sealed partial class ChildProcess : IDisposable
         }
     }
 
-    private IReadOnlyList<int> Processes() => ProcessTree.CanBeFound ? _tree.Find() : [];
+    private IReadOnlyList<int> Processes()
+    {
+        lock (_searching)
+        {
+            return ProcessTree.CanBeFound ? _tree.Find() : [];
+        }
+    }
 
     private static void Signal(IReadOnlyList<int> processes, int signal)
     {

@@ -16,13 +16,13 @@ internal static class GitCommit
     {
         try
         {
-            using var git = Process.Start(
+            using var git = Launcher.Start(
                 new ProcessStartInfo("git", ["-C", directory, .. arguments])
                 {
                     RedirectStandardOutput = true,
                     RedirectStandardError = true,
                 }
-            )!;
+            );
             var output = await Task.WhenAll(
                 git.StandardOutput.ReadToEndAsync(stop),
                 git.StandardError.ReadToEndAsync(stop)

@@ -18,10 +18,7 @@ internal sealed partial record EnvironmentVariables(bool IsUpper, string Prefix,
     /// <summary>Assignments that a POSIX shell reads without expanding anything.</summary>
     /// <exception cref="CommandException">A setting cannot be a variable.</exception>
     public string ToScript(IEnumerable<KeyValuePair<string, string>> settings) =>
-        string.Concat(
-            Of(settings, keepsPunctuation: false)
-                .Select(static one => $"{one.Key}='{one.Value.Replace("'", @"'\''", StringComparison.Ordinal)}'\n")
-        );
+        string.Concat(Of(settings, keepsPunctuation: false).Select(one => $"{one.Key}={Quote(one.Key, one.Value)}\n"));
 
     /// <summary>Variables with which a publisher could run code on the host, or redirect its connections.</summary>
     [GeneratedRegex(
@@ -78,6 +75,25 @@ internal sealed partial record EnvironmentVariables(bool IsUpper, string Prefix,
         }
 
         return variables;
+    }
+
+    /// <summary>One pair of quotes, because dotenv libraries do not join quoted parts as a shell does.</summary>
+    private string Quote(string name, string value)
+    {
+        if (!value.Contains('\'', StringComparison.Ordinal))
+        {
+            return $"'{value}'";
+        }
+
+        var escaped = string.Concat(
+            value.Select(static one => one is '"' or '$' or '`' or '\\' ? $"\\{one}" : $"{one}")
+        );
+        if (escaped != value)
+        {
+            Warn($"{name} needs escapes, which a shell reads but Node does not. For Node, use JSON or 'concord run'.");
+        }
+
+        return $"\"{escaped}\"";
     }
 
     private string NameOf(string key, bool keepsPunctuation)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Concord.Client.Registry;
 using Scriban;
+using Scriban.Parsing;
 using Scriban.Runtime;
 using Scriban.Syntax;
 
@@ -42,7 +43,7 @@ internal sealed class FileTemplate(Template template)
         CancellationToken stop
     )
     {
-        var context = new TemplateContext
+        var context = new SettingsContext
         {
             StrictVariables = true,
             EnableRelaxedMemberAccess = false,
@@ -85,7 +86,7 @@ internal sealed class FileTemplate(Template template)
             : Scalar(settings[0].Value);
     }
 
-    /// <summary>The text "false" would be true in a condition. Each result prints exactly as its text.</summary>
+    /// <summary>Each result prints exactly as its text.</summary>
     private static object Scalar(string text) =>
         text is "true" or "false" ? text == "true"
         : long.TryParse(text, CultureInfo.InvariantCulture, out var number)
@@ -129,5 +130,28 @@ internal sealed class FileTemplate(Template template)
         }
 
         return result;
+    }
+
+    /// <summary>
+    /// To Scriban, every text is true. But "False" must stay a text to print as written, and null, {} and [] arrive as
+    /// empty texts.
+    /// </summary>
+    private sealed class SettingsContext : TemplateContext
+    {
+        public override bool ToBool(SourceSpan span, object? value) =>
+            value is not "" && base.ToBool(span, Typed(value));
+
+        public override object? Evaluate(ScriptNode? scriptNode, bool aliasReturnedFunction) =>
+            scriptNode
+                is ScriptBinaryExpression
+                {
+                    Operator: ScriptBinaryOperator.CompareEqual or ScriptBinaryOperator.CompareNotEqual,
+                    Left: { } left,
+                    Right: ScriptLiteral { Value: bool literal },
+                } test
+                ? ScriptBinaryExpression.Evaluate(this, test.Span, test.Operator, Typed(Evaluate(left)), literal)
+                : base.Evaluate(scriptNode, aliasReturnedFunction);
+
+        private static object? Typed(object? value) => bool.TryParse(value as string, out var isOn) ? isOn : value;
     }
 }

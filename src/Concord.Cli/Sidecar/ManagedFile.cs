@@ -1,17 +1,21 @@
 namespace Concord.Cli.Sidecar;
 
-/// <summary>A file that is replaced atomically, and only by content that its program accepts.</summary>
+/// <summary>A file that is replaced only by content that its program accepts.</summary>
 internal sealed class ManagedFile(SidecarContext context, string path, string? check, string? reload)
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     /// <summary>False at the start, because an earlier run may have been killed before its check or reload.</summary>
     private bool _isVerified;
 
     public string Path { get; } =
         string.IsNullOrWhiteSpace(path)
             ? throw new CommandException(ExitCode.Usage, "--to is empty.", "Give the name of a file.")
-            : System.IO.Path.GetFullPath(path);
+        : path == "-" || UnixFile.IsSpecial(path)
+            ? throw new CommandException(
+                ExitCode.Usage,
+                $"--to '{path}' is a pipe or a device.",
+                "Give the name of a file. 'concord config get' prints the settings."
+            )
+        : System.IO.Path.GetFullPath(path);
 
     /// <summary>Holds for the first write only: the program may be waiting for its file before it starts.</summary>
     public bool ToleratesFailedReload { get; init; }
@@ -54,15 +58,15 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
     {
         // A command such as 'nginx -t' finds the file by itself. Before the replacement, it would check the old one.
         var checksCandidate = check?.Contains(ShellCommand.FileVariable, StringComparison.Ordinal) == true;
-        using var candidate = new TemporaryFile(target);
-        using var backup = new TemporaryFile(target);
-        candidate.Write(content, isPrivate);
-        backup.Write(old ?? [], isPrivate);
+        using var candidate = new StagedFile(target, content);
+        using var backup = new StagedFile(target, old ?? []);
+        candidate.Write(isPrivate);
+        backup.Write(isPrivate);
         await ShellCommand.RunAsync(checksCandidate ? check : null, candidate.Path, context.Time, stop);
-        File.Move(candidate.Path, target, overwrite: true);
         var isChecked = false;
         try
         {
+            candidate.Install(context.Log);
             await ShellCommand.RunAsync(checksCandidate ? null : check, target, context.Time, stop);
             isChecked = true;
             await ReloadAsync(mayFail: ToleratesFailedReload && !_isVerified, stop);
@@ -74,7 +78,7 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
         }
         catch
         {
-            File.Move(backup.Path, target, overwrite: true);
+            backup.Install(context.Log);
             if (isChecked && !stop.IsCancellationRequested)
             {
                 // The reload may have been a restart, which has left the program down.
@@ -95,32 +99,5 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
         {
             context.Log.Warn($"'{reload}' failed. Its program may not be running.");
         }
-    }
-
-    /// <summary>Beside its target, with the same extension. It is hidden, so that <c>*.conf</c> misses it.</summary>
-    private sealed class TemporaryFile(string target) : IDisposable
-    {
-        public string Path { get; } =
-            target.Insert(target.Length - System.IO.Path.GetFileName(target).Length, $".{Guid.NewGuid():N}.");
-
-        public void Write(byte[] content, bool isPrivate)
-        {
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows() && (isPrivate || File.Exists(target)))
-            {
-                options.UnixCreateMode = OwnerOnly;
-            }
-
-            using var file = new FileStream(Path, options);
-            if (!OperatingSystem.IsWindows() && File.Exists(target))
-            {
-                File.SetUnixFileMode(file.SafeFileHandle, File.GetUnixFileMode(target));
-            }
-
-            file.Write(content);
-            file.Flush(flushToDisk: true);
-        }
-
-        public void Dispose() => File.Delete(Path);
     }
 }

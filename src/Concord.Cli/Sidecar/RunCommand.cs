@@ -23,7 +23,7 @@ internal sealed class RunCommand : SidecarCommand
     );
     private readonly Option<TimeSpan?> _stopTime = TimeOption.Create(
         "--stop-time",
-        "The time between SIGTERM and SIGKILL in a restart. Default: 10s"
+        "The time between SIGTERM and SIGKILL, in a restart and for what a stopped program leaves. Default: 10s"
     );
     private readonly Option<string?> _register = new("--register")
     {

@@ -15,6 +15,8 @@ internal sealed class RunningProgram : IAsyncDisposable
     private readonly ChildProcess _process;
     private readonly CancellationTokenSource _leaving = new();
     private readonly Task _registering;
+    private volatile bool _isStopped;
+    private volatile int _lastSignal;
 
     public RunningProgram(
         SidecarContext context,
@@ -33,14 +35,18 @@ internal sealed class RunningProgram : IAsyncDisposable
 
     public Task<int> Exit { get; }
 
-    public async Task SignalAsync(int number, bool drainFirst)
+    /// <param name="stops">The signal asks the program to end, so its instance is drained first.</param>
+    /// <param name="isDelivered">The program has got the signal from elsewhere.</param>
+    public async Task SignalAsync(int number, bool stops, bool isDelivered)
     {
-        if (drainFirst)
+        _lastSignal = number;
+        if (stops)
         {
+            _isStopped = true;
             await LeaveAsync();
         }
 
-        if (!Exit.IsCompleted)
+        if (!isDelivered && !Exit.IsCompleted)
         {
             _process.Signal(number);
         }
@@ -56,7 +62,11 @@ internal sealed class RunningProgram : IAsyncDisposable
     /// <summary>A program that has ended by itself may leave a daemon behind, as it could without Concord.</summary>
     public async ValueTask DisposeAsync()
     {
-        await (Exit.IsCompleted ? LeaveAsync() : EndAsync());
+        var hasEndedByItself =
+            Exit.IsCompleted
+            && !_isStopped
+            && (_lastSignal == 0 || await Exit != ProcessSignals.KilledBy + _lastSignal);
+        await (hasEndedByItself ? LeaveAsync() : EndAsync());
         await Exit;
         _process.Dispose();
         _leaving.Dispose();

@@ -62,7 +62,7 @@ internal static class ShellCommand
         start.Environment[FileVariable] = file;
         try
         {
-            return Process.Start(start)!;
+            return Launcher.Start(start);
         }
         catch (Win32Exception error)
         {

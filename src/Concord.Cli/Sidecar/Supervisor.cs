@@ -7,9 +7,6 @@ namespace Concord.Cli.Sidecar;
 internal sealed class Supervisor(SidecarContext context, string[] command, InstanceRegistration? instance)
     : IAsyncDisposable
 {
-    /// <summary>By the convention of shells, signal n gives this exit code plus n.</summary>
-    private const int KilledBySignal = 128;
-
     private readonly TaskCompletionSource<int> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
     private RunningProgram? _running;
@@ -61,16 +58,16 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     {
         lock (_lock)
         {
-            var ends = number is ProcessSignals.Interrupt or ProcessSignals.Terminate;
+            // SIGQUIT stops nginx but only makes Java print its threads, so a running program decides.
+            var ends =
+                number is ProcessSignals.Interrupt or ProcessSignals.Terminate
+                || (number == ProcessSignals.Quit && _running is null);
             _isEnding |= ends;
             if (_running is { } running)
             {
                 // A terminal sends Ctrl-C to the program too, and many programs take a second one as "abort".
-                if (number != ProcessSignals.Interrupt || !context.Call.Host.IsTyped())
-                {
-                    _ = running.SignalAsync(number, drainFirst: ends);
-                }
-
+                var hasIt = number == ProcessSignals.Interrupt && context.Call.Host.IsTyped();
+                _ = running.SignalAsync(number, ends, hasIt);
                 if (ends)
                 {
                     _ = ExitWithAsync(running);
@@ -78,7 +75,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
             }
             else if (ends)
             {
-                _exit.TrySetResult(KilledBySignal + number);
+                _exit.TrySetResult(ProcessSignals.KilledBy + number);
             }
         }
     }

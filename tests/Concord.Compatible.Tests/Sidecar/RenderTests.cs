@@ -96,6 +96,37 @@ public sealed class RenderTests : SidecarHost
         Assert.Contains("password='(secret)'", run.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("mv file d/a.env")]
+    [InlineData("mount --bind file d/a.env")]
+    [InlineData("mount --bind -o ro d d; mount --bind file d/a.env")]
+    public async Task A_file_keeps_its_owner_and_is_restored_also_if_it_is_mounted(string placing)
+    {
+        await using var probe = Shell("unshare -m true || echo refused");
+        Assert.SkipUnless(await probe.FinishAsync() == "", "needs the right to mount");
+        await Host.PublishAsync("orders/prod", """{"v":1}""");
+
+        await using var run = Shell(
+            $"""
+            mkdir d; touch d/a.env; echo longer-and-old >file; chown 71:72 file; chmod 640 file; {placing}
+            (concord render --to d/a.env --once --check false) || cat d/a.env
+            (concord render --to d/a.env --once); cat d/a.env; stat -c %u:%g:%a d/a.env; ls -A d
+            """,
+            "unshare",
+            "-m"
+        );
+
+        Assert.Equal("longer-and-old\nv='1'\n71:72:640\na.env", await run.FinishAsync());
+    }
+
+    [Fact]
+    public async Task A_pipe_is_not_replaced()
+    {
+        await using var run = Shell("mkfifo a.env; (concord render --to a.env --once 2>&1) || test -p a.env");
+
+        Assert.Matches("is a pipe", await run.FinishAsync());
+    }
+
     [Fact]
     public async Task A_file_with_secrets_is_private_and_is_the_only_copy()
     {
@@ -118,6 +149,9 @@ public sealed class FileTemplateTests
     [InlineData("{{ if settings.on }}yes{{ else }}no{{ end }}", "no")]
     [InlineData("{{ settings.list | array.join ',' }}", "a,{{ b }}")]
     [InlineData("{{ values['db:port'] }} {{ object.has_key values 'other' }}", "80 false")]
+    [InlineData("{{ if settings.debug || settings.none }}yes{{ else }}{{ settings.debug }}{{ end }}", "False")]
+    [InlineData("{{ !settings.debug }} {{ settings.debug == false }} {{ settings.tls != true }}", "true true false")]
+    [InlineData("{{ settings.debug == 'False' }} {{ settings.none == '' }} {{ settings.zip ? 1 : 0 }}", "true true 1")]
     public void Settings_are_typed_and_print_as_written(string text, string output) =>
         Assert.Equal(output, Render(text));
 
@@ -143,6 +177,9 @@ public sealed class FileTemplateTests
                     ["Db:Port"] = "80",
                     ["zip"] = "007",
                     ["on"] = "false",
+                    ["debug"] = "False",
+                    ["tls"] = "TRUE",
+                    ["none"] = "",
                     ["list:1"] = "{{ b }}",
                     ["list:0"] = "a",
                 },

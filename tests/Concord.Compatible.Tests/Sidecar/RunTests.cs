@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Concord.Cli.Sidecar;
+using Concord.Documents.Formats;
 
 namespace Concord.Tests.Compatible;
 
@@ -65,35 +66,88 @@ public sealed class RunTests : SidecarHost
     [Fact]
     public async Task Signals_reach_the_program()
     {
-        const string Script = """
-            trap 'echo hup; kill -USR1 $PPID' HUP; trap 'echo usr1; kill -TERM $PPID' USR1
-            trap 'echo term; exit 0' TERM
-            kill -HUP $PPID; while :; do sleep 0.02; done
-            """;
+        const string Signals = "HUP QUIT USR1 USR2 ALRM WINCH TTIN TTOU TSTP CONT PWR 37 TERM";
+        Write(
+            "program",
+            $"""
+            for s in {Signals}; do
+              trap "got=$s" $s; kill -$s $PPID
+              until [ "$got" = $s ]; do sleep 0.02; done; printf '%s ' $s
+            done
+            """
+        );
         await Host.PublishAsync("orders/prod", """{"v":1}""");
-        var options = $"run orders/prod --restart --endpoints {Host.Url("concord")} --cache-dir {PathOf("c")} -- sh -c";
 
-        var here = new DirectoryInfo(AppContext.BaseDirectory);
-        var built = Path.Combine(here.FullName, "../../Concord.Cli", here.Name, "concord.dll");
+        await using var run = Shell("concord run --restart -- sh program", "env", "--default-signal");
 
-        await using var run = new OutsideProgram("dotnet", [built, .. options.Split(' '), Script]);
+        Assert.Equal(Signals, await run.FinishAsync());
+    }
 
-        Assert.Equal("hup\nusr1\nterm", await run.FinishAsync());
+    [Theory]
+    [InlineData("mkdir a b; echo 'echo wrong' | tee job >a/job; cp right b/job; chmod +x job; PATH=a:b:$PATH", "job")]
+    [InlineData("cp right concord.dll", "./concord.dll")]
+    [InlineData("cp right only-here", "only-here")]
+    public async Task The_program_is_found_as_by_a_shell_and_gets_SIGPIPE(string files, string command)
+    {
+        Write("right", "exec 3>&1; (yes; kill -l $? >&3) | true");
+        await Host.PublishAsync("orders/prod", """{"v":1}""");
+
+        await using var run = Shell($"chmod +x right; {files}; concord run -- {command}");
+
+        Assert.Equal("PIPE", await run.FinishAsync());
+    }
+
+    [Theory]
+    [InlineData("TERM", 143)]
+    [InlineData("USR1", 138)]
+    public async Task A_signal_that_ends_a_start_script_ends_its_server(string signal, int code)
+    {
+        Write("start", "env -i sh server $PPID; echo unreachable");
+        Write("server", $"trap 'echo ended; exit' TERM; kill -{signal} $1; for i in $(seq 600); do sleep 0.1; done");
+        await Host.PublishAsync("orders/prod", """{"v":1}""");
+
+        await using var run = Shell("(concord run --stop-time 1m -- sh start) || echo $?");
+
+        Assert.Equal($"ended\n{code}", await run.FinishAsync());
     }
 
     [Fact]
-    public async Task A_shell_reads_any_printed_value_back()
+    public async Task Node_reads_an_apostrophe_and_a_value_that_it_cannot_read_gets_a_warning()
+    {
+        await Host.PublishAsync("orders/prod", """{"a":"it's #1","b":"it's $1"}""");
+
+        var run = await RunAsync("render", "--to", PathOf(".env"), "--once");
+        await using var node = new OutsideProgram("node", $"--env-file={PathOf(".env")}", "-p", "process.env.a");
+
+        Assert.Equal("it's #1", await node.FinishAsync());
+        Assert.Matches(@"\bb needs escapes", run.Error);
+        Assert.DoesNotMatch(@"\ba needs escapes", run.Error);
+    }
+
+    [Fact]
+    public async Task A_shell_and_Concord_read_any_printed_value_back()
     {
         var random = new Random(7);
         var settings = Enumerable
             .Range(100, 200)
             .ToDictionary(i => $"k:{i}", _ => random.GetString("'\"\\$`(){}\n ;#!é*", 12));
-        var script = new EnvironmentVariables(false, "", [], Assert.Fail).ToScript(settings);
+        var script = new EnvironmentVariables(false, "", [], static _ => { }).ToScript(settings);
         var names = string.Concat(settings.Keys.Select(static key => $"[$k__{key[2..]}]"));
 
         await using var shell = new OutsideProgram("sh", "-c", $"{script}printf %s \"{names}\"");
 
         Assert.Equal(string.Concat(settings.Values.Select(static one => $"[{one}]")), await shell.FinishAsync());
+        Assert.All([script, Joined(@"'\''"), Joined("'\"'\"'")], text => Assert.Equal(settings.Values, ValuesIn(text)));
+
+        string Joined(string apostrophe) =>
+            string.Concat(
+                settings.Select(one => $"{one.Key}='{one.Value.Replace("'", apostrophe, StringComparison.Ordinal)}'\n")
+            );
+
+        static IEnumerable<string> ValuesIn(string text) =>
+            FlatSettings
+                .Of(new ConfigDocument(ConfigFormat.Env, text).Parse("a"))
+                .Select(static one => ReferenceText.Unescape(one.Value.Text));
     }
 
     [Fact]

@@ -37,6 +37,21 @@ public abstract class SidecarHost : IAsyncLifetime
     protected Task UntilAsync(string name, string part) =>
         Wait.UntilAsync(() => Read(name).Contains(part, StringComparison.Ordinal), $"{name} has {part}");
 
+    /// <summary>Runs a script in which "concord VERB …" replaces the shell with a real process.</summary>
+    /// <param name="wrapper">A command that starts the shell.</param>
+    private protected OutsideProgram Shell(string script, params string[] wrapper)
+    {
+        var here = new DirectoryInfo(AppContext.BaseDirectory);
+        var built = Path.Combine(here.FullName, "../../Concord.Cli", here.Name, "concord.dll");
+        var start = $$"""
+            set -e; cd '{{PathOf("")}}'; export CONCORD_ENDPOINTS={{Host.Url("concord")}}
+            concord() { v=$1; shift; exec dotnet '{{built}}' $v orders/prod --cache-dir cache --timeout 1m "$@"; }
+            """;
+
+        // Without the terminal of whoever runs the tests, as under a service manager.
+        return new("setsid", [.. wrapper, "sh", "-c", $"{start}\n{script}"]);
+    }
+
     private protected Task<CliRun> RunAsync(string verb, params string[] args)
     {
         var running = new CliStart
