@@ -4,7 +4,6 @@ using Concord.Cli.Kubernetes;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Tests.Client;
-using Concord.Tests.Mirrors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

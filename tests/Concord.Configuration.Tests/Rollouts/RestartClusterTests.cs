@@ -55,6 +55,14 @@ public sealed class RestartClusterTests : IAsyncLifetime
 
         await _cluster.UntilAsync("(?s)(restart pending for 2: mode.*){3}", "config instances --behind");
         await UntilUsageAsync(@"timeout +missing .*is timeuot misspelt\?\s+timeuot +unused");
+
+        // Nor does a later rollout restart them for a key that it does not change.
+        await _cluster.RunAsync(0, "", "config put shop/prod timeuot=6");
+        await _cluster.RunAsync(
+            0,
+            "",
+            "rollout start shop/prod -m other --strategy restart --steps 100 --bake 1s --wait"
+        );
         Assert.Equal(3, _starts.Count);
 
         using var http = new HttpClient();

@@ -1,8 +1,10 @@
 using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Rollouts;
@@ -23,7 +25,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
     private Task _outdated = Task.CompletedTask;
 
     // Only the one running scan uses these.
-    private Dictionary<ConfigQuery, bool> _changes = [];
+    private Dictionary<ConfigQuery, Func<string, bool>?> _changes = [];
     private MemberList _last = new(Random.Shared.NextInt64(), []);
 
     public Task<MemberList> ListAsync()
@@ -48,7 +50,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             .ToList();
         var scopes = paths.Select(static path => new Scope(path.Application, path.Environment)).ToHashSet();
         var (rollout, revision) = (state.Rollout(release), state.RevisionOf(release) ?? 0);
-        var changes = new Dictionary<ConfigQuery, bool>();
+        var changes = new Dictionary<ConfigQuery, Func<string, bool>?>();
         var found = new List<Subscriber>();
         foreach (var group in hub.Find(null, null).GroupBy(static one => one.Group))
         {
@@ -64,9 +66,17 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             foreach (var part in group.GroupBy(one => (Labels: one.Labels.Only(labels), one.Query.IsTyped)))
             {
                 var query = new ConfigQuery(after.With(part.Key.Labels)) { IsTyped = part.Key.IsTyped };
-                if (changes[query] = _changes.TryGetValue(query, out var known) ? known : Changes(state, query))
+                changes[query] = _changes.TryGetValue(query, out var known) ? known : Changes(state, query);
+                if (changes[query] is { } isChanged)
                 {
-                    found.AddRange(part.Select(one => Describe(one, rollout, revision)));
+                    found.AddRange(
+                        part.Select(one =>
+                            Describe(one, rollout, revision) with
+                            {
+                                NeedsRestart = NeedsRestart(one, isChanged),
+                            }
+                        )
+                    );
                 }
             }
         }
@@ -77,22 +87,45 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
     }
 
     /// <summary>An instance that overrides the changed keys would pass every gate without testing anything.</summary>
-    private bool Changes(ConfigState state, ConfigQuery query)
+    /// <returns>Tells the changed keys, as a report names them. Null if the view does not change.</returns>
+    private Func<string, bool>? Changes(ConfigState state, ConfigQuery query)
     {
         var after = query.Key;
         try
         {
-            return ViewLayers.Of(state, after).Release == release
-                && (release == 1 || VersionOf(after) != VersionOf(At(after, release - 1)));
+            if (ViewLayers.Of(state, after).Release != release)
+            {
+                return null;
+            }
+
+            if (release == 1)
+            {
+                return static _ => true;
+            }
+
+            var (old, now) = (ViewOf(At(after, release - 1)), ViewOf(after));
+            return query.VersionOf(old.Delivered) == query.VersionOf(now.Delivered)
+                ? null
+                : EffectiveDiff
+                    .Of(old.Stored, now.Stored)
+                    .Changes.Select(static one => ConfigNames.Shorten(one.Key))
+                    .ToHashSet(KeyText.Identity)
+                    .Contains;
         }
         catch (ConfigException)
         {
             // One side is pruned or too large. The instance counts, so that its rejection is not overlooked.
-            return true;
+            return static _ => true;
         }
 
-        string VersionOf(ViewKey key) => query.VersionOf(hub.Resolver.Resolve(state, new(state, new(key))).Delivered);
+        CachedView ViewOf(ViewKey key) => hub.Resolver.Resolve(state, new(state, new(key)));
     }
+
+    /// <summary>
+    /// An abort could not take the keys of other releases back. A full list may lack those of this one.
+    /// </summary>
+    private static bool NeedsRestart(ViewSubscription one, Func<string, bool> isChanged) =>
+        one.RestartKeys is var keys && (keys.Count == Protocol.V1.UsageLimits.RestartKeys || keys.Any(isChanged));
 
     /// <param name="rollout">That of the release. While it is active, its canaries may have later releases too.</param>
     /// <param name="revision">The revision of the release.</param>
@@ -129,7 +162,6 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         {
             Reports = report is not null,
             Workload = workload,
-            NeedsRestart = one.RestartKeys.Count > 0,
             RestartMode = one.RestartMode,
             Rejection = reason is null
                 ? null

@@ -1,6 +1,4 @@
-using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
-using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
