@@ -2,13 +2,16 @@
 
 import contextlib
 import itertools
+import json
 import os
 import select
 import socket
 import socketserver
+import ssl
 import subprocess
 import threading
 import time
+import urllib.request
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
@@ -52,6 +55,13 @@ class Cluster(contextlib.ExitStack):
         self.run("auth enable --root-password -", "secret")
         self._environment |= {"CONCORD_USER": "root", "CONCORD_PASSWORD": "secret"}
         self.token = self.run("token create scenarios --role root --expires 1h").strip()
+
+    def request(self, path, body=None):
+        headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
+        url, tls = f"https://127.0.0.1:{self.ports[0]}/v1/{path}", ssl.create_default_context(cafile=self.certificate)
+        request = urllib.request.Request(url, body and json.dumps(body).encode(), headers)
+        with urllib.request.urlopen(request, timeout=90, context=tls) as response:
+            return json.load(response)
 
     def run(self, command, stdin="", exit_code=0):
         """Returns the output of a `concord` command, with its errors if it is expected to fail."""

@@ -18,6 +18,10 @@ const commands = {
   async subscribe(scope) {
     opened.shop = await client.subscribe(scope, { validate: Shop.parse, onChange, cacheFile: process.argv[2] });
   },
+  async flags(scope) {
+    opened.flags = await client.flags(scope, { cacheFile: process.argv[2] });
+  },
+  evaluate: (...question) => [opened.flags.isEnabled(...question), opened.flags.variant(...question)],
   size: () => opened.shop.value.size,
   changes: () => changes,
   async register(service, environment) {

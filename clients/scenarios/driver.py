@@ -23,6 +23,11 @@ def run(command):
             return client.get(scope, labels=labels)
         case ["subscribe", scope]:
             opened["shop"] = client.subscribe(scope, Shop.model_validate, on_change=on_change, cache_file=sys.argv[1])
+        case ["flags", scope]:
+            opened["flags"] = client.flags(scope, cache_file=sys.argv[1])
+        case ["evaluate", *question]:
+            variant = opened["flags"].variant(*question)
+            return [opened["flags"].is_enabled(*question), variant and vars(variant)]
         case ["size"]:
             return opened["shop"].value.size
         case ["changes"]:

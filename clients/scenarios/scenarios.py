@@ -4,15 +4,21 @@ python3 clients/scenarios/scenarios.py [-k WORD]     after a build of the server
 """
 
 import json
+import os
 import shutil
+import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 import uuid
 from pathlib import Path
+from random import Random
 
 from cluster import CLEAN_ENVIRONMENT, REPOSITORY, Balancer, Cluster, until
+from random_flags import GROUPS, USERS, random_flags
 
 DRIVERS = {"node": ["node", "driver.mjs"], "python": [sys.executable, "driver.py"]}
 
@@ -72,10 +78,12 @@ class Scenarios(unittest.TestCase):
         self.caches = {name: self.folder / self.app / f"{name}.json" for name in DRIVERS}
         self.balancer = self.enterContext(Balancer(self.cluster.ports))
 
-    def start(self, **variables):
+    def environment(self, **variables):
         usual = {"ENDPOINTS": self.balancer.url, "CACERT": self.cluster.certificate, "TOKEN": self.cluster.token}
-        environment = CLEAN_ENVIRONMENT | {f"CONCORD_{name}": value for name, value in (usual | variables).items()}
-        clients = Clients(self.folder, self.caches, environment)
+        return CLEAN_ENVIRONMENT | {f"CONCORD_{name}": value for name, value in (usual | variables).items()}
+
+    def start(self, **variables):
+        clients = Clients(self.folder, self.caches, self.environment(**variables))
         self.addCleanup(clients.stop)
         return clients
 
@@ -238,6 +246,99 @@ class Scenarios(unittest.TestCase):
         services.do("close", "prod")
         services.do("discover", self.app, "prod")
         services.do("instances", gives=[])
+
+    def test_flags_choose_the_same_users_as_the_library_for_dotnet(self):
+        random = Random(1)
+        flags = random_flags(random, 80)
+        custom = {"enabled": True, "conditions": {"client_filters": [{"name": "Browser"}]}}
+        self.put(flags | {"custom": custom, "cache": {"enabled": True, "size": 1}}, "/flags")
+        self.cluster.run(f"config publish {self.scope} -m test")
+        clients = self.start()
+        clients.do("flags", self.scope)
+
+        for user in USERS:
+            groups = random.sample(GROUPS, random.randrange(3))
+            body = {"context": {"targetingKey": str(user), "groups": groups}}
+            answers = self.cluster.request(f"apps/{self.scope}/ofrep/v1/evaluate/flags", body)["flags"]
+            answers = [one for one in answers if one["key"] != "custom"]
+            self.assertEqual(len(answers), len(flags))
+            for one in answers:
+                variant = None if one["variant"] in ("on", "off") else {"name": one["variant"], "value": one["value"]}
+                clients.do("evaluate", one["key"], user, groups, gives=[one["metadata"]["enabled"], variant])
+        clients.do("evaluate", "cache", "ann", [], gives=[False, None])
+        clients.do("evaluate", "custom", "ann", [], gives={"error": "invalid_flag"})
+
+    def test_flags_are_off_until_they_are_published_and_outlast_an_outage(self):
+        self.start(TOKEN="wrong").do("flags", self.scope, gives={"error": "invalid_token"})
+        early, offline = self.start(), self.start()
+        early.do("flags", self.scope)
+        self.balancer.is_up = False
+        offline.do("flags", self.scope)
+        offline.do("evaluate", "new", "ann", [], gives=[False, None])
+        self.balancer.is_up = True
+
+        self.cluster.run(f"flag on {self.scope} new")
+        until(lambda: [one.ask("evaluate", "new", "ann", []) for one in (early, offline)], [both([True, None])] * 2)
+
+        early.stop()
+        self.balancer.is_up = False
+        late = self.start()
+        late.do("flags", self.scope)
+        late.do("evaluate", "new", "ann", [], gives=[True, None])
+
+    @unittest.skipUnless(shutil.which("gunicorn"), "needs gunicorn")
+    def test_a_forked_worker_follows_by_itself_and_leaves_the_registration_to_its_parent(self):
+        def ask(field):
+            with urllib.request.urlopen(f"http://127.0.0.1:{listener.getsockname()[1]}", timeout=90) as response:
+                return json.load(response)[field]
+
+        def registered():
+            return len(self.cluster.request(f"services/{self.app}/instances?environment=prod")["instances"])
+
+        self.publish(size=1)
+        shutil.copy(Path(__file__).with_name("preloaded.py"), self.folder)
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        command = ["gunicorn", "--preload", "--timeout=0", f"--bind=fd://{listener.fileno()}", "preloaded"]
+        environment = self.environment() | {"APPLICATION": self.app}
+        master = subprocess.Popen(command, cwd=self.folder, env=environment, pass_fds=[listener.fileno()])
+        self.addCleanup(self.enterContext(master).terminate)
+        worker = ask("pid")
+
+        self.publish(size=2)
+        self.start().do("register", f"{self.app}-stock", "prod")
+        until(lambda: (ask("size"), ask("stock")), (2, 2))
+        until(lambda: self.listed("state"), ["applied"] * 2)
+
+        os.kill(worker, signal.SIGTERM)
+        until(lambda: ask("pid") != worker, True)
+        self.assertEqual(registered(), 1)
+        self.publish(size=3)
+        until(lambda: ask("size"), 3)
+
+        master.terminate()
+        until(registered, 0)
+
+    def test_a_forked_child_of_multiprocessing_says_goodbye_and_may_keep_its_value(self):
+        program = """if True:
+            import concord, multiprocessing, sys, time
+            concord._subscription._GOODBYE_SECONDS = 60  # A busy machine must not lose the goodbye.
+            client = concord.Client(timeout=60)
+            live, kept = (client.subscribe(sys.argv[1], dict, follow_forks=follows) for follows in (True, False))
+            def work():
+                while live.value["size"] == 1:
+                    time.sleep(0.05)
+                print(live.value["size"], kept.value["size"])
+            multiprocessing.get_context("fork").Process(target=work, daemon=True).start()
+            sys.stdin.read()
+        """
+        self.publish(size=1)
+        options = {"cwd": self.folder, "env": self.environment(), "stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        with subprocess.Popen([sys.executable, "-c", program, self.scope], **options) as parent:
+            until(lambda: self.listed("state"), ["applied"] * 3)
+            self.publish(size=2)
+            until(lambda: self.listed("state"), ["applied"] * 2)
+            self.assertEqual(parent.stdout.readline(), b"2 1\n")
+            self.assertEqual(json.loads(self.cluster.run(f"config instances {self.scope} -o json"))["absent"], [])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,7 @@
 import { hostname } from "node:os";
 import type { Settings } from "./cache.js";
+import { flagsIn } from "./evaluation.js";
+import { type FlagOptions, Flags } from "./flags.js";
 import { type DiscoverOptions, Discovery, type RegisterOptions, Registration } from "./registry.js";
 import { type SubscribeOptions, Subscription, viewOf, type ViewOptions } from "./subscription.js";
 import { Transport, type TransportOptions } from "./transport.js";
@@ -30,6 +32,11 @@ export class Client {
   /** Resolves with the first valid settings, and follows releases until it is closed. */
   async subscribe<T = Settings>(scope: string, options: SubscribeOptions<T> = {}): Promise<Subscription<T>> {
     return new Subscription(this.#context, scope, options).start();
+  }
+
+  /** Follows the feature flags of "APPLICATION/ENVIRONMENT" until they are closed. */
+  async flags(scope: string, options: FlagOptions = {}): Promise<Flags> {
+    return new Flags(this.#context, scope, { ...options, names: ["flags"], validate: flagsIn }).start();
   }
 
   /** Registers this process at a URL. If no server answers, it keeps trying in the background. */

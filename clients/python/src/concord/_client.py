@@ -6,6 +6,8 @@ from collections.abc import Callable, Mapping, Sequence
 from urllib.parse import urlsplit
 
 from ._cache import CacheFile
+from ._evaluation import flags_in
+from ._flags import Flags
 from ._registry import Discovery, Registration
 from ._subscription import Settings, Subscription, T, View
 from ._transport import Token, Transport
@@ -50,6 +52,7 @@ class Client:
         cache_file: str | os.PathLike[str] | None = None,
         names: Sequence[str] = (),
         labels: Mapping[str, str] | None = None,
+        follow_forks: bool = True,
     ) -> Subscription[T]:
         """Returns with the first valid settings, and follows releases in a thread.
 
@@ -60,12 +63,26 @@ class Client:
             cache_file: The last known good file, for a start without servers or with an invalid release.
             names: The configurations to stack, if not "application".
             labels: They select overlays and rollout steps.
+            follow_forks: A forked child follows releases as an instance of its own. Otherwise it keeps its value.
         """
         if inspect.iscoroutinefunction(validate) or inspect.iscoroutinefunction(on_change):
             raise TypeError("The hooks run in a thread and cannot be async. Use asyncio.run_coroutine_threadsafe.")
         view = View(scope, names, labels)
         cache = CacheFile(cache_file, view.key) if cache_file else None
-        return Subscription(self._transport, view, self._host, validate, on_change, cache)
+        return Subscription(self._transport, view, self._host, validate, on_change, cache, follow_forks)
+
+    def flags(
+        self,
+        scope: str,
+        *,
+        cache_file: str | os.PathLike[str] | None = None,
+        labels: Mapping[str, str] | None = None,
+        follow_forks: bool = True,
+    ) -> Flags:
+        """Follows the feature flags of "APPLICATION/ENVIRONMENT". The arguments are those of `subscribe`."""
+        view = View(scope, ["flags"], labels)
+        cache = CacheFile(cache_file, view.key) if cache_file else None
+        return Flags(self._transport, view, self._host, flags_in, None, cache, follow_forks)
 
     def register(
         self,

@@ -30,7 +30,7 @@ class Discovery(Worker):
         self._query = {**query, "healthy": "true"}
         self._warnings: set[str] = set()
         self._read(0)
-        self._thread.start()
+        self._begin()
 
     @property
     def instances(self) -> Sequence[Instance]:
@@ -63,7 +63,7 @@ class Registration(Worker):
             self._register()
         except UnavailableError as error:
             log.warning("%s: starting without it: %s", self._name, error)
-        self._thread.start()
+        self._begin()
 
     def close(self) -> None:
         """Deregisters the instance. If that fails, it expires."""
@@ -74,6 +74,10 @@ class Registration(Worker):
                 self._transport.request("DELETE", self._path, {"generation": generation})
             except ConcordError as error:
                 log.warning("%s: cannot deregister: %s", self._name, error)
+
+    def _continue_in_child(self) -> None:
+        """The instance is the parent's, so a child neither renews nor ends it."""
+        self._generation = 0
 
     def _register(self) -> None:
         answer = self._transport.request("PUT", self._path, body=self._body)

@@ -3,6 +3,7 @@ import contextlib
 import copy
 import dataclasses
 import os
+import sys
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Generic, TypeVar
@@ -50,17 +51,17 @@ class Subscription(Worker, Generic[T]):
         validate: Callable[[Settings], T],
         on_change: Callable[[T], object] | None,
         cache: CacheFile | None,
+        follow_forks: bool,
     ) -> None:
         super().__init__(view.scope)
         self._transport, self._validate, self._cache = transport, validate, cache
         self._path = [*view.path, "poll"]
-        instance = f"{host}-{os.getpid()}-{uuid.uuid4().hex[:8]}"
-        self._query = {**view.query, "values": "typed", "instance": instance, "host": host, "pid": os.getpid()}
-        self._query["workload"] = host
+        self._query = {**view.query, "values": "typed", "host": host, "workload": host}
+        self._follow_forks = follow_forks
+        self._identify()
         self._start()
         self._on_change = on_change
-        self._thread.start()
-        self._pid = os.getpid()
+        self._begin()
         atexit.register(self._say_goodbye)
 
     @property
@@ -77,6 +78,21 @@ class Subscription(Worker, Generic[T]):
         """Ends the subscription, and tells the servers, which would otherwise list the instance as lost."""
         super().close()
         self._say_goodbye()
+
+    def _identify(self) -> None:
+        self._pid = os.getpid()
+        self._query.update(instance=f"{self._query['host']}-{self._pid}-{uuid.uuid4().hex[:8]}", pid=self._pid)
+
+    def _continue_in_child(self) -> None:
+        if not self._follow_forks:
+            return
+        self._identify()
+        # The parent may have received a release that it had not applied yet.
+        self._position = f"{self._applied.revision}-{self._applied.version}" if self._applied else "0"
+        # Children of multiprocessing run its finalizers at their end, but not the handlers of atexit.
+        if util := sys.modules.get("multiprocessing.util"):
+            util.register_after_fork(self, lambda one: util.Finalize(one, one._say_goodbye, exitpriority=0))
+        super()._continue_in_child()
 
     def _say_goodbye(self) -> None:
         atexit.unregister(self._say_goodbye)

@@ -30,6 +30,11 @@ class Cancellation(threading.Event):
             with contextlib.suppress(OSError):  # The request has just ended by itself.
                 current.shutdown(socket.SHUT_RDWR)
 
+    def disown(self) -> None:
+        """Closes a forked child's copy of the socket. A shutdown would end the parent's request."""
+        if self._socket and (descriptor := self._socket.detach()) >= 0:
+            os.close(descriptor)
+
     @contextlib.contextmanager
     def interrupting(self, current: socket.socket) -> Iterator[None]:
         self._socket = current

@@ -1,5 +1,6 @@
 import abc
 import logging
+import os
 import random
 import threading
 from typing import TypeVar
@@ -11,6 +12,10 @@ log = logging.getLogger("concord")
 # A frozen server is noticed after this many seconds, plus the timeout.
 POLL_SECONDS = 10
 
+# Many children run another program or exit at once. The servers should not list those.
+_FORK_DELAY_SECONDS = 0.2
+
+_running: set["Worker"] = set()
 _Self = TypeVar("_Self", bound="Worker")
 
 
@@ -20,12 +25,13 @@ class Worker(abc.ABC):
     def __init__(self, name: str) -> None:
         self._name = name
         self._closed = Cancellation()
-        self._thread = threading.Thread(target=self._run, name=f"concord {name}", daemon=True)
+        self._thread: threading.Thread | None = None
 
     def close(self) -> None:
         """Ends the background work, and waits for a callback that is running."""
+        _running.discard(self)
         self._closed.set()
-        if threading.current_thread() is not self._thread:
+        if self._thread and threading.current_thread() is not self._thread:
             self._thread.join()
 
     def __enter__(self: _Self) -> _Self:
@@ -37,9 +43,28 @@ class Worker(abc.ABC):
     @abc.abstractmethod
     def _step(self) -> None: ...
 
-    def _run(self) -> None:
-        backoff = 0.0
-        while not self._closed.wait(backoff * random.uniform(0.5, 1)):
+    def _continue_in_child(self) -> None:
+        self._begin(_FORK_DELAY_SECONDS)
+
+    def _begin(self, delay: float = 0) -> None:
+        self._thread = threading.Thread(target=self._run, args=[delay], name=f"concord {self._name}", daemon=True)
+        self._thread.start()
+        _running.add(self)
+
+    def _after_fork(self) -> None:
+        """The child has no thread, and its copies of the event and the socket are still in use by the parent."""
+        is_in_callback = threading.current_thread() is self._thread
+        _running.discard(self)
+        self._closed.disown()
+        self._closed, self._thread = Cancellation(), None
+        # The child of a callback would get the same release again, and fork without end.
+        if not is_in_callback:
+            self._continue_in_child()
+
+    def _run(self, delay: float) -> None:
+        backoff, pid = 0.0, os.getpid()
+        self._closed.wait(delay)
+        while not self._closed.wait(backoff * random.uniform(0.5, 1)) and pid == os.getpid():
             try:
                 self._step()
             except Exception as error:
@@ -50,3 +75,12 @@ class Worker(abc.ABC):
                 if backoff:
                     log.info("%s: connected again", self._name)
                 backoff = 0
+
+
+def _after_fork() -> None:
+    for worker in list(_running):
+        worker._after_fork()
+
+
+if hasattr(os, "register_at_fork"):  # Windows has no fork.
+    os.register_at_fork(after_in_child=_after_fork)
