@@ -42,8 +42,10 @@ internal static class WebhookCommands
         private readonly Argument<string> _url = new("URL") { Description = "Where events are posted" };
         private readonly Option<string?> _format = new("--format")
         {
-            HelpName = "json|chat",
-            Description = "The body: the whole event, or a text message. Default: json",
+            HelpName = "FORMAT",
+            Description =
+                "The body: json for the whole event (the default), or a message for chat (Slack), "
+                + "teams, dingtalk, feishu or wecom",
         };
         private readonly Option<string[]> _events = new("--events")
         {

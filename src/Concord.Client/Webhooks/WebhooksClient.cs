@@ -6,7 +6,7 @@ namespace Concord.Client.Webhooks;
 /// <summary>A receiver of events. Lists show its URL without path and query, which may be a credential.</summary>
 public sealed record Webhook(string Name, Uri Url)
 {
-    /// <summary><c>json</c> for programs, or <c>chat</c> for a text message.</summary>
+    /// <summary><c>json</c> for programs, or a text message: chat (Slack), teams, dingtalk, feishu, wecom.</summary>
     public string Format { get; init; } = "json";
 
     /// <summary>Patterns such as <c>rollout.*</c>.</summary>

@@ -29,6 +29,9 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
     private const int BodyBytesMax = 64 << 10;
     private static readonly TimeSpan BodyTimeMax = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The body of a webhook's answer may hold a refusal, so it is worth a longer wait.</summary>
+    private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromSeconds(5);
+
     /// <summary>With these, the target could read the body of a check as a second request.</summary>
     private static readonly string[] FramingHeaders = ["Content-Length", "Transfer-Encoding", "Connection", "Upgrade"];
 
@@ -92,14 +95,17 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
         }
     }
 
-    /// <summary>Makes any request under the rules of a check, but without redirects. Returns its status.</summary>
-    public async Task<int> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
+    /// <summary>Makes any request under the rules of a check, but without redirects.</summary>
+    /// <returns>The body is empty if it is too long, too slow or cut off.</returns>
+    public async Task<(int Status, string Body)> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
     {
         await using var connections = new CheckConnections(admission, targets);
         using var http = new HttpMessageInvoker(Handler(connections));
         using var answer = await http.SendAsync(request, cancellation);
-        await SkipBodyAsync(answer.Content, cancellation);
-        return (int)answer.StatusCode;
+        var body = await LoadBodyAsync(answer.Content, AnswerTimeMax, cancellation)
+            ? await answer.Content.ReadAsByteArrayAsync(CancellationToken.None)
+            : [];
+        return ((int)answer.StatusCode, Encoding.UTF8.GetString(body));
     }
 
     private SocketsHttpHandler Handler(CheckConnections connections)
@@ -123,17 +129,19 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
     }
 
     /// <summary>Many programs log an error if their client leaves before it has read the answer.</summary>
-    private static async Task SkipBodyAsync(HttpContent body, CancellationToken cancellation)
+    private static async Task<bool> LoadBodyAsync(HttpContent body, TimeSpan limit, CancellationToken cancellation)
     {
         using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeLimit.CancelAfter(BodyTimeMax);
+        timeLimit.CancelAfter(limit);
         try
         {
             await body.LoadIntoBufferAsync(BodyBytesMax, timeLimit.Token);
+            return true;
         }
         catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
         {
             // The body is too long, too slow or cut off. Only the status counts.
+            return false;
         }
     }
 
@@ -176,7 +184,7 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
         {
             using var request = Message(url, sent);
             using var answer = await http.SendAsync(request, cancellation);
-            await SkipBodyAsync(answer.Content, cancellation);
+            await LoadBodyAsync(answer.Content, BodyTimeMax, cancellation);
             var status = (int)answer.StatusCode;
             if (status is >= 200 and < 300)
             {

@@ -126,6 +126,20 @@ public sealed class WebhookSenderTests : IAsyncDisposable
         Assert.Equal((secret, "http://127.0.0.1/t0ken"), (WebhookRequest.Show(opened.Secret), opened.Settings.Url));
     }
 
+    [Fact]
+    public async Task A_format_that_older_members_lack_waits_for_them()
+    {
+        _centre.Bare.Level = FeatureLevel.Third;
+        var hook = new Webhook("hook", "http://127.0.0.1/", "chat", [], "");
+        await Hooks.AddAsync(hook, false, _cancellation);
+
+        var error = await Record.ExceptionAsync(() =>
+            Hooks.AddAsync(hook with { Format = "wecom" }, true, _cancellation)
+        );
+
+        Assert.Contains("Webhooks for wecom", error?.Message, StringComparison.Ordinal);
+    }
+
     private Task<string> AddAsync() =>
         Hooks.AddAsync(new("hook", "http://127.0.0.1/", "", [], ""), false, _cancellation);
 
@@ -140,7 +154,7 @@ public sealed class WebhookSenderTests : IAsyncDisposable
         );
         await sender.SendDueAsync(life);
 
-        async Task<int> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
+        async Task<(int, string)> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
         {
             _sent.Add(
                 (
@@ -148,7 +162,7 @@ public sealed class WebhookSenderTests : IAsyncDisposable
                     JsonNode.Parse(await request.Content!.ReadAsStringAsync(cancellation))!
                 )
             );
-            return answer();
+            return (answer(), "");
         }
     }
 }

@@ -22,6 +22,7 @@ public sealed class WebhookTests : IAsyncLifetime
     private readonly Channel<Post> _posts = Channel.CreateUnbounded<Post>();
     private WebApplication _receiver = null!;
     private volatile Task _answer = Task.CompletedTask;
+    private volatile string _body = "";
 
     private string Url => $"{_receiver.Urls.Single()}/path-token";
 
@@ -126,6 +127,19 @@ public sealed class WebhookTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_refusal_with_status_200_fails_the_test_and_shows_its_reason()
+    {
+        await using var team = await Team.StartAsync(AllowLoopback);
+        await team.OkAsync("root", $"webhook add hook {Url} --format dingtalk");
+        _body = """{"errcode": 310000, "errmsg": "关键词不匹配"}""";
+
+        await team.RefusedAsync("root", "webhook test hook", "关键词不匹配");
+
+        var sent = JsonNode.Parse((await _posts.Reader.ReadAsync(_cancellation)).Body)!;
+        Assert.Equal("text", (string?)sent["msgtype"]);
+    }
+
+    [Fact]
     [SystemTest]
     public async Task The_next_leader_repeats_an_unanswered_delivery_and_keeps_a_schedule()
     {
@@ -181,6 +195,7 @@ public sealed class WebhookTests : IAsyncLifetime
             )
         );
         await _answer.WaitAsync(http.RequestAborted);
+        await http.Response.WriteAsync(_body, http.RequestAborted);
     }
 
     private sealed record Post(string Id, string Timestamp, string Signature, string Body);

@@ -90,7 +90,7 @@ internal static class WebhooksRest
 internal sealed record WebhookBody(
     string? Name,
     string? Url,
-    [property: Description("json (the default) or chat.")] string? Format = null,
+    [property: Description("json (the default), chat, teams, dingtalk, feishu or wecom.")] string? Format = null,
     [property: Description("Patterns such as rollout.*. Default: all.")] IReadOnlyList<string>? Events = null,
     [property: Description("APP/ENV, such as */prod. Default: all.")] string? Scope = null,
     [property: Description("Give an existing webhook these settings and a new secret.")] bool Replace = false

@@ -38,6 +38,12 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
         TransactionOperation Plan(ConfigState state)
         {
             store.RequireNewFeatures("Webhooks");
+            if (stored.Settings.Format is not (WebhookRequest.Json or ChatMessage.Slack))
+            {
+                // An older leader would send the whole event, and take the refusal for a delivery.
+                store.RequireNewFeatures($"Webhooks for {stored.Settings.Format}", FeatureLevel.Fourth);
+            }
+
             var key = Outbox.Target(name);
             var present = state.Store.Get(key);
             if (present is not null && !replace)
@@ -205,7 +211,7 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
             throw Refusal.Invalid(
                 $"'{ConfigNames.Shorten(webhook.Format)}' is not a format.",
                 "format",
-                $"Use {string.Join(" or ", WebhookRequest.Formats)}."
+                $"Use one of: {string.Join(", ", WebhookRequest.Formats)}."
             );
         }
 

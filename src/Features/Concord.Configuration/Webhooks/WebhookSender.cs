@@ -10,11 +10,11 @@ namespace Concord.Configuration.Webhooks;
 /// Sends the pending deliveries while this member leads. It records an attempt only afterwards, so the next leader
 /// may repeat a delivery but never skips one.
 /// </summary>
-/// <param name="send">Makes a request under the rules for targets, and returns the status.</param>
+/// <param name="send">Makes a request under the rules for targets.</param>
 public sealed partial class WebhookSender(
     IStore store,
     ConfigStore configs,
-    Func<HttpRequestMessage, CancellationToken, Task<int>> send,
+    Func<HttpRequestMessage, CancellationToken, Task<(int Status, string Body)>> send,
     TimeProvider time,
     ILogger<WebhookSender> logger
 ) : BackgroundService
@@ -109,19 +109,21 @@ public sealed partial class WebhookSender(
                 delivery,
                 time.GetUtcNow()
             );
-            var status = await send(request, either.Token);
-            return After(delivery, status is >= 200 and < 300, $"HTTP {status}");
+            var (status, body) = await send(request, either.Token);
+            var (isAccepted, result) = WebhookAnswer.Judge(webhook.Settings.Format, status, body);
+            return After(delivery, isAccepted, result);
         }
         catch (Exception error) when (!stopping.IsCancellationRequested)
         {
             var reason = timeout.IsCancellationRequested ? "no answer in time" : error.GetBaseException().Message;
-            return After(delivery, isAccepted: false, reason[..Math.Min(reason.Length, 300)]);
+            return After(delivery, isAccepted: false, reason);
         }
     }
 
     private WebhookDelivery After(WebhookDelivery delivery, bool isAccepted, string result)
     {
         var now = time.GetUtcNow();
+        result = result[..Math.Min(result.Length, 300)];
         var tried = delivery with { Attempts = delivery.Attempts + 1, Result = result, NextAttempt = null };
         return isAccepted ? tried with { State = WebhookDelivery.Delivered }
             : now - delivery.Event.Time > RetryPeriod ? tried with { State = WebhookDelivery.Failed }
