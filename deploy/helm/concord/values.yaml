@@ -42,6 +42,8 @@ clusterDomain: cluster.local
 listenAddress: 0.0.0.0
 # Lets only members reach the peer port.
 networkPolicy: true
+# More TCP ports that it opens to everybody. Istio's ambient mode needs [15008].
+networkPolicyPorts: []
 
 service:
   type: ClusterIP
@@ -55,6 +57,7 @@ backup:
   interval: 1h
   keep: 48
   # A Secret with AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, outside Amazon, AWS_ENDPOINT_URL.
+  # With IRSA, set serviceAccountName instead.
   envSecret: ""
   # A PersistentVolumeClaim that all members mount at /backups, so it needs ReadWriteMany. User 1654 must be able
   # to write to it.
@@ -93,7 +96,7 @@ podAnnotations: {}
 priorityClassName: ""
 serviceAccountName: ""
 
-# Also for the gateway, the agent and the sync.
+# Also for the gateway, the agent and the sync. On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1654
@@ -120,7 +123,7 @@ gateway:
   tolerations: []
 
 # One on each node, in the node's network. Only the node's processes and pods with hostNetwork reach it, at
-# 127.0.0.1:2378, and they all get the rights of its token.
+# 127.0.0.1:2378, and they all get the rights of its token. Pod security admits it only in a privileged namespace.
 agent:
   enabled: false
   # As for the gateway.

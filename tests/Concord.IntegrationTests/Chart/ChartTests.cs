@@ -25,10 +25,19 @@ public sealed class ChartTests
         await kubernetes.UpgradeAsync(
             "replicas=5,tls.enabled=true,secrets.tls=own,image.pullSecrets={pull}",
             "flags.quota-backend-bytes=2000000000,service.extraPorts[0].name=redis,service.extraPorts[0].port=6379",
-            "backup.to=s3://bucket/concord,backup.envSecret=s3",
+            "backup.to=s3://bucket/concord,backup.envSecret=s3,networkPolicyPorts={15008}",
             "monitoring.podMonitor=true,monitoring.alerts=true,monitoring.dashboard=true,monitoring.labels.a=b",
             "gateway.enabled=true,gateway.tokenSecret=t,gateway.tlsSecret=edge,agent.enabled=true,agent.tokenSecret=t"
         );
+
+        var policy = await kubernetes.GetAsync("networkpolicies/concord", "networking.k8s.io");
+        Has("15008", $"{policy["spec"]!["ingress"]![0]}");
+        var (_, forOpenShift) = await kubernetes.HelmAsync(
+            "template -s templates/members.yaml",
+            "podSecurityContext.runAsUser=null,podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=null"
+        );
+        Has("runAsNonRoot", forOpenShift);
+        Assert.DoesNotMatch(@"runAsUser|runAsGroup|fsGroup\b", forOpenShift);
 
         var rules = await kubernetes.GetAsync("prometheusrules/concord", "monitoring.coreos.com");
         Assert.All(rules["spec"]!["groups"]![0]!["rules"]!.AsArray(), rule =>

@@ -46,6 +46,9 @@ spec:
         {{- range .Values.service.extraPorts }}
         - { port: {{ .targetPort | default .port }}, protocol: {{ .protocol | default "TCP" }} }
         {{- end }}
+        {{- range .Values.networkPolicyPorts }}
+        - { port: {{ . }}, protocol: TCP }
+        {{- end }}
     - from:
         - podSelector:
             matchLabels: {{- $selector | nindent 14 }}
