@@ -12,6 +12,7 @@ internal sealed record ReferenceSettings(
     string Variables,
     TimeSpan RefreshInterval,
     Uri? VaultAddress,
+    string? VaultNamespace,
     Func<CancellationToken, Task<string>>? VaultToken,
     Action<SocketsHttpHandler>? ConfigureVaultHandler
 )
@@ -40,6 +41,7 @@ internal sealed record ReferenceSettings(
             string.Join('\n', options.Variables),
             LongTimes.ForTimer(options.RefreshInterval),
             options.VaultPaths.Count > 0 ? AddressOfVault(options, faults) : null,
+            options.VaultNamespace ?? Environment.GetEnvironmentVariable("VAULT_NAMESPACE"),
             options.VaultToken,
             options.ConfigureVaultHandler
         );

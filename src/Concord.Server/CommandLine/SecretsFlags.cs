@@ -53,7 +53,12 @@ internal static class SecretsFlags
     ];
 
     public static SecretsOptions FromVariables(Func<string, string?> environment) =>
-        new() { Key = environment(SecretsOptions.KeyVariable) ?? "", VaultToken = environment("VAULT_TOKEN") ?? "" };
+        new()
+        {
+            Key = environment(SecretsOptions.KeyVariable) ?? "",
+            VaultToken = environment("VAULT_TOKEN") ?? "",
+            VaultNamespace = environment("VAULT_NAMESPACE") ?? "",
+        };
 
     public static IEnumerable<OptionProblem> Check(ServerOptions options) =>
         options.Secrets is { VaultKey: not null, VaultTokenFile: "", VaultToken: "" }

@@ -74,6 +74,7 @@ internal static class MasterKeys
                 )
                 {
                     DownloadsIssuers = !options.VaultSendsChain,
+                    Namespace = options.VaultNamespace,
                 }
             );
         }
