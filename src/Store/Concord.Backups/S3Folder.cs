@@ -1,23 +1,22 @@
 using System.Net;
 using System.Net.Sockets;
-using Amazon;
 using Amazon.Runtime;
-using Amazon.S3;
 using Amazon.S3.Model;
 using Amazon.S3.Transfer;
 using Concord.Storage;
 
 namespace Concord.Backups;
 
-/// <summary>The only type that uses Amazon's SDK, so that nothing else loads it.</summary>
+/// <summary>Only this type and its client use Amazon's SDK, so that nothing else loads it.</summary>
 internal sealed class S3Folder(S3Address address) : BackupFolder
 {
     /// <summary>A transfer may take any time while it makes progress.</summary>
     private static readonly TimeSpan StallMax = TimeSpan.FromMinutes(1);
 
-    private AmazonS3Client? _client;
+    private S3Client? _client;
 
-    private AmazonS3Client Client => _client ??= Connect();
+    /// <summary>The timeout ends the request that aborts a multipart upload, which takes no token.</summary>
+    private S3Client Client => _client ??= S3Client.For(address, 5 * StallMax);
 
     public override string AddressOf(string name) => address + name;
 
@@ -87,32 +86,6 @@ internal sealed class S3Folder(S3Address address) : BackupFolder
         base.Dispose();
     }
 
-    private AmazonS3Client Connect()
-    {
-        // The timeout ends the request that aborts a multipart upload, which takes no token.
-        var config = new AmazonS3Config { MaxErrorRetry = 2, Timeout = 5 * StallMax };
-        if (address.Endpoint is null)
-        {
-            config.RegionEndpoint = RegionEndpoint.GetBySystemName(address.Region);
-        }
-        else
-        {
-            // Other stores often have no host name for each bucket, and refuse Amazon's trailing checksums.
-            config.ServiceURL = address.Endpoint.AbsoluteUri;
-            config.AuthenticationRegion = address.Region;
-            config.ForcePathStyle = true;
-            config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
-            config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
-        }
-
-        return address.Keys switch
-        {
-            null => new(config),
-            (var id, var secret, null) => new(id, secret, config),
-            var (id, secret, session) => new(id, secret, session, config),
-        };
-    }
-
     private T Call<T>(
         string verb,
         string name,
@@ -149,6 +122,12 @@ internal sealed class S3Folder(S3Address address) : BackupFolder
             HttpRequestException or IOException or SocketException => (
                 BackupFailure.Unreachable,
                 error.GetBaseException().Message
+            ),
+
+            // The SDK's own message does not say why STS has not given the role.
+            AmazonClientException { InnerException: { } inner } when Explain(inner) is var (failure, cause) => (
+                failure,
+                $"{error.Message}: {cause}"
             ),
 
             // Some stores serve a prefix as an object without a checksum, which the SDK cannot parse.
