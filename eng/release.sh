@@ -57,6 +57,8 @@ notices() {
 
 say "Concord $version: packages and manifests"
 dotnet pack Concord.slnx -c Release -v quiet "-p:Version=$version" -o "$folder/packages"
+# These replace the libraries that are only for .NET 10.
+eng/libraries.sh "$folder/packages"
 clients/pack "$folder/packages" >/dev/null
 cp deploy/kubernetes/*.yaml "$folder"
 sed -i "s/image: concord-server:.*/image: concord-server:$version/" "$folder"/*.yaml

@@ -9,6 +9,8 @@ namespace Concord.Routing;
 public static partial class SecretReference
 {
     /// <summary>Matches one reference, with the groups <c>source</c> and <c>address</c>.</summary>
+    public static Regex Pattern => Generated();
+
     [GeneratedRegex(@"ref\{(?<source>vault|file|env):(?<address>[^{}]*)\}")]
-    public static partial Regex Pattern { get; }
+    private static partial Regex Generated();
 }

@@ -55,7 +55,7 @@ public sealed class EndpointPool : IDisposable
     private ServiceView? _held;
     private TimeSpan _heldUntil;
     private bool _disposed;
-    private bool _isTicking;
+    private int _isTicking;
 
     /// <exception cref="ArgumentException">An option is invalid; the message names all that are.</exception>
     public EndpointPool(string service, EndpointPoolOptions? options = null)
@@ -249,7 +249,7 @@ public sealed class EndpointPool : IDisposable
     /// <summary>The timer also fires while the last tick runs, and each further one would block a thread.</summary>
     private void TickAlone()
     {
-        if (Interlocked.Exchange(ref _isTicking, true))
+        if (Interlocked.Exchange(ref _isTicking, 1) != 0)
         {
             return;
         }
@@ -260,7 +260,7 @@ public sealed class EndpointPool : IDisposable
         }
         finally
         {
-            Volatile.Write(ref _isTicking, false);
+            Volatile.Write(ref _isTicking, 0);
         }
     }
 

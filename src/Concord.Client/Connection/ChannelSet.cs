@@ -115,7 +115,9 @@ internal sealed class ChannelSet : IDisposable
             Credentials = _template.Credentials,
             DefaultProxyCredentials = _template.DefaultProxyCredentials,
             EnableMultipleHttp2Connections = _template.EnableMultipleHttp2Connections,
+#if NET9_0_OR_GREATER
             EnableMultipleHttp3Connections = _template.EnableMultipleHttp3Connections,
+#endif
             Expect100ContinueTimeout = _template.Expect100ContinueTimeout,
             InitialHttp2StreamWindowSize = _template.InitialHttp2StreamWindowSize,
             KeepAlivePingDelay = _template.KeepAlivePingDelay,

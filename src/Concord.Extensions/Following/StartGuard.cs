@@ -16,7 +16,7 @@ internal sealed class StartGuard : IDisposable
     private readonly ConfigSubscription _subscription;
     private readonly ITimer? _hanging;
     private bool _wasStaged;
-    private bool _isOver;
+    private int _isOver;
 
     /// <param name="exit">
     /// Ends a process whose start hangs with an aborted release. Null if none would follow it.
@@ -40,7 +40,7 @@ internal sealed class StartGuard : IDisposable
     public void Fail(string reason)
     {
         if (
-            !Interlocked.Exchange(ref _isOver, true)
+            Interlocked.Exchange(ref _isOver, 1) == 0
             && _subscription.Current is { IsStaged: true } staged
             && _subscription.FallBack(staged, staged, reason)
         )
@@ -55,7 +55,7 @@ internal sealed class StartGuard : IDisposable
 
     public void Dispose()
     {
-        Volatile.Write(ref _isOver, true);
+        Volatile.Write(ref _isOver, 1);
         _hanging?.Dispose();
         _subscription.Changed -= OnChanged;
         _subscription.Renewed -= OnRenewed;
@@ -65,7 +65,7 @@ internal sealed class StartGuard : IDisposable
 
     private void OnChanged(SettingsSnapshot snapshot)
     {
-        if (_wasStaged && !snapshot.IsStaged && !_isOver)
+        if (_wasStaged && !snapshot.IsStaged && _isOver == 0)
         {
             _hanging?.Change(HangTime, Timeout.InfiniteTimeSpan);
         }

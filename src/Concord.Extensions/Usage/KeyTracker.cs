@@ -20,7 +20,7 @@ internal sealed class KeyTracker
 
     private int _unset;
     private int _period = 1;
-    private bool _hasNews;
+    private int _hasNews;
 
     public ConcurrentDictionary<string, TrackedKey> Keys { get; } = new(StringComparer.OrdinalIgnoreCase);
 
@@ -42,7 +42,7 @@ internal sealed class KeyTracker
 
     public void EndPeriod() => Interlocked.Increment(ref _period);
 
-    public bool TakeNews() => Interlocked.Exchange(ref _hasNews, false);
+    public bool TakeNews() => Interlocked.Exchange(ref _hasNews, 0) != 0;
 
     public bool TryGet(FollowedData data, string key, out string? value)
     {
@@ -86,7 +86,7 @@ internal sealed class KeyTracker
         {
             tracked.FixedValue = tracked.IsFixed ? tracked.FixedValue : data.Values.GetValueOrDefault(key);
             tracked.IsKept = true;
-            Volatile.Write(ref _hasNews, true);
+            Volatile.Write(ref _hasNews, 1);
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class KeyTracker
         }
 
         key.IsReadAgain = isAgain;
-        Volatile.Write(ref _hasNews, true);
+        Volatile.Write(ref _hasNews, 1);
     }
 
     private TrackedKey? Find(ConcurrentDictionary<string, TrackedKey> all, string key, bool isSet)
@@ -125,7 +125,7 @@ internal sealed class KeyTracker
 
             Interlocked.Add(ref _unset, isSet ? 0 : 1);
             tracked = all.GetOrAdd(key, static _ => new());
-            Volatile.Write(ref _hasNews, true);
+            Volatile.Write(ref _hasNews, 1);
         }
 
         tracked.WasSet |= isSet;

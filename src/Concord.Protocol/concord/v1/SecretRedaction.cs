@@ -11,14 +11,21 @@ public static class SecretRedaction
 
     public static string Of(string text, IEnumerable<string> secrets)
     {
-        var runs = Runs(text).GetAlternateLookup<ReadOnlySpan<char>>();
+        var runs = Runs(text);
         var isHidden = new bool[text.Length];
         foreach (var secret in secrets.Select(static one => one.Trim()))
         {
             var length = Math.Min(RunCharacters, secret.Length);
             for (var at = 0; at + length <= secret.Length; at++)
             {
-                if (runs.Remove(secret.AsSpan(at, length), out _, out var starts))
+#if NET9_0_OR_GREATER
+                if (
+                    runs.GetAlternateLookup<ReadOnlySpan<char>>()
+                        .Remove(secret.AsSpan(at, length), out _, out var starts)
+                )
+#else
+                if (runs.Remove(secret.Substring(at, length), out var starts))
+#endif
                 {
                     starts.ForEach(start => Array.Fill(isHidden, true, start, length));
                 }
