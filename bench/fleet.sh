@@ -1,9 +1,9 @@
 #!/bin/bash
 # Concord's main job beside etcd and Consul: a fleet starts at once, follows a change, and survives a restart.
-# Writes bench/results/fleet.md in about twenty minutes. Needs etcd, etcdctl, openssl, curl and Consul (conda-forge).
+# Writes bench/results/fleet.md in about ten minutes. Needs etcd, etcdctl, openssl, curl and Consul (conda-forge).
 #
 # Variables: SYSTEMS ("concord nacos etcd consul"; nacos is Concord with Nacos clients, only plain),
-# INSTANCES ("1000 10000"), MODES ("plain secure"), LIMIT (60 seconds for
+# INSTANCES (10000), MODES ("plain secure"), LIMIT (60 seconds for
 # each step), SIGNAL (TERM or KILL), MEMBERS (1; more are restarted one by one, not for Consul), OUT, SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
@@ -25,7 +25,7 @@ ulimit -n "$(ulimit -Hn)"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$WORK/key.pem" -out "$WORK/cert.pem" \
   -days 2 -subj /CN=bench -addext subjectAltName=IP:127.0.0.1 2>/dev/null
 status=0
-for instances in ${INSTANCES:-1000 10000}; do for mode in ${MODES:-plain secure}; do for NAME in $SYSTEMS; do
+for instances in ${INSTANCES:-10000}; do for mode in ${MODES:-plain secure}; do for NAME in $SYSTEMS; do
   [ "$NAME $mode" != "nacos secure" ] || continue
   say "$NAME, $instances instances, $mode"
   rm -rf "$WORK/run" && mkdir "$WORK/run"
