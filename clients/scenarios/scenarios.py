@@ -307,7 +307,7 @@ class Scenarios(unittest.TestCase):
         self.publish(size=2)
         self.start().do("register", f"{self.app}-stock", "prod")
         until(lambda: (ask("size"), ask("stock")), (2, 2))
-        until(lambda: self.listed("state"), ["applied"] * 2)
+        until(lambda: self.listed("state"), ["applied"])
 
         os.kill(worker, signal.SIGTERM)
         until(lambda: ask("pid") != worker, True)
@@ -318,10 +318,9 @@ class Scenarios(unittest.TestCase):
         master.terminate()
         until(registered, 0)
 
-    def test_a_forked_child_of_multiprocessing_says_goodbye_and_may_keep_its_value(self):
+    def test_a_forked_child_of_multiprocessing_ends_without_aborting_a_rollout(self):
         program = """if True:
             import concord, multiprocessing, sys, time
-            concord._subscription._GOODBYE_SECONDS = 60  # A busy machine must not lose the goodbye.
             client = concord.Client(timeout=60)
             live, kept = (client.subscribe(sys.argv[1], dict, follow_forks=follows) for follows in (True, False))
             def work():
@@ -334,9 +333,9 @@ class Scenarios(unittest.TestCase):
         self.publish(size=1)
         options = {"cwd": self.folder, "env": self.environment(), "stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         with subprocess.Popen([sys.executable, "-c", program, self.scope], **options) as parent:
-            until(lambda: self.listed("state"), ["applied"] * 3)
-            self.publish(size=2)
             until(lambda: self.listed("state"), ["applied"] * 2)
+            self.put({"size": 2})
+            self.cluster.run(f"rollout start {self.scope} -m test --steps 100 --bake 2s --wait")
             self.assertEqual(parent.stdout.readline(), b"2 1\n")
             self.assertEqual(json.loads(self.cluster.run(f"config instances {self.scope} -o json"))["absent"], [])
 

@@ -63,7 +63,7 @@ class Client:
             cache_file: The last known good file, for a start without servers or with an invalid release.
             names: The configurations to stack, if not "application".
             labels: They select overlays and rollout steps.
-            follow_forks: A forked child follows releases as an instance of its own. Otherwise it keeps its value.
+            follow_forks: A forked child follows releases as a part of this instance. Otherwise it keeps its value.
         """
         if inspect.iscoroutinefunction(validate) or inspect.iscoroutinefunction(on_change):
             raise TypeError("The hooks run in a thread and cannot be async. Use asyncio.run_coroutine_threadsafe.")

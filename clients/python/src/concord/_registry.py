@@ -1,4 +1,5 @@
 import dataclasses
+import os
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -59,6 +60,7 @@ class Registration(Worker):
         self._path = ["services", service, "instances", instance]
         self._generation = 0
         self._pause = 0.0
+        self._pid = os.getpid()
         try:
             self._register()
         except UnavailableError as error:
@@ -69,7 +71,7 @@ class Registration(Worker):
         """Deregisters the instance. If that fails, it expires."""
         super().close()
         generation, self._generation = self._generation, 0
-        if generation:
+        if generation and self._pid == os.getpid():  # uWSGI forks without the hooks of Python.
             try:
                 self._transport.request("DELETE", self._path, {"generation": generation})
             except ConcordError as error:

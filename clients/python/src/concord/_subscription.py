@@ -3,7 +3,6 @@ import contextlib
 import copy
 import dataclasses
 import os
-import sys
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Generic, TypeVar
@@ -58,7 +57,8 @@ class Subscription(Worker, Generic[T]):
         self._path = [*view.path, "poll"]
         self._query = {**view.query, "values": "typed", "host": host, "workload": host}
         self._follow_forks = follow_forks
-        self._identify()
+        self._pid = os.getpid()
+        self._query.update(instance=f"{host}-{self._pid}-{uuid.uuid4().hex[:8]}", pid=self._pid)
         self._start()
         self._on_change = on_change
         self._begin()
@@ -79,19 +79,12 @@ class Subscription(Worker, Generic[T]):
         super().close()
         self._say_goodbye()
 
-    def _identify(self) -> None:
-        self._pid = os.getpid()
-        self._query.update(instance=f"{self._query['host']}-{self._pid}-{uuid.uuid4().hex[:8]}", pid=self._pid)
-
     def _continue_in_child(self) -> None:
+        """It keeps the name of its parent. So they are canaries together, and its end aborts no rollout."""
         if not self._follow_forks:
             return
-        self._identify()
         # The parent may have received a release that it had not applied yet.
         self._position = f"{self._applied.revision}-{self._applied.version}" if self._applied else "0"
-        # Children of multiprocessing run its finalizers at their end, but not the handlers of atexit.
-        if util := sys.modules.get("multiprocessing.util"):
-            util.register_after_fork(self, lambda one: util.Finalize(one, one._say_goodbye, exitpriority=0))
         super()._continue_in_child()
 
     def _say_goodbye(self) -> None:
