@@ -22,9 +22,6 @@ public sealed class ConcordReferenceOptions
     /// <summary>Default: the environment variable VAULT_ADDR.</summary>
     public Uri? VaultAddress { get; set; }
 
-    /// <summary>For HCP Vault and Vault Enterprise. Default: the environment variable VAULT_NAMESPACE.</summary>
-    public string? VaultNamespace { get; set; }
-
     /// <summary>
     /// Called before each request, so it can return a renewed token. Default: the environment variable VAULT_TOKEN.
     /// </summary>

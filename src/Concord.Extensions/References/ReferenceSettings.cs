@@ -12,7 +12,6 @@ internal sealed record ReferenceSettings(
     string Variables,
     TimeSpan RefreshInterval,
     Uri? VaultAddress,
-    string? VaultNamespace,
     Func<CancellationToken, Task<string>>? VaultToken,
     Action<SocketsHttpHandler>? ConfigureVaultHandler
 )
@@ -41,7 +40,6 @@ internal sealed record ReferenceSettings(
             string.Join('\n', options.Variables),
             LongTimes.ForTimer(options.RefreshInterval),
             options.VaultPaths.Count > 0 ? AddressOfVault(options, faults) : null,
-            options.VaultNamespace ?? Environment.GetEnvironmentVariable("VAULT_NAMESPACE"),
             options.VaultToken,
             options.ConfigureVaultHandler
         );

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using Concord.Routing;
 
 namespace Concord.Extensions.References;
 
@@ -12,7 +11,6 @@ internal sealed class VaultReader : IDisposable
 
     private readonly HttpClient _http;
     private readonly Func<CancellationToken, Task<string>>? _token;
-    private readonly string? _namespace;
 
     public VaultReader(ReferenceSettings settings)
     {
@@ -29,7 +27,6 @@ internal sealed class VaultReader : IDisposable
             MaxResponseContentBufferSize = ReferenceResolver.BytesMax,
         };
         _token = settings.VaultToken;
-        _namespace = settings.VaultNamespace;
     }
 
     /// <param name="path">MOUNT/NAME, or MOUNT//NAME if the mount has slashes itself.</param>
@@ -37,7 +34,6 @@ internal sealed class VaultReader : IDisposable
     public async Task<JsonElement> ReadAsync(string path, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, RouteOf(path));
-        VaultNamespaces.Add(request, _namespace);
         var token = _token is null
             ? Environment.GetEnvironmentVariable("VAULT_TOKEN")
             : await _token(cancellation).ConfigureAwait(false);

@@ -53,12 +53,7 @@ internal static class SecretsFlags
     ];
 
     public static SecretsOptions FromVariables(Func<string, string?> environment) =>
-        new()
-        {
-            Key = environment(SecretsOptions.KeyVariable) ?? "",
-            VaultToken = environment("VAULT_TOKEN") ?? "",
-            VaultNamespace = environment("VAULT_NAMESPACE") ?? "",
-        };
+        new() { Key = environment(SecretsOptions.KeyVariable) ?? "", VaultToken = environment("VAULT_TOKEN") ?? "" };
 
     public static IEnumerable<OptionProblem> Check(ServerOptions options) =>
         options.Secrets is { VaultKey: not null, VaultTokenFile: "", VaultToken: "" }

@@ -74,7 +74,6 @@ internal static class MasterKeys
                 )
                 {
                     DownloadsIssuers = !options.VaultSendsChain,
-                    Namespace = options.VaultNamespace,
                 }
             );
         }

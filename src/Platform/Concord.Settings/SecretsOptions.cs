@@ -17,9 +17,6 @@ public sealed record SecretsOptions
     /// <summary>From the variable VAULT_TOKEN.</summary>
     public string VaultToken { get; init; } = "";
 
-    /// <summary>From the variable VAULT_NAMESPACE.</summary>
-    public string VaultNamespace { get; init; } = "";
-
     public bool VaultSendsChain { get; init; }
 
     public bool HasKey => KeyFile.Length > 0 || Key.Length > 0 || VaultKey is not null;

@@ -4,9 +4,6 @@ using Concord.Extensions.References;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Secrets;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -201,30 +198,6 @@ public sealed class SecretReferenceTests : IDisposable
             var request = await server.NextAsync(request => request.Report?.Release == release);
             Assert.Contains(reason, request.Report.Reason, StringComparison.Ordinal);
         }
-    }
-
-    [Theory]
-    [InlineData("admin/shop/", "secret/db", "admin/shop")]
-    [InlineData("admin", "admins/db", "admin")]
-    [InlineData("admin", "admin/secret//db", "")]
-    public async Task Vault_gets_the_namespace_unless_the_path_has_it(string name, string path, string header)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        await using var vault = builder.Build();
-        vault.Run(static http =>
-            http.Response.WriteAsync($$"""{"data": {"data": "{{http.Request.Headers["X-Vault-Namespace"]}}"} }""", Stop)
-        );
-        await vault.StartAsync(Stop);
-        ConcordReferenceOptions options = new()
-        {
-            VaultAddress = new(vault.Urls.Single()),
-            VaultNamespace = name,
-            VaultPaths = { path },
-        };
-        using var reader = new VaultReader(ReferenceSettings.From(options, [])!);
-
-        Assert.Equal(header, (await reader.ReadAsync(path, Stop)).GetString());
     }
 
     private void Allow(ConcordConfigurationOptions options)

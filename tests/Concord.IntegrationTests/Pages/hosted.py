@@ -32,7 +32,7 @@ class Mock(BaseHTTPRequestHandler):
     do_PUT = do_POST = do_GET
 
     def vault(self, body):
-        if self.headers["X-Vault-Namespace"] != "admin":
+        if "/v1/admin/transit/" not in self.path:
             return 403, '{"errors": ["permission denied"]}'
         (text,) = json.loads(body).values()
         return 200, json.dumps({"data": {"ciphertext": text, "plaintext": text}})

@@ -10,14 +10,14 @@ mock=http://127.0.0.1:8400
 export http_proxy=$mock no_proxy=127.0.0.1,localhost AWS_EC2_METADATA_DISABLED=true
 export AWS_REGION=auto AWS_ENDPOINT_URL=http://storage.test AWS_S3_ADDRESSING_STYLE=virtual AWS_ENDPOINT_URL_STS=$mock
 export AWS_ROLE_ARN=arn:aws:iam::111122223333:role/backups AWS_WEB_IDENTITY_TOKEN_FILE=$PWD/jwt
-export VAULT_TOKEN=token VAULT_NAMESPACE=admin
+export VAULT_TOKEN=token
 
 printf expired-jwt >jwt
 refused 'The token is not valid' <(echo concord snapshot list s3://backups)
 printf valid-jwt >jwt
 
 concord-server --backup-to s3://backups --backup-interval 3s --backup-keep 1000 \
-  --secrets-vault-key $mock/v1/transit/keys/concord >server.log 2>&1 &
+  --secrets-vault-key $mock/v1/admin/transit/keys/concord >server.log 2>&1 &
 server=$!
 shows 'Saved and verified' server.log $server
 echo hunter2 | concord config put shop/prod password=- --secret --timeout 1m

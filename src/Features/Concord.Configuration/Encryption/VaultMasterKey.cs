@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Concord.Protocol;
-using Concord.Routing;
 
 namespace Concord.Configuration.Encryption;
 
@@ -23,8 +22,6 @@ public sealed class VaultMasterKey(Uri key, Func<string> token) : IMasterKey
 
     /// <summary>A Vault that sends no intermediate certificates needs it.</summary>
     public bool DownloadsIssuers { get; init; }
-
-    public string? Namespace { get; init; }
 
     public string Wrap(byte[] dataKey) => Call("encrypt", "plaintext", Convert.ToBase64String(dataKey), "ciphertext");
 
@@ -46,7 +43,6 @@ public sealed class VaultMasterKey(Uri key, Func<string> token) : IMasterKey
         var body = new JsonObject { [field] = value };
         request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
         request.Headers.TryAddWithoutValidation("X-Vault-Token", string.Concat(token().Split()));
-        VaultNamespaces.Add(request, Namespace);
         try
         {
             using var response = http.Send(request);
