@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 
 namespace Concord.Cli;
@@ -17,17 +18,17 @@ internal static partial class UnixFile
     public static bool IsSpecial(string path) =>
         StatusOf(path) is { } status && (status.Mode & TypeBits) is not (RegularType or DirectoryType);
 
-    /// <summary>Gives a file the user and the group of another. False if either is not permitted.</summary>
-    public static bool TryCopyOwner(string from, SafeFileHandle to)
+    /// <summary>
+    /// Gives a file the mode, the user and the group of another. False if it keeps its user or group.
+    /// </summary>
+    [UnsupportedOSPlatform("windows")]
+    public static bool TryCopyAccess(string from, SafeFileHandle to)
     {
-        if (StatusOf(from) is not { } status)
-        {
-            return true;
-        }
-
-        // Only root may give a file away, but every member of a group may set that group.
-        var hasGroup = ChangeOwner(to, Unchanged, status.Group) == 0;
-        return ChangeOwner(to, status.User, Unchanged) == 0 && hasGroup;
+        // Every member of a group may set that group. The user comes last, because only the owner may set the mode.
+        var status = StatusOf(from);
+        var hasGroup = status is null || ChangeOwner(to, Unchanged, status.Value.Group) == 0;
+        File.SetUnixFileMode(to, File.GetUnixFileMode(from));
+        return (status is null || ChangeOwner(to, status.Value.User, Unchanged) == 0) && hasGroup;
     }
 
     private static Status? StatusOf(string path)

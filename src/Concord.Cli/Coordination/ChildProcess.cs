@@ -7,6 +7,7 @@ namespace Concord.Cli.Coordination;
 /// <summary>The command that this one runs. It shares the terminal and inherits the environment.</summary>
 internal sealed partial class ChildProcess : IDisposable
 {
+    private const int NotPermitted = 1;
     private const int SigKill = 9;
     private const int SigTerm = 15;
 
@@ -62,7 +63,13 @@ internal sealed partial class ChildProcess : IDisposable
     /// time is over. Returns when none of these processes runs any more.
     /// </summary>
     /// <param name="hurry">Ends the grace period at once.</param>
-    public async Task EndAsync(TimeSpan grace, TimeProvider time, CancellationToken hurry)
+    /// <param name="giveUp">Gets the processes of other users. Without it, they are waited for.</param>
+    public async Task EndAsync(
+        TimeSpan grace,
+        TimeProvider time,
+        CancellationToken hurry,
+        Action<IReadOnlyList<int>>? giveUp = null
+    )
     {
         // A process that has replaced its environment or its title can only be found while its parent lives.
         _ = Processes();
@@ -83,7 +90,15 @@ internal sealed partial class ChildProcess : IDisposable
         await _process.WaitForExitAsync(CancellationToken.None);
         while (Processes() is { Count: > 0 } left)
         {
-            Signal(left, SigKill);
+            var forbidden = left.Count(static one =>
+                SendSignal(one, SigKill) != 0 && Marshal.GetLastPInvokeError() == NotPermitted
+            );
+            if (giveUp is not null && forbidden == left.Count)
+            {
+                giveUp(left);
+                return;
+            }
+
             await Task.Delay(LookInterval, CancellationToken.None);
         }
     }

@@ -30,7 +30,12 @@ internal sealed class FileRenderer(
     public async Task ApplyAsync(SettingsSnapshot settings, CancellationToken stop)
     {
         var bytes = Encoding.UTF8.GetBytes(
-            template is not null ? template.Render(settings.Settings, await services.GetAsync(stop), stop)
+            template is not null
+                ? template.Render(
+                    FileTemplate.Marked(settings.Settings, settings.Nulls),
+                    await services.GetAsync(stop),
+                    stop
+                )
             : format == "env" ? context.Variables.ToScript(settings.Settings)
             : await DocumentAsync(settings, stop)
         );

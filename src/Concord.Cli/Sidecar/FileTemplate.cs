@@ -36,6 +36,13 @@ internal sealed class FileTemplate(Template template)
             ? throw new CommandException(ExitCode.Usage, parsed.Messages[0].ToString(), "Correct the template.")
             : new(parsed);
 
+    /// <summary>The settings for <see cref="Render"/>, in which a condition can tell null from an empty text.</summary>
+    public static Dictionary<string, string> Marked(
+        IReadOnlyDictionary<string, string> settings,
+        IReadOnlySet<string> nulls
+    ) =>
+        settings.ToDictionary(static one => one.Key, one => nulls.Contains(one.Key) ? SettingsContext.Null : one.Value);
+
     /// <exception cref="CommandException">The template fails with these values.</exception>
     public string Render(
         IReadOnlyDictionary<string, string> settings,
@@ -133,13 +140,17 @@ internal sealed class FileTemplate(Template template)
     }
 
     /// <summary>
-    /// To Scriban, every text is true. But "False" must stay a text to print as written, and null, {} and [] arrive as
-    /// empty texts.
+    /// To Scriban, every text is true. But "False" must stay a text to print as written, and null must stay an empty
+    /// text for comparisons and functions.
     /// </summary>
     private sealed class SettingsContext : TemplateContext
     {
+#pragma warning disable CS0618 // Nothing else makes a second empty string.
+        public static readonly string Null = string.Copy("");
+#pragma warning restore CS0618
+
         public override bool ToBool(SourceSpan span, object? value) =>
-            value is not "" && base.ToBool(span, Typed(value));
+            !ReferenceEquals(value, Null) && base.ToBool(span, Typed(value));
 
         public override object? Evaluate(ScriptNode? scriptNode, bool aliasReturnedFunction) =>
             scriptNode

@@ -9,7 +9,7 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
     public string Path { get; } =
         string.IsNullOrWhiteSpace(path)
             ? throw new CommandException(ExitCode.Usage, "--to is empty.", "Give the name of a file.")
-        : path == "-" || UnixFile.IsSpecial(path)
+        : UnixFile.IsSpecial(path)
             ? throw new CommandException(
                 ExitCode.Usage,
                 $"--to '{path}' is a pipe or a device.",

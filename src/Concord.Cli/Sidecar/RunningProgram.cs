@@ -56,7 +56,9 @@ internal sealed class RunningProgram : IAsyncDisposable
     public async Task EndAsync()
     {
         await LeaveAsync();
-        await _process.EndAsync(_stopTime, _context.Time, CancellationToken.None);
+        await _process.EndAsync(_stopTime, _context.Time, CancellationToken.None, left =>
+            _context.Log.Warn($"These processes may not be signalled, and still run: {string.Join(", ", left)}.")
+        );
     }
 
     /// <summary>A program that has ended by itself may leave a daemon behind, as it could without Concord.</summary>

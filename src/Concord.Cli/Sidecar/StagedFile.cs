@@ -21,8 +21,7 @@ internal sealed class StagedFile(string target, byte[] content) : IDisposable
         using var file = Create(isPrivate, replaces);
         if (!OperatingSystem.IsWindows() && replaces && _isBesideTarget)
         {
-            _losesOwner = !UnixFile.TryCopyOwner(target, file.SafeFileHandle);
-            File.SetUnixFileMode(file.SafeFileHandle, File.GetUnixFileMode(target));
+            _losesOwner = !UnixFile.TryCopyAccess(target, file.SafeFileHandle);
         }
 
         file.Write(content);

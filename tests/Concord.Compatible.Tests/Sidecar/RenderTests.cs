@@ -152,6 +152,7 @@ public sealed class FileTemplateTests
     [InlineData("{{ if settings.debug || settings.none }}yes{{ else }}{{ settings.debug }}{{ end }}", "False")]
     [InlineData("{{ !settings.debug }} {{ settings.debug == false }} {{ settings.tls != true }}", "true true false")]
     [InlineData("{{ settings.debug == 'False' }} {{ settings.none == '' }} {{ settings.zip ? 1 : 0 }}", "true true 1")]
+    [InlineData("{{ if settings.empty }}set{{ end }}", "set")]
     public void Settings_are_typed_and_print_as_written(string text, string output) =>
         Assert.Equal(output, Render(text));
 
@@ -172,17 +173,21 @@ public sealed class FileTemplateTests
         FileTemplate
             .Parse(text, "t")
             .Render(
-                new Dictionary<string, string>
-                {
-                    ["Db:Port"] = "80",
-                    ["zip"] = "007",
-                    ["on"] = "false",
-                    ["debug"] = "False",
-                    ["tls"] = "TRUE",
-                    ["none"] = "",
-                    ["list:1"] = "{{ b }}",
-                    ["list:0"] = "a",
-                },
+                FileTemplate.Marked(
+                    new Dictionary<string, string>
+                    {
+                        ["Db:Port"] = "80",
+                        ["zip"] = "007",
+                        ["on"] = "false",
+                        ["debug"] = "False",
+                        ["tls"] = "TRUE",
+                        ["none"] = "",
+                        ["list:1"] = "{{ b }}",
+                        ["list:0"] = "a",
+                        ["empty"] = "",
+                    },
+                    new HashSet<string> { "none" }
+                ),
                 new Dictionary<string, IReadOnlyList<ServiceInstance>>(),
                 TestContext.Current.CancellationToken
             );
