@@ -51,14 +51,17 @@ internal sealed record KeyMapping(string? TrimKeyPrefix, string? KeyPrefix)
     /// <summary>
     /// Finds the server's name for a key of the application. That is null if no release can set the key.
     /// </summary>
-    public Func<string, string?> Reverse(SettingsSnapshot? snapshot)
+    public Func<string, string?> Reverse(params SettingsSnapshot?[] snapshots)
     {
         var (trimmed, added) = (
             TrimKeyPrefix?.TrimEnd(':'),
             KeyPrefix is { Length: > 0 } ? KeyPrefix.TrimEnd(':') + ":" : ""
         );
-        var present = (snapshot?.Settings.Keys ?? []).Where(IsTaken).ToLookup(Map, StringComparer.OrdinalIgnoreCase);
-        return key => present[key].Max(StringComparer.Ordinal) ?? Unset(key);
+        var present = snapshots
+            .SelectMany(static one => one?.Settings.Keys.OrderDescending(StringComparer.Ordinal).AsEnumerable() ?? [])
+            .Where(IsTaken)
+            .ToLookup(Map, StringComparer.OrdinalIgnoreCase);
+        return key => present[key].FirstOrDefault() ?? Unset(key);
 
         string? Unset(string key) =>
             key.StartsWith(added, StringComparison.OrdinalIgnoreCase)

@@ -31,7 +31,7 @@ internal static class UsageSummary
         IConfiguration configuration
     )
     {
-        var onServer = mapping.Reverse(now.Snapshot);
+        var onServer = mapping.Reverse(now.Snapshot, first.Snapshot);
         var tracked = tracker.Keys.ToArray();
         var groups = tracked
             .Select(static one => one.Key)
