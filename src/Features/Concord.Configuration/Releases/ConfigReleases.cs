@@ -125,6 +125,11 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 store.RequireNewFeatures("Foreign names", FeatureLevel.Fourth);
             }
 
+            if (context.Change.Documents.Any(static one => one.After is { } after && JoinedQuotes.AreIn(after)))
+            {
+                store.RequireNewFeatures("Apostrophes inside single quotes in .env", FeatureLevel.Fourth);
+            }
+
             var transaction = Pipeline.Run(context, spelled);
             (warnings, withSecrets) = (context.Warnings, context.ReachesSecrets ? context.Change : null);
             if (!request.DryRun && store.HasNewFeatures())
