@@ -12,7 +12,7 @@ log = logging.getLogger("concord")
 # A frozen server is noticed after this many seconds, plus the timeout.
 POLL_SECONDS = 10
 
-# Many children run another program or exit at once. The servers should not list those.
+# Many children run another program or exit at once. Those need no connection.
 _FORK_DELAY_SECONDS = 0.2
 
 _running: set["Worker"] = set()
@@ -26,12 +26,14 @@ class Worker(abc.ABC):
         self._name = name
         self._closed = Cancellation()
         self._thread: threading.Thread | None = None
+        self._thread_pid = 0
 
     def close(self) -> None:
         """Ends the background work, and waits for a callback that is running."""
         _running.discard(self)
         self._closed.set()
-        if self._thread and threading.current_thread() is not self._thread:
+        # uWSGI forks without the hooks of Python, so its workers have the object of a thread that does not exist.
+        if self._thread and threading.current_thread() is not self._thread and self._thread_pid == os.getpid():
             self._thread.join()
 
     def __enter__(self: _Self) -> _Self:
@@ -48,6 +50,7 @@ class Worker(abc.ABC):
 
     def _begin(self, delay: float = 0) -> None:
         self._thread = threading.Thread(target=self._run, args=[delay], name=f"concord {self._name}", daemon=True)
+        self._thread_pid = os.getpid()
         self._thread.start()
         _running.add(self)
 
