@@ -15,6 +15,11 @@ internal sealed class CliHost : IDisposable
     /// </summary>
     public required Stream OutStream { get; init; }
 
+    /// <summary>
+    /// Standard output if it is a pipe, else null. Unlike <see cref="OutStream"/>, it fails when its reader has gone.
+    /// </summary>
+    public Func<Stream?> OpenOutPipe { get; init; } = static () => null;
+
     public required TextWriter Out { get; init; }
 
     public required TextWriter Error { get; init; }
@@ -51,6 +56,7 @@ internal sealed class CliHost : IDisposable
         return new()
         {
             OutStream = output,
+            OpenOutPipe = UnixFile.OpenOutPipe,
             Out = new StreamWriter(output, Utf8, bufferSize: 16 * 1024),
             Error = new StreamWriter(Console.OpenStandardError(), Utf8) { AutoFlush = true },
             In = Console.OpenStandardInput(),

@@ -31,6 +31,12 @@ internal static partial class UnixFile
         return (status is null || ChangeOwner(to, status.Value.User, Unchanged) == 0) && hasGroup;
     }
 
+    /// <summary>Null for a file, because a stream of its own would not move the position that others share.</summary>
+    public static Stream? OpenOutPipe() =>
+        IsSpecial("/dev/stdout")
+            ? new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0)
+            : null;
+
     private static Status? StatusOf(string path)
     {
         try

@@ -28,6 +28,16 @@ internal sealed class EtcdCopy : IDisposable
         }
 
         var stream = new FileStream(name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 1);
+        if (!stream.CanSeek)
+        {
+            stream.Dispose();
+            throw new CommandException(
+                ExitCode.Usage,
+                $"'{name}' is a pipe, and a backup is not read in one pass.",
+                "Write it to a file first."
+            );
+        }
+
         if (BackendFile.Recognizes(stream))
         {
             return new(stream);

@@ -75,7 +75,7 @@ internal sealed class SaveCommand : CliCommand
         {
             // Opening a named pipe blocks until it has a reader. It comes first, so that a failure ends the reader too.
             await using var pipe = isOutput
-                ? null
+                ? call.Host.OpenOutPipe()
                 : await Task.Run(() => File.Open(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite), stop)
                     .WaitAsync(stop);
             directory = Directory.CreateTempSubdirectory("concord-");

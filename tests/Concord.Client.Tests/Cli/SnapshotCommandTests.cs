@@ -58,26 +58,25 @@ public sealed class SnapshotCommandTests : CliTests
     [SystemTest]
     [LinuxOnly("its shell commands")]
     [InlineData("save - -o json | cat >sent")]
+    [InlineData("save - >sent")]
     [InlineData("mkfifo pipe; cat pipe >sent & save pipe; test -p pipe; wait")]
     public async Task A_pipe_gets_the_same_bytes_as_a_file(string script)
     {
         Fill();
         await RunAsync("snapshot", "save", File);
-        var here = new DirectoryInfo(AppContext.BaseDirectory);
-        var built = Path.Combine(here.FullName, "../../Concord.Cli", here.Name, "concord.dll");
 
-        await using var shell = new OutsideProgram(
-            "sh",
-            "-ec",
-            $$"""
-            save() { TMPDIR=$PWD dotnet '{{built}}' snapshot save "$@" --endpoints {{Server.Endpoint}} --timeout 1m; }
-            cd '{{_files.Path}}'; {{script}}; cmp sent '{{File}}'
-            """
-        );
+        await RunInShellAsync($"{script}; cmp sent '{File}'");
 
-        await shell.FinishAsync();
         Assert.Empty(Directory.GetDirectories(_files.Path));
     }
+
+    [Theory]
+    [SystemTest]
+    [LinuxOnly("its shell commands")]
+    [InlineData("(save - 2>error || echo $? >code) | true", 1, "Broken pipe")]
+    [InlineData("echo | snapshot status /dev/stdin 2>error || echo $? >code", 2, "is a pipe")]
+    public Task A_pipe_that_does_not_work_is_an_error(string script, int code, string message) =>
+        RunInShellAsync($"{script}; grep -x {code} code; grep '{message}' error");
 
     [Fact]
     public async Task A_copy_that_breaks_off_or_arrives_changed_leaves_what_was_there()
@@ -429,5 +428,21 @@ public sealed class SnapshotCommandTests : CliTests
         }
 
         Server.Administration.Space.Publish();
+    }
+
+    private async Task RunInShellAsync(string script)
+    {
+        var here = new DirectoryInfo(AppContext.BaseDirectory);
+        var built = Path.Combine(here.FullName, "../../Concord.Cli", here.Name, "concord.dll");
+        await using var shell = new OutsideProgram(
+            "sh",
+            "-ec",
+            $$"""
+            snapshot() { TMPDIR=$PWD dotnet '{{built}}' snapshot "$@"; }
+            save() { snapshot save "$@" --endpoints {{Server.Endpoint}} --timeout 1m; }
+            cd '{{_files.Path}}'; {{script}}
+            """
+        );
+        await shell.FinishAsync();
     }
 }
