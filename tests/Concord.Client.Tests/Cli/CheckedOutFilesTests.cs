@@ -35,10 +35,14 @@ public sealed class CheckedOutFilesTests : TeamTest
     [InlineData("prod/a.yaml", "a: |\n  one\n  two\n", 0)]
     [InlineData("prod/a.properties", "# why\na=1\\\n  2\n", 0)]
     [InlineData("schema.json", "{\n}\n", 0)]
+    [InlineData("prod/imports.yaml", "- shared\n", 0)]
+    [InlineData("prod/imports.json", "[\n\"shared\"]", 0)]
+    [InlineData("prod/imports.txt", "shared\n", 0)]
     [InlineData("prod/a.txt", "one\n", 7)]
     public async Task Line_ends_are_a_change_only_inside_a_value(string file, string text, int code)
     {
         Write("shop/prod/b.env", "b=1");
+        Write("shared/prod/application.env", "s=1");
         Write($"shop/{file}", text);
         await RunAsync(Apply);
 

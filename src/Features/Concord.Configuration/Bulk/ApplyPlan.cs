@@ -203,7 +203,8 @@ internal sealed class ApplyPlan
                 file with
                 {
                     KeepsReferences = file.KeepsReferences ?? published.KeepsReferences,
-                }
+                },
+                path.IsImports
             ) == true
         )
         {
@@ -229,7 +230,7 @@ internal sealed class ApplyPlan
 
         // Another checkout of the same commit must not replace the draft that is under review.
         var draft = _state.Rights.MayReadDraft(path) ? _state.Draft(path)?.Record.Document : null;
-        return Array.Find([published, draft], file.EqualsExceptLineEnds) ?? file;
+        return Array.Find([published, draft], one => file.EqualsExceptLineEnds(one, path.IsImports)) ?? file;
     }
 
     /// <summary>The heads do not show a rollout, but it would go on although the files have taken it back.</summary>
@@ -238,7 +239,7 @@ internal sealed class ApplyPlan
         var release = _state.StagedIn(new(path.Application, path.Environment))!.Release;
         var staged = _state.StagedDocument(path, release);
         _warnings.Add($"Release {release} of {path} is still being rolled out.");
-        if (staged != desired && staged?.EqualsExceptLineEnds(desired) != true)
+        if (staged != desired && staged?.EqualsExceptLineEnds(desired, path.IsImports) != true)
         {
             _contradicted[path] = new(
                 path.Text,

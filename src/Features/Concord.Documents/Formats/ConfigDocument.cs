@@ -35,11 +35,14 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// <summary>
     /// True if the documents are equal, or differ only in line ends that are no part of a value, as two checkouts do.
     /// </summary>
-    public bool EqualsExceptLineEnds(ConfigDocument? other) =>
+    public bool EqualsExceptLineEnds(ConfigDocument? other, bool isImports) =>
         (Format, KeepsReferences) == (other?.Format, other?.KeepsReferences)
         && (
             Text == other!.Text
-            || (WithLineFeeds(Text) == WithLineFeeds(other.Text) && Parse("").HasSettingsOf(other.Parse("")))
+            || (
+                WithLineFeeds(Text) == WithLineFeeds(other.Text)
+                && (isImports || Parse("").HasSettingsOf(other.Parse("")))
+            )
         );
 
     public static string WithLineFeeds(string text) =>
