@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 using V1 = Concord.Protocol.V1;
@@ -9,13 +8,12 @@ internal sealed record Redrafted(IReadOnlyList<ConfigurationPath> Drafts);
 
 internal sealed class RolloutRedraftCommand : CliCommand
 {
-    private readonly Argument<long> _release = new("ROLLOUT") { Description = "The number of the aborted rollout" };
+    private readonly RolloutName _name = new();
 
     public RolloutRedraftCommand()
         : base("redraft", "Save the changes of an aborted rollout as drafts again, to correct and retry them.")
     {
-        Add(_release);
-
+        Add(_name);
         Add(OutputOption.TableOrJson());
     }
 
@@ -24,7 +22,7 @@ internal sealed class RolloutRedraftCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var saved = await new V1.Rollouts.RolloutsClient(call.Client.Invoker).RedraftRolloutAsync(
-            new() { Release = call.Get(_release), Author = call.Author },
+            new() { Release = await _name.FindAsync(call, stop), Author = call.Author },
             cancellationToken: stop
         );
         var result = new Redrafted([.. saved.Drafts.Select(static one => one.ToRecord())]);

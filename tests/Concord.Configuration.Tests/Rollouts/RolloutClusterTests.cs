@@ -31,6 +31,24 @@ public sealed class RolloutClusterTests
     }
 
     [Fact]
+    public async Task An_abort_by_environment_names_the_rollout_of_an_import_that_goes_on()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);
+        await cluster.RunAsync(0, "", "config put shared/prod port=1");
+        await cluster.RunAsync(0, "", "config publish shared/prod -m port");
+        using var files = new TemporaryDirectory();
+        await cluster.RunAsync(0, "", "config put shop/prod/imports --file", files.Write("imports.yaml", "- shared"));
+        await cluster.RunAsync(0, "", "config publish shop/prod -m import");
+        await cluster.RollAsync("new", 0, "", "--steps 100");
+        await cluster.RunAsync(0, "Rollout 4 is aborted", "rollout abort shop/prod");
+        await cluster.RunAsync(0, "", "config put shared/prod port=2");
+        await cluster.RunAsync(0, "", "rollout start shared/prod -m port");
+
+        await cluster.RunAsync(0, "Rollout 6 is still active in shop/prod", "rollout abort shop/prod");
+        await cluster.RunAsync(0, "Drafted again", "rollout redraft shop/prod");
+    }
+
+    [Fact]
     public async Task A_restored_rollout_takes_no_step_until_a_person_resumes_it()
     {
         await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
