@@ -53,12 +53,11 @@ internal sealed class RunningProgram : IAsyncDisposable
     }
 
     /// <summary>Drains the instance, and ends the process with all that it has started.</summary>
-    public async Task EndAsync()
+    /// <param name="giveUp">Not before a restart, whose release would count as applied beside the old process.</param>
+    public async Task EndAsync(Action<IReadOnlyList<int>>? giveUp = null)
     {
         await LeaveAsync();
-        await _process.EndAsync(_stopTime, _context.Time, CancellationToken.None, left =>
-            _context.Log.Warn($"These processes may not be signalled, and still run: {string.Join(", ", left)}.")
-        );
+        await _process.EndAsync(_stopTime, _context.Time, CancellationToken.None, giveUp);
     }
 
     /// <summary>A program that has ended by itself may leave a daemon behind, as it could without Concord.</summary>
@@ -68,7 +67,7 @@ internal sealed class RunningProgram : IAsyncDisposable
             Exit.IsCompleted
             && !_isStopped
             && (_lastSignal == 0 || await Exit != ProcessSignals.KilledBy + _lastSignal);
-        await (hasEndedByItself ? LeaveAsync() : EndAsync());
+        await (hasEndedByItself ? LeaveAsync() : EndAsync(WarnOfLeftovers));
         await Exit;
         _process.Dispose();
         _leaving.Dispose();
@@ -91,6 +90,9 @@ internal sealed class RunningProgram : IAsyncDisposable
             return error is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
         }
     }
+
+    private void WarnOfLeftovers(IReadOnlyList<int> processes) =>
+        _context.Log.Warn($"These processes may not be signalled, and still run: {string.Join(", ", processes)}.");
 
     private async Task LeaveAsync()
     {
