@@ -17,7 +17,8 @@ internal sealed record SyncState(
     Candidate? Wanted = null,
     bool IsApplied = false,
     Rejection? Rejection = null,
-    SecretReference? Good = null
+    SecretReference? Good = null,
+    int Format = 1
 )
 {
     public const string Annotation = WorkloadOptions.Domain + "state";
@@ -26,12 +27,15 @@ internal sealed record SyncState(
     [JsonIgnore]
     public SecretReference? Target => Rejection is not null && Good is not null ? Good : Wanted?.Reference;
 
-    /// <exception cref="FormatException">Somebody has edited it.</exception>
+    /// <exception cref="FormatException">Somebody has edited it, or a later release wrote it.</exception>
     public static SyncState Parse(string? text)
     {
         try
         {
-            return JsonSerializer.Deserialize(text ?? "{}", SyncStateJson.Default.SyncState) ?? new();
+            var state = JsonSerializer.Deserialize(text ?? "{}", SyncStateJson.Default.SyncState) ?? new();
+            return state.Format == 1
+                ? state
+                : throw new FormatException($"The annotation {Annotation} is from a later release. Upgrade concord.");
         }
         catch (JsonException error)
         {

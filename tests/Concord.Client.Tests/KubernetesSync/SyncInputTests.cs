@@ -46,6 +46,7 @@ public sealed class SyncInputTests
     [InlineData("concord/containers", "main,other")]
     [InlineData("concord/deadline-seconds", "5m")]
     [InlineData("concord/state", """{"wanted":{}}""")]
+    [InlineData("concord/state", """{"format":2}""")]
     public void A_wrong_annotation_is_named(string key, string value) =>
         Assert.StartsWith($"The annotation {key} is", With(key, value).Problem, StringComparison.Ordinal);
 
