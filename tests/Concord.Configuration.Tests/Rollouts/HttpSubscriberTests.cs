@@ -84,6 +84,27 @@ public sealed class HttpSubscriberTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_rollout_waits_for_the_restart_of_a_key_that_is_reported_with_dots()
+    {
+        await using var events = await WatchAsync(0, "instance=web");
+        await ReportAsync("");
+        await _cluster.RunAsync(0, "", "config put shop/prod db:host=new");
+        await _cluster.RunAsync(0, "", "rollout start shop/prod -m host --strategy restart --steps 100");
+
+        await ReportAsync(""", "changed":["db.host"], "usage":{"atStart":["db.host"]}""");
+
+        await _cluster.UntilAsync("must be restarted by hand", "rollout status 2");
+
+        async Task ReportAsync(string keys) =>
+            await PostAsync(
+                0,
+                "report?instance=web",
+                $$"""{"applied":{ {{Name(await NextAsync(events))}} } {{keys}} }""",
+                HttpStatusCode.NoContent
+            );
+    }
+
+    [Fact]
     public async Task An_error_names_its_field()
     {
         (string Target, string Body, string Field)[] cases =

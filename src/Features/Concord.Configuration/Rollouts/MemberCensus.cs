@@ -125,7 +125,8 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
     /// An abort could not take the keys of other releases back. A full list may lack those of this one.
     /// </summary>
     private static bool NeedsRestart(ViewSubscription one, Func<string, bool> isChanged) =>
-        one.RestartKeys is var keys && (keys.Count == Protocol.V1.UsageLimits.RestartKeys || keys.Any(isChanged));
+        one.RestartKeys.Count == Protocol.V1.UsageLimits.RestartKeys
+        || one.RestartKeys.Any(key => isChanged(key) || isChanged(KeyText.Normalise(key)));
 
     /// <param name="rollout">That of the release. While it is active, its canaries may have later releases too.</param>
     /// <param name="revision">The revision of the release.</param>
