@@ -31,7 +31,7 @@ var app = builder.Build();
 
 // Like a connection pool, this reads its settings only once.
 var db = app.Services.GetRequiredService<IOptions<DbOptions>>().Value;
-using var connection = new TcpClient(db.Host, db.Port);
+using var connection = db.Host.Length > 0 ? new TcpClient(db.Host, db.Port) : null;
 
 app.MapGet("/", (IOptionsMonitor<PoolOptions> pool) => $"{host} has {pool.CurrentValue.Size} connections\n");
 await app.RunAsync();
