@@ -148,7 +148,8 @@ public sealed class ApprovalPolicy : IChangePolicy
         {
             throw Refusal.Of(
                 ConfigErrorCode.RolloutRequired,
-                $"A policy requires a rollout with the strategy {strategy}.",
+                $"A policy requires a rollout with the strategy {strategy}."
+                    + (plan is null ? "" : " Other steps, a shorter bake time or more tolerance are not allowed."),
                 check.Review is { } review ? $"Start it with 'concord review publish {review.Number}'."
                     : context.Change.IsPartialUndo ? DraftFirst
                     : context.Change.Kind == ChangeKind.Rollback

@@ -84,7 +84,7 @@ internal static class GateSecrets
             throw Refusal.Invalid(
                 $"{path} has no published secret '{ConfigNames.Shorten(key)}' without references.",
                 GateHeader.Field,
-                "Store the whole value of the header with 'concord config put --secret', and publish it."
+                "Store the header's whole value with 'concord config put APP/ENV KEY=- --secret', and publish it."
             );
         }
 

@@ -150,7 +150,9 @@ internal sealed class RegionalParticipant(IStore store, ConfigStore configs, Con
                 _ => own with
                 {
                     Stage = RegionStage.Completed,
-                    Detail = $"The revert is refused: {error.Message} See 'concord config revert {own.Release}' there.",
+                    Detail =
+                        $"The revert is refused: {error.Message} "
+                        + $"See 'concord config revert {own.Release} -m REASON' there.",
                 },
             };
         }

@@ -112,7 +112,7 @@ public sealed class RegionalRollouts(RegionDirectory regions, IStore store)
         {
             throw Conflict(
                 $"The first region has not confirmed the abort. {error.Message}",
-                $"Try again. Meanwhile, 'concord config revert {release}' takes the change back here."
+                $"Try again. Meanwhile, 'concord config revert {release} -m REASON' takes the change back here."
             );
         }
     }
