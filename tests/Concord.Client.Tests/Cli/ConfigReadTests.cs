@@ -575,7 +575,8 @@ public sealed class ConfigReadTests : CliTests
                   "appliedRelease": 12,
                   "rejectedRelease": 13,
                   "reason": "discount must be at most 50",
-                  "reported": "2026-03-10T12:00:00.000Z"
+                  "reported": "2026-03-10T12:00:00.000Z",
+                  "restartKeys": []
                 }
               ],
               "absent": [],

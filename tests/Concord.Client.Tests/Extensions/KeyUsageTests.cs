@@ -83,6 +83,20 @@ public sealed class KeyUsageTests : IDisposable
         Assert.DoesNotContain("a-token", later.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_removed_key_needs_a_restart_under_its_name_on_the_server()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Region", "eu"), ("Shop:Other", "1"));
+        var builder = _test.Builder(server.Endpoint, options => options.TrimKeyPrefix = "Shop:");
+        Assert.Equal("eu", builder.Configuration["Region"]);
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        server.Publish(("Shop:Other", "1"));
+
+        Assert.Equal(["Region"], (await ReportAsync(server, 2)).RestartKeys);
+    }
+
     private static async Task<Report> ReportAsync(FakeConfigServer server, long release) =>
         (await server.NextAsync(request => request.Report?.Release == release)).Report;
 

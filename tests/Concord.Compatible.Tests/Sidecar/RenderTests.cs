@@ -43,13 +43,26 @@ public sealed class RenderTests : SidecarHost
 
         await Host.PublishAsync("orders/prod", """{"Size":"2m"}""");
         await Host.CliAsync("service", "register", "cart", "--id", "c", "--address", "http://127.0.0.1:81");
-        await Wait.UntilAsync(async () => (await Host.SendAsync(url, "GET /")).Text == "2m 127.0.0.1:81", "it reloads");
+        await Wait.UntilAsync(async () => await PageAsync() == "2m 127.0.0.1:81", "it reloads");
         var good = Read("nginx.conf");
         await Host.StartRolloutAsync("Size=huge");
 
         await Host.UntilPrintsAsync("rollout status 3", "client_max_body_size");
         Assert.Equal(good, Read("nginx.conf"));
         Assert.Empty(Directory.GetFiles(PathOf(""), ".*"));
+
+        async Task<string> PageAsync()
+        {
+            try
+            {
+                return (await Host.SendAsync(url, "GET /")).Text;
+            }
+            catch (HttpRequestException reset)
+            {
+                // During a reload, an old worker closes a connection whose request has not arrived yet.
+                return reset.Message;
+            }
+        }
     }
 
     [Fact]

@@ -57,7 +57,9 @@ public sealed class ConfigHubTests
 
         await centre.Drafts.PutAsync(ConfigCentre.Path("orders/prod@zone=eu"), null, "ann", default);
         await centre.PublishAsync("orders/prod");
-        Assert.Equal("delta +a=1", await eu.NextAsync());
+
+        // Two groups merge, and the new one has the recent versions of the first that arrives.
+        Assert.Contains(await eu.NextAsync(), (string[])["delta +a=1", "view a=1 d=1 s=2"]);
         await Wait.UntilAsync(() => centre.Hub.ViewCount == 1, "both subscribers share one view again");
     }
 
