@@ -268,16 +268,6 @@ class Scenarios(unittest.TestCase):
         clients.do("evaluate", "cache", "ann", [], gives=[False, None])
         clients.do("evaluate", "custom", "ann", [], gives={"error": "invalid_flag"})
 
-    def test_the_settings_and_the_flags_of_a_process_are_one_instance(self):
-        self.publish(size=1)
-        self.cluster.run(f"flag on {self.scope} new")
-        clients = self.start()
-        clients.do("flags", self.scope)
-        clients.do("subscribe", self.scope)
-
-        until(lambda: self.listed("state"), ["applied"] * 4)
-        self.assertEqual(len(set(self.listed("id"))), 2)
-
     def test_flags_are_off_until_they_are_published_and_outlast_an_outage(self):
         self.start(TOKEN="wrong").do("flags", self.scope, gives={"error": "invalid_token"})
         early, offline = self.start(), self.start()
@@ -343,7 +333,7 @@ class Scenarios(unittest.TestCase):
         self.publish(size=1)
         options = {"cwd": self.folder, "env": self.environment(), "stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         with subprocess.Popen([sys.executable, "-c", program, self.scope], **options) as parent:
-            until(lambda: self.listed("state"), ["applied"])
+            until(lambda: self.listed("state"), ["applied"] * 2)
             self.put({"size": 2})
             self.cluster.run(f"rollout start {self.scope} -m test --steps 100 --bake 2s --wait")
             self.assertEqual(parent.stdout.readline(), b"2 1\n")

@@ -35,9 +35,6 @@ const reasonMax = 2000;
 /** An outage must not delay the end of a service. */
 const goodbyeMs = 500;
 
-/** A process is one instance. Otherwise its flags could be the only canary of a release of its settings. */
-const nonce = randomUUID().slice(0, 8);
-
 export function viewOf(scope: string, { names = [], labels = {} }: ViewOptions) {
   if (!/^[^/]+\/[^/]+$/.test(scope)) {
     throw new TypeError(`'${scope}' is not APPLICATION/ENVIRONMENT, such as 'orders/prod'.`);
@@ -66,7 +63,7 @@ export class Subscription<T> extends Worker {
   constructor(context: Context, scope: string, options: SubscribeOptions<T>) {
     super(context, scope);
     const view = viewOf(scope, options);
-    const instance = `${context.host}-${process.pid}-${nonce}`;
+    const instance = `${context.host}-${process.pid}-${randomUUID().slice(0, 8)}`;
     this.#options = options;
     this.#path = [...view.path, "poll"];
     this.#query = { ...view.query, values: "typed", instance, host: context.host, pid: process.pid };

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
+using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
 
@@ -102,6 +103,25 @@ public sealed class HttpSubscriberTests : IAsyncLifetime
                 $$"""{"applied":{ {{Name(await NextAsync(events))}} } {{keys}} }""",
                 HttpStatusCode.NoContent
             );
+    }
+
+    [Theory]
+    [InlineData("port=2", 1)]
+    [InlineData("dark:enabled=true", 2)]
+    public async Task A_subscription_to_flags_is_a_canary_only_if_an_import_changes_flags(string change, int count)
+    {
+        using var files = new TemporaryDirectory();
+        await _cluster.RunAsync(0, "", "config put shared/prod port=1");
+        await _cluster.RunAsync(0, "", "config put shop/prod/imports --file", files.Write("imports.yaml", "- shared"));
+        await _cluster.RunAsync(0, "", "config publish shared/prod shop/prod -m import");
+        await _cluster.RunAsync(0, "", "flag on shop/prod beta");
+        await using var settings = await WatchAsync(0, "instance=web");
+        await using var flags = await WatchAsync(0, "instance=flags&name=flags");
+        await _cluster.RunAsync(0, "", $"config put shared/prod {change}");
+
+        await _cluster.RunAsync(0, "", "rollout start shared/prod -m change --steps 100");
+
+        await _cluster.UntilAsync($"100% +{count} of {count} ", "rollout status shared/prod");
     }
 
     [Fact]

@@ -19,9 +19,6 @@ T = TypeVar("T")
 _REASON_MAX = 2000  # The server keeps no more.
 _GOODBYE_SECONDS = 0.5  # An outage must not delay the end of a service.
 
-# A process is one instance. Otherwise its flags could be the only canary of a release of its settings.
-_NONCE = uuid.uuid4().hex[:8]
-
 
 class View:
     def __init__(self, scope: str, names: Sequence[str], labels: Mapping[str, str] | None) -> None:
@@ -61,7 +58,7 @@ class Subscription(Worker, Generic[T]):
         self._query = {**view.query, "values": "typed", "host": host, "workload": host}
         self._follow_forks = follow_forks
         self._pid = os.getpid()
-        self._query.update(instance=f"{host}-{self._pid}-{_NONCE}", pid=self._pid)
+        self._query.update(instance=f"{host}-{self._pid}-{uuid.uuid4().hex[:8]}", pid=self._pid)
         self._start()
         self._on_change = on_change
         self._begin()

@@ -94,7 +94,7 @@ public sealed class FlagSet
         return view.Settings.Where(one => !IsOwn(view, one) || !names.Contains(FlagDocuments.EntryOf(one.Key)));
     }
 
-    private static HashSet<string> NamesIn(ResolvedView view) =>
+    internal static HashSet<string> NamesIn(ResolvedView view) =>
         FlagDocuments.NamesIn(view.Settings.Select(static one => KeyValuePair.Create(one.Key, one.Value)));
 
     /// <summary>Every view also has the settings that its application imports.</summary>

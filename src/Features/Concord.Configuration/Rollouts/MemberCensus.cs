@@ -1,11 +1,13 @@
 using Concord.Admission;
 using Concord.Configuration.Delivery;
+using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Routing;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -66,7 +68,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             foreach (var part in group.GroupBy(one => (Labels: one.Labels.Only(labels), one.Query.IsTyped)))
             {
                 var query = new ConfigQuery(after.With(part.Key.Labels)) { IsTyped = part.Key.IsTyped };
-                changes[query] = _changes.TryGetValue(query, out var known) ? known : Changes(state, query);
+                changes[query] = _changes.TryGetValue(query, out var known) ? known : Changes(state, query, paths);
                 if (changes[query] is { } isChanged)
                 {
                     found.AddRange(
@@ -88,7 +90,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
 
     /// <summary>An instance that overrides the changed keys would pass every gate without testing anything.</summary>
     /// <returns>Tells the changed keys, as a report names them. Null if the view does not change.</returns>
-    private Func<string, bool>? Changes(ConfigState state, ConfigQuery query)
+    private Func<string, bool>? Changes(ConfigState state, ConfigQuery query, List<ConfigPath> paths)
     {
         var after = query.Key;
         try
@@ -104,13 +106,15 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             }
 
             var (old, now) = (ViewOf(At(after, release - 1)), ViewOf(after));
-            return query.VersionOf(old.Delivered) == query.VersionOf(now.Delivered)
+            if (query.VersionOf(old.Delivered) == query.VersionOf(now.Delivered))
+            {
+                return null;
+            }
+
+            var keys = EffectiveDiff.Of(old.Stored, now.Stored).Changes.Select(static one => one.Key).ToList();
+            return after.Names is [FlagDocuments.Name] && !TouchesFlags(paths, keys, old.Stored, now.Stored)
                 ? null
-                : EffectiveDiff
-                    .Of(old.Stored, now.Stored)
-                    .Changes.Select(static one => ConfigNames.Shorten(one.Key))
-                    .ToHashSet(KeyText.Identity)
-                    .Contains;
+                : keys.Select(static key => ConfigNames.Shorten(key)).ToHashSet(KeyText.Identity).Contains;
         }
         catch (ConfigException)
         {
@@ -120,6 +124,17 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
 
         CachedView ViewOf(ViewKey key) => hub.Resolver.Resolve(state, new(state, new(key)));
     }
+
+    /// <summary>
+    /// A view of flags has the imported settings too. Its subscriber ignores them, so it would pass every gate.
+    /// </summary>
+    private static bool TouchesFlags(List<ConfigPath> paths, List<string> keys, ResolvedView old, ResolvedView now) =>
+        paths.Exists(static path => path.Name == FlagDocuments.Name)
+        || FlagSet
+            .NamesIn(old)
+            .Union(FlagSet.NamesIn(now))
+            .Intersect(keys.Select(FlagDocuments.EntryOf), KeyText.Identity)
+            .Any();
 
     /// <summary>
     /// An abort could not take the keys of other releases back. A full list may lack those of this one.
