@@ -21,6 +21,7 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         await page.Locator("#value").FillAsync("0.25");
         await page.Locator("#author").FillAsync("ann");
         await page.GetByRole(AriaRole.Button, new() { Name = "Save draft" }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Review and publish" }).ClickAsync();
         await page.Locator("#message").FillAsync("Autumn sale");
         await ShootAsync(page, "changes", 1040);
         await page.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
