@@ -59,7 +59,7 @@ internal sealed class RegistrationBatcher
     {
         while (TakeBatch() is { Count: > 0 } batch)
         {
-            await Task.WhenAll(batch.Select(GrantAsync));
+            await GrantAllAsync(batch);
 
             // A transaction has one caller, and cannot write a key twice.
             var (instances, environments) = (new HashSet<(string, string)>(), new HashSet<(string, string)>());
@@ -93,6 +93,12 @@ internal sealed class RegistrationBatcher
             _isRunning = batch.Count > 0;
             return batch;
         }
+    }
+
+    private static Task GrantAllAsync(List<PendingRegistration> batch)
+    {
+        using var calls = CallBatch.Begin();
+        return Task.WhenAll(batch.Select(GrantAsync));
     }
 
     /// <summary>Completes the registration if it cannot go on.</summary>

@@ -87,7 +87,9 @@ public sealed record Registration(string Service, string Id)
             throw TooMany(endpoints.Count, RegistryLimits.Endpoints, "endpoints", field);
         }
 
-        return endpoints.GroupBy(static one => one.Name).FirstOrDefault(static group => group.Count() > 1) is { } twice
+        return
+            endpoints.Count > 1
+            && endpoints.GroupBy(static one => one.Name).FirstOrDefault(static group => group.Count() > 1) is { } twice
             ? throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
                 $"Two endpoints have the name '{twice.Key}'.",
@@ -103,15 +105,20 @@ public sealed record Registration(string Service, string Id)
             : checks;
 
     public static IReadOnlyList<string> CheckTags(IReadOnlyCollection<string> tags, string field) =>
-        tags.Count > RegistryLimits.Tags
-            ? throw TooMany(tags.Count, RegistryLimits.Tags, "tags", field)
-            : [.. tags.Select(tag => RegistryNames.RequiredWord(tag, field)).Distinct().Order(StringComparer.Ordinal)];
+        tags.Count > RegistryLimits.Tags ? throw TooMany(tags.Count, RegistryLimits.Tags, "tags", field)
+        : tags.Count == 0 ? []
+        : [.. tags.Select(tag => RegistryNames.RequiredWord(tag, field)).Distinct().Order(StringComparer.Ordinal)];
 
     public static IReadOnlyDictionary<string, string> CheckMetadata(
         IReadOnlyCollection<KeyValuePair<string, string>> metadata,
         string field
     )
     {
+        if (metadata.Count == 0)
+        {
+            return ImmutableSortedDictionary<string, string>.Empty;
+        }
+
         if (metadata.Count > RegistryLimits.Metadata)
         {
             throw TooMany(metadata.Count, RegistryLimits.Metadata, "entries", field);

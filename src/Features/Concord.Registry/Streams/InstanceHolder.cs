@@ -276,10 +276,15 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
             (registration.Attempt > 0 || Store.IsAlone())
             && StreamOwnership.IsResumable(Store.State(), known, ttlSeconds)
             && server.Holders.TryAdd((known.Service, known.Id), this);
-        var seconds = await Task.WhenAll(
-            Store.SecondsLeftAsync(lease, cancellation),
-            mayResume ? Store.KeepAlive(lease, cancellation).AsTask() : Task.FromResult(0L)
-        );
+        Task<long> reading,
+            renewing;
+        using (CallBatch.Begin())
+        {
+            reading = Store.SecondsLeftAsync(lease, cancellation);
+            renewing = mayResume ? Store.KeepAlive(lease, cancellation).AsTask() : Task.FromResult(0L);
+        }
+
+        var seconds = await Task.WhenAll(reading, renewing);
         var (left, renewed) = (seconds[0], seconds[1]);
         if (left < ttlSeconds / 2)
         {

@@ -1,4 +1,5 @@
 using Concord.Registry.Streams;
+using Concord.Store;
 
 namespace Concord.Api.Native.Registry.Rpc;
 
@@ -50,25 +51,35 @@ internal sealed class RegistrationSessions(StreamServices services)
         var (sessions, renewals) = (new List<RegistrationSession>(), new List<Task>());
         while (await timer.WaitForNextTickAsync() && TryList(sessions))
         {
-            var (now, rights) = (services.Now, services.Store.AuthChange());
-            foreach (var session in sessions)
+            for (var next = 0; next < sessions.Count; renewals.Clear())
             {
-                if (session.Tick(now, rights) is { } renewal)
-                {
-                    renewals.Add(renewal);
-                }
-
+                next = Tick(sessions, next, renewals);
                 if (renewals.Count == RenewalsAtOnce)
                 {
                     await Task.WhenAny(Task.WhenAll(renewals), Task.Delay(TickInterval, services.Time));
-                    renewals.Clear();
-                    now = services.Now;
                 }
             }
 
             sessions.Clear();
-            renewals.Clear();
         }
+    }
+
+    /// <summary>Ticks sessions until a batch of renewals is full. Returns the index of the next session.</summary>
+    private int Tick(List<RegistrationSession> sessions, int next, List<Task> renewals)
+    {
+        var (now, rights) = (services.Now, services.Store.AuthChange());
+
+        // An idle replica would otherwise run its loop on this thread once for each renewal.
+        using var batch = CallBatch.Begin();
+        for (; next < sessions.Count && renewals.Count < RenewalsAtOnce; next++)
+        {
+            if (sessions[next].Tick(now, rights) is { } renewal)
+            {
+                renewals.Add(renewal);
+            }
+        }
+
+        return next;
     }
 
     private bool TryList(List<RegistrationSession> sessions)
