@@ -58,6 +58,7 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
 
     await using (server)
     {
+        server.EndWithProcess();
         log.Serving(
             string.Join(
                 ' ',

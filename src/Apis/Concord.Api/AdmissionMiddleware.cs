@@ -27,6 +27,10 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
 
     private readonly ConnectionsLog _log = new(logger);
     private readonly FairScheduler _parsing = admission.Scheduler(WorkClass.Parsing);
+    private int _openCalls;
+
+    /// <summary>The admitted requests that have not ended, without subscriptions.</summary>
+    public int OpenCalls => Volatile.Read(ref _openCalls);
 
     /// <summary>
     /// Charges a subscription, or the buffers of an HTTP/1 connection. It comes before all middlewares that respond.
@@ -70,9 +74,8 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
         var request = http.Request;
         var budget = admission.Budget(http.Policy().Memory);
         var headerBytes = StreamMemory.HeaderBytes(request.Headers) + ParsedBytes(request);
-        if (
-            TryCharge(http, budget, headerBytes, IsSubscription(http) ? 0 : MemoryBudget.BytesPerCall) is not { } memory
-        )
+        var isSubscription = IsSubscription(http);
+        if (TryCharge(http, budget, headerBytes, isSubscription ? 0 : MemoryBudget.BytesPerCall) is not { } memory)
         {
             await RefuseAsync(http, budget).ConfigureAwait(false);
             return;
@@ -85,8 +88,16 @@ public sealed class AdmissionMiddleware(AdmissionControl admission, ILogger<Admi
         var response = CountedAnswer.Begin(http, memory, () =>
             _log.AnswerRefused(memory.Address, budget.Used, budget.Limit)
         );
-        await next(http).ConfigureAwait(false);
-        await response.EndAsync().ConfigureAwait(false);
+        Interlocked.Add(ref _openCalls, isSubscription ? 0 : 1);
+        try
+        {
+            await next(http).ConfigureAwait(false);
+            await response.EndAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Add(ref _openCalls, isSubscription ? 0 : -1);
+        }
     }
 
     /// <summary>

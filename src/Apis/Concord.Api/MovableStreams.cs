@@ -5,15 +5,23 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace Concord.Api;
 
 /// <summary>The long-lived streams of this member that their clients can resume at another one. Thread-safe.</summary>
-public sealed class MovableStreams(ICluster cluster)
+public sealed class MovableStreams(ICluster cluster) : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly HashSet<Entry> _open = [];
+    private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>The status for a stream that <see cref="Entry.IsMoved"/>.</summary>
     public static Status Moved => new(StatusCode.Unavailable, "Other members have fewer clients; connect again.");
 
     public int Count => _open.Count;
+
+    /// <summary>Ends streams when the server stops. A large fleet's streams end with the process instead.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
+    public void Stop() => _stopping.Cancel();
+
+    public void Dispose() => _stopping.Dispose();
 
     /// <param name="ending">Cancelled to move the stream. Dispose the result first.</param>
     public Entry Track(HttpContext http, CancellationTokenSource ending)

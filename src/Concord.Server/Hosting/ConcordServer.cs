@@ -34,7 +34,7 @@ namespace Concord.Server.Hosting;
 /// </summary>
 internal sealed class ConcordServer : IAsyncDisposable
 {
-    /// <summary>How long open calls may finish when the server stops. Watches are ended at once.</summary>
+    /// <summary>How long open calls may finish when the server stops.</summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
     private const int TicksPerHeartbeatMax = 5;
@@ -192,7 +192,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             app.Services.GetRequiredService<EngineKeeper>().Engine = engine;
             engine = null;
             app.MapTelemetry();
-            app.Lifetime.ApplicationStopping.Register(replica.Watches.Close);
+            app.Lifetime.ApplicationStopping.Register(() => BeginStop(app.Services));
             app.Lifetime.ApplicationStopping.Register(replica.BeginHandOver);
             await ReplayAsync(replica, cancellation);
             await MasterKeys.RequireRightAsync(options, keyring, replica, cancellation);
@@ -257,6 +257,9 @@ internal sealed class ConcordServer : IAsyncDisposable
         return ExitCodeOf(await Replica.Failure);
     }
 
+    /// <summary>Declares that the process ends after this server. The stop may then leave connections open.</summary>
+    public void EndWithProcess() => WebServerOf(Services).EndsWithProcess = true;
+
     /// <summary>Only the program runs this, because the servers of tests share one heap.</summary>
     public UnusedMemory CreateUnusedMemory()
     {
@@ -278,6 +281,17 @@ internal sealed class ConcordServer : IAsyncDisposable
             TimeProvider.System
         );
     }
+
+    private static DrainingServer WebServerOf(IServiceProvider services) =>
+        (DrainingServer)services.GetRequiredService<IServer>();
+
+    private static void BeginStop(IServiceProvider services) =>
+        WebServerOf(services)
+            .BeginStop(() =>
+            {
+                services.GetRequiredService<MovableStreams>().Stop();
+                services.GetRequiredService<LocalReplica>().Watches.Close();
+            });
 
     private static int ExitCodeOf(Exception error) =>
         error switch
@@ -443,6 +457,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         builder.Services.Configure<SocketTransportOptions>(static sockets => sockets.Backlog = int.MaxValue);
         builder.Services.Configure<SocketTransportOptions>(InlineSockets.Configure);
         ServerConnectionLimits.Put(builder.Services, options, logging);
+        DrainingServer.Put(builder.Services);
 
         // This comes after the sockets, because Kestrel adds them only if it has nothing else to listen with.
         builder.Services.AddSingleton<InProcessListener>();

@@ -10,7 +10,13 @@ namespace Concord.Server.WebConsole;
 /// Signals when an open page may be out of date: a configuration or a service has changed, an instance has reported to
 /// some member, or a member has come or gone.
 /// </summary>
-internal sealed class ConsoleChanges(IStore store, ConfigHub hub, FleetInstances fleet, OtherServers others)
+internal sealed class ConsoleChanges(
+    IStore store,
+    ConfigHub hub,
+    FleetInstances fleet,
+    OtherServers others,
+    IHostApplicationLifetime lifetime
+)
 {
     /// <summary>
     /// The other members do not announce what their instances report, so they are asked this often. One answer serves
@@ -72,15 +78,17 @@ internal sealed class ConsoleChanges(IStore store, ConfigHub hub, FleetInstances
     /// <returns>False if this member is stopping; the browser connects again.</returns>
     private async Task<bool> WrittenAsync(CancellationToken cancellation)
     {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
         try
         {
             using var watch = store.Watches.OpenStream();
             watch.Create(new(Shown));
-            while (await watch.ReadAsync(cancellation) is WatchNotice.Created) { }
+            while (await watch.ReadAsync(ending.Token) is WatchNotice.Created) { }
 
             return true;
         }
-        catch (StoreException)
+        catch (Exception e)
+            when (e is StoreException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             return false;
         }

@@ -23,6 +23,7 @@ internal sealed class NacosStreams(
     AdmissionControl admission,
     AnonymousStreams anonymousStreams,
     LeaderMonitor leader,
+    MovableStreams movable,
     IHostApplicationLifetime lifetime
 ) : BiRequestStream.BiRequestStreamBase
 {
@@ -41,7 +42,11 @@ internal sealed class NacosStreams(
     )
     {
         var (http, stopping) = (context.GetHttpContext(), lifetime.ApplicationStopping);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping, leader.Lost);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            http.RequestAborted,
+            movable.Stopping,
+            leader.Lost
+        );
         await using var instances = new NacosInstances(registry, services);
         using var requests = new RequestStream<Payload>(http, requestStream, ending.Token);
         using var anonymous = services.Store.View().Auth.IsEnabled

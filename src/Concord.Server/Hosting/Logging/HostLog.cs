@@ -39,4 +39,7 @@ internal sealed partial class HostLog(ILogger logger)
 
     [LoggerMessage(1107, LogLevel.Information, "Returned unused memory: the process went from {Before} to {After} MiB")]
     public partial void MemoryReturned(long before, long after);
+
+    [LoggerMessage(1108, LogLevel.Information, "Leaving {Connections} connections open until the process ends")]
+    public partial void LeavingConnections(int connections);
 }

@@ -34,7 +34,7 @@ internal sealed class RegistryService(
     )
     {
         var (http, stopping) = (context.GetHttpContext(), lifetime.ApplicationStopping);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, movable.Stopping);
         using var tracked = movable.Track(http, ending);
         using var requests = new RequestStream<RegisterRequest>(http, requestStream, ending.Token);
         var call = new RegisterCall(http, requests, ending.Token);
