@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
+using Concord.Client.Connection;
 using Concord.Client.Subscriptions;
 
 namespace Concord.Cli.Config;
@@ -58,7 +59,7 @@ internal sealed class WatchCommand : CliCommand
         await subscription.FirstAttempt.WaitAsync(stop);
         if (subscription is { Received: null, State: { Refusal: null, LastError: { } reason } })
         {
-            throw new ConcordUnavailableException(WhyNobodyAnswers(call.Endpoints, reason));
+            throw new ConcordUnavailableException(CallErrors.NoneReached(call.Endpoints, reason));
         }
 
         var printer = new WatchPrinter(call, view);
@@ -70,11 +71,4 @@ internal sealed class WatchCommand : CliCommand
 
         return ExitCode.Ok;
     }
-
-    private static string WhyNobodyAnswers(IReadOnlyList<Uri> endpoints, string lastReason) =>
-        endpoints.Count == 1
-            ? lastReason
-            : $"None of the endpoints "
-                + $"{string.Join(", ", endpoints.Select(one => one.GetLeftPart(UriPartial.Authority)))} "
-                + $"could be reached. Last: {lastReason}";
 }

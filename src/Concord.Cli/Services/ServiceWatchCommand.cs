@@ -1,4 +1,6 @@
 using Concord.Cli.Output;
+using Concord.Client;
+using Concord.Client.Connection;
 using Concord.Client.Registry;
 
 namespace Concord.Cli.Services;
@@ -30,10 +32,17 @@ internal sealed class ServiceWatchCommand : CliCommand
         var printer = new ServiceWatchPrinter(call, filter);
         await foreach (var news in call.Client.Registry.WatchAsync(filter, stop))
         {
-            // The watch has never reached a server. The user should learn that, and not wait for nothing.
-            if (news is ServiceWatchEvent.Interrupted { Reason: var reason } && !printer.HasShown)
+            if (news is ServiceWatchEvent.Interrupted { Reason: var reason } lost && !printer.HasShown)
             {
-                throw reason;
+                if (!lost.HaveAllFailed)
+                {
+                    continue;
+                }
+
+                // The watch has never reached a server. The user should learn that, and not wait for nothing.
+                throw reason is ConcordUnavailableException && call.Endpoints.Count > 1
+                    ? new ConcordUnavailableException(CallErrors.NoneReached(call.Endpoints, reason.Message), reason)
+                    : reason;
             }
 
             printer.Write(news);

@@ -149,6 +149,12 @@ internal static class CallErrors
 
     public static string Name(Uri endpoint) => endpoint.GetLeftPart(UriPartial.Authority);
 
+    /// <summary>The message after each endpoint has been tried.</summary>
+    public static string NoneReached(IReadOnlyList<Uri> endpoints, string lastReason) =>
+        endpoints.Count == 1
+            ? lastReason
+            : $"None of the endpoints {string.Join(", ", endpoints.Select(Name))} could be reached. Last: {lastReason}";
+
     private static ErrorDetail? DetailOf(Metadata trailers)
     {
         if (trailers.GetValueBytes(ConcordHeaders.Error) is not { } bytes)

@@ -308,11 +308,7 @@ internal sealed class FailoverCall<TRequest, TResponse>(
             throw last;
         }
 
-        var names = string.Join(", ", owner.Ring.All.Select(CallErrors.Name));
-        throw new ConcordUnavailableException(
-            $"None of the endpoints {names} could be reached. Last: {last.Message}",
-            last
-        )
+        throw new ConcordUnavailableException(CallErrors.NoneReached(owner.Ring.All, last.Message), last)
         {
             NothingSent = true,
             IsForeign = failures.TrueForAll(static one => one is ConcordUnavailableException { IsForeign: true }),

@@ -55,7 +55,9 @@ internal sealed class InstancesFollower(FailoverInvoker invoker, V1.InstanceFilt
         var (message, lost) = await ReadAsync(cancellationToken).ConfigureAwait(false);
         if (lost is not null)
         {
-            return lost.IsFinal ? throw lost.Reason : (null, new(lost.Reason, lost.Wait));
+            return lost.IsFinal
+                ? throw lost.Reason
+                : (null, new(lost.Reason, lost.Wait) { HaveAllFailed = lost.HaveAllFailed });
         }
 
         Note(message!);

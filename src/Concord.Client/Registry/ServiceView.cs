@@ -31,5 +31,9 @@ public abstract record ServiceWatchEvent
     /// <summary>
     /// The connection was lost. The last view stays valid until the next event, which comes from another server.
     /// </summary>
-    public sealed record Interrupted(ConcordException Reason, TimeSpan RetryIn) : ServiceWatchEvent;
+    public sealed record Interrupted(ConcordException Reason, TimeSpan RetryIn) : ServiceWatchEvent
+    {
+        /// <summary>True if every endpoint has been tried since the last message.</summary>
+        internal bool HaveAllFailed { get; init; }
+    }
 }

@@ -286,6 +286,39 @@ public sealed class ServiceCommandTests(RestServer server) : IClassFixture<RestS
     }
 
     [Fact]
+    public async Task A_watch_starts_while_the_first_endpoint_is_down()
+    {
+        using var stop = new CancellationTokenSource(Wait.Bound);
+        var run = await new CliStart
+        {
+            Endpoint = $"http://127.0.0.1:1,{server.Url}",
+            Time = TimeProvider.System,
+            Stop = stop.Token,
+            Printed = _ => stop.Cancel(),
+        }.RunAsync(["service", "watch", "cli-failover", "-o", "json"]);
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Equal("full", JsonDocument.Parse(run.Out).RootElement.GetProperty("event").GetString());
+    }
+
+    [Fact]
+    public async Task A_watch_that_reaches_no_endpoint_names_them_all()
+    {
+        var run = await new CliStart
+        {
+            Endpoint = "http://127.0.0.1:1,http://127.0.0.1:2",
+            Time = TimeProvider.System,
+        }.RunAsync(["service", "watch", "cli-failover"]);
+
+        Assert.Equal(5, run.ExitCode);
+        Assert.Contains(
+            "None of the endpoints http://127.0.0.1:1, http://127.0.0.1:2 could be reached.",
+            run.Error,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task The_panic_threshold_is_shown_and_set()
     {
         Said(
