@@ -457,7 +457,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         builder.Services.Configure<SocketTransportOptions>(static sockets => sockets.Backlog = int.MaxValue);
         builder.Services.Configure<SocketTransportOptions>(InlineSockets.Configure);
         ServerConnectionLimits.Put(builder.Services, options, logging);
-        DrainingServer.Put(builder.Services);
+        DrainingServer.Put(builder.Services, static all => all.GetRequiredService<LocalReplica>().Pending);
 
         // This comes after the sockets, because Kestrel adds them only if it has nothing else to listen with.
         builder.Services.AddSingleton<InProcessListener>();

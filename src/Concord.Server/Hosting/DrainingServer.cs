@@ -1,5 +1,4 @@
 using Concord.Api;
-using Concord.Replica;
 using Concord.Server.Hosting.Logging;
 using Concord.Transport;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -36,7 +35,8 @@ internal sealed class DrainingServer(
     public IFeatureCollection Features => inner.Features;
 
     /// <summary>Wraps the web server of the services.</summary>
-    public static void Put(IServiceCollection services)
+    /// <param name="pendingCalls">Asks the replica, which is still loading when the web server is created.</param>
+    public static void Put(IServiceCollection services, Func<IServiceProvider, int> pendingCalls)
     {
         var kestrel = services.Single(static service => service.ServiceType == typeof(IServer));
         services.Remove(kestrel);
@@ -48,14 +48,10 @@ internal sealed class DrainingServer(
             );
 
             // Only the replica counts the calls that bypass the middleware. A response then passes the thread pool.
-            // The replica is still loading now, so it is resolved later.
             return new DrainingServer(
                 (IServer)ActivatorUtilities.CreateInstance(all, kestrel.ImplementationType!),
                 () => limit.Open,
-                () =>
-                    calls.OpenCalls > 0
-                    || all.GetRequiredService<LocalReplica>().Pending > 0
-                    || ThreadPool.PendingWorkItemCount > 0,
+                () => calls.OpenCalls > 0 || pendingCalls(all) > 0 || ThreadPool.PendingWorkItemCount > 0,
                 TimeProvider.System,
                 new(all.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Server"))
             );
