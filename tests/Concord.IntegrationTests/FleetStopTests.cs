@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Concord.Client;
+using Concord.Tests.Client;
 
 namespace Concord.IntegrationTests;
 
@@ -58,7 +59,6 @@ public sealed class FleetStopTests
 
             // An open page must not delay the stop. Its stream ends properly while the other call still waits.
             await live.CopyToAsync(Stream.Null, Stop);
-            await Task.Delay(200, Stop);
             await call.WriteAsync(Encoding.ASCII.GetBytes(put), Stop);
             Assert.Contains("HTTP/1.1 200 OK", await response.ReadToEndAsync(Stop), StringComparison.Ordinal);
             await server.Process.WaitForExitAsync();
@@ -72,12 +72,8 @@ public sealed class FleetStopTests
         Assert.DoesNotContain("Exception", server.Process.Output, StringComparison.Ordinal);
 
         await using var next = await ServerProcess.StartAsync(folder["data"], server.Port);
-        while (!registration.IsConnected)
-        {
-            Assert.False(registration.Completion.IsCompleted);
-            await Task.Delay(50, Stop);
-        }
-
+        await Wait.UntilAsync(() => registration.IsConnected, "the instance has reconnected");
+        Assert.False(registration.Completion.IsCompleted);
         Assert.Equal(generation, registration.Generation);
         var (_, shown) = await TestProcess.RunAsync(
             Built.CommandLine,
