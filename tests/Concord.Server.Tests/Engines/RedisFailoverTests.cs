@@ -36,7 +36,17 @@ public sealed class RedisFailoverTests : EngineServers
             // As in a partition, no Sentinel can demote the old master, so it keeps accepting writes.
             await redis.AskAsync(0, "ACL SETUSER default -slaveof -replicaof");
             await redis.AskAsync(3, "SENTINEL FAILOVER main");
-            await redis.UntilAsync(1, "CLIENT LIST", "cmd=eval user=engine");
+
+            // The other Sentinel names the old master for up to two seconds, and is asked if the first one is slow.
+            await redis.UntilAsync(4, "INFO sentinel", $"address={redis.Hosts(1)},");
+
+            // The connection for snapshots may move first. Only the record shows that the log has moved.
+            var version = $"HGET {{concord:{Options(null, 1).InitialClusterToken}}}:record version";
+            var promoted = (await redis.AskAsync(1, version)).Text;
+            await Wait.UntilAsync(
+                async () => (await redis.AskAsync(1, version)).Text != promoted,
+                "the engine writes to the new master"
+            );
         });
     }
 
