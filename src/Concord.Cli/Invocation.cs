@@ -10,6 +10,7 @@ namespace Concord.Cli;
 internal sealed class Invocation : IAsyncDisposable
 {
     private readonly GlobalOptions _global;
+    private readonly OlderMembers.OlderMemberCheck _olderMembers = new();
     private ConcordClient? _client;
     private ConcordClient? _patientClient;
 
@@ -87,6 +88,7 @@ internal sealed class Invocation : IAsyncDisposable
                 ConnectTimeout = ConnectTimeoutOf(Timeout, endpoints.Count),
                 TimeProvider = Host.Time,
                 Tls = _global.TlsOf(Parsed, Host),
+                WriteCheck = _olderMembers,
             }
         );
 

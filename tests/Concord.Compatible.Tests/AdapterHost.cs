@@ -29,7 +29,10 @@ internal sealed class AdapterHost(TestCluster cluster) : IAsyncDisposable
         configure ??= static options => options;
         var host = new AdapterHost(await TestCluster.StartAsync(members, options => configure(WithAdapters(options))));
         var replicas = Enumerable.Range(0, members).Select(member => host.Server(member).Replica).ToList();
-        await Wait.UntilAsync(() => replicas.All(static one => one.HasNewFeatures()), "the members know each other");
+        await Wait.UntilAsync(
+            () => replicas.All(static one => one.Has(Feature.AdapterRegistration)),
+            "the members know each other"
+        );
         if (secure)
         {
             await host.CliAsync("role", "add", "r");

@@ -30,7 +30,7 @@ internal sealed class AdapterRegistry(
     public async Task RegisterAsync(RequestContext request, Registration registration, int ttlSeconds = 0)
     {
         // An older member would drop the source when it changes the instance's state.
-        store.RequireNewFeatures("Registration through this API");
+        store.Require(Feature.AdapterRegistration);
         await Writer(request).RegisterAsync(registration, 0, ttlSeconds, request.Cancellation);
     }
 

@@ -14,6 +14,9 @@ internal sealed record ClusterStatus
     /// <summary>Failing background work. It makes no endpoint unhealthy. Null if no endpoint can tell.</summary>
     public IReadOnlyList<ClusterProblem>? Warnings { get; init; }
 
+    /// <summary>Null if no endpoint can tell, or if the endpoints belong to several clusters.</summary>
+    public ClusterVersions? Versions { get; init; }
+
     public static ClusterStatus Of(IReadOnlyList<EndpointStatus> asked)
     {
         // Any member knows the names of all.
@@ -29,8 +32,14 @@ internal sealed record ClusterStatus
             .OrderByDescending(one => one.Status!.Revision)
             .DistinctBy(one => one.Status!.ClusterId)
             .ToList();
+        var versions = asked
+            .Where(one => one.Versions is not null)
+            .OrderByDescending(one => one.Status!.AppliedIndex)
+            .DistinctBy(one => one.Status!.ClusterId)
+            .ToList();
         return new()
         {
+            Versions = versions is [var only] ? only.Versions : null,
             Healthy = endpoints.All(one => one.State == "healthy"),
             Endpoints = endpoints,
             Warnings = newest.Count == 0 ? null : [.. newest.SelectMany(one => one.Warnings!)],

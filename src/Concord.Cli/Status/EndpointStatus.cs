@@ -20,6 +20,9 @@ internal sealed record EndpointStatus(
     /// <summary>Null if the endpoint cannot tell.</summary>
     public IReadOnlyList<ClusterProblem>? Warnings { get; init; }
 
+    /// <summary>Null if the endpoint cannot tell.</summary>
+    public ClusterVersions? Versions { get; init; }
+
     public static async Task<EndpointStatus> AskAsync(
         Invocation call,
         Uri endpoint,
@@ -38,6 +41,7 @@ internal sealed record EndpointStatus(
             {
                 // A member without a leader may be out of date, or still wait to join.
                 Warnings = withWarnings && status.LeaderId != 0 ? await WarningsAsync(client, stop) : null,
+                Versions = withWarnings && status.LeaderId != 0 ? await ClusterVersions.AskAsync(client, stop) : null,
             };
         }
         catch (ConcordException exception)

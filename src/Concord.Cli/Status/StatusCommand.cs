@@ -59,6 +59,7 @@ internal sealed class StatusCommand : CliCommand
         }
 
         screen.Table(table);
+        status.Versions?.Write(screen);
         foreach (var one in status.Endpoints)
         {
             foreach (var problem in one.Problems ?? [])

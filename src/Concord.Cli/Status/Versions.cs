@@ -14,7 +14,7 @@ internal sealed record Versions(ProgramVersion Client, IReadOnlyList<EndpointVer
 /// </param>
 internal sealed record ProgramVersion(string Version, string? Commit)
 {
-    /// <summary>The build writes both into the program, as 0.1.0+1ea588c….</summary>
+    /// <summary>The build writes both into the program, as VERSION+COMMIT.</summary>
     public static ProgramVersion OfThis { get; } =
         Parse(
             typeof(ProgramVersion)

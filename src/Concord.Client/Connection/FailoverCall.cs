@@ -71,7 +71,9 @@ internal sealed class FailoverCall<TRequest, TResponse>(
         {
             if (owner.Ring.Next(tried ?? EndpointRing.None) is { } at)
             {
-                if (await GoneBeforeAsync(at, owner.Ring.Count - (tried?.Count ?? 0)).ConfigureAwait(false) is { } gone)
+                var gone = await GoneBeforeAsync(at, owner.Ring.Count - (tried?.Count ?? 0)).ConfigureAwait(false)
+                    ?? await GoneInCheckAsync(at).ConfigureAwait(false);
+                if (gone is not null)
                 {
                     failures.Add(gone);
                     (tried ??= []).Add(at);
@@ -173,6 +175,25 @@ internal sealed class FailoverCall<TRequest, TResponse>(
         catch (TimeoutException error)
         {
             return new($"{CallErrors.Name(owner.Ring[at])} did not answer in time", error) { NothingSent = true };
+        }
+    }
+
+    /// <summary>Runs the <see cref="IWriteCheck"/>. Returns the failure if it could not reach the endpoint.</summary>
+    private async ValueTask<Exception?> GoneInCheckAsync(int at)
+    {
+        if (_isRead || owner.Options.WriteCheck is not { } check)
+        {
+            return null;
+        }
+
+        try
+        {
+            await check.CheckAsync(owner.Ring[at], owner.At(at), method, request, call).ConfigureAwait(false);
+            return null;
+        }
+        catch (RpcException error)
+        {
+            return owner.Translate(error, at, call.CancellationToken, call.Deadline);
         }
     }
 

@@ -5,6 +5,7 @@ using Concord.Http.Calls;
 using Concord.Http.InProcess;
 using Concord.Operations;
 using Concord.Protocol.V1;
+using Concord.Settings;
 using Concord.Store;
 using Grpc.Core;
 using MemberAddition = Concord.Operations.MemberAddition;
@@ -37,6 +38,31 @@ internal sealed class AdministrationService(
         var isRoot =
             AuthGate.Evaluate(view.Auth, context.GetHttpContext().Caller(), AccessLevel.Root) == AuthRefusal.None;
         return Task.FromResult(new ListProblemsResponse { Problems = { ClusterProblems.In(view, schedule, isRoot) } });
+    }
+
+    public override Task<GetVersionsResponse> GetVersions(GetVersionsRequest request, ServerCallContext context)
+    {
+        var answer = new GetVersionsResponse
+        {
+            Version = ServerVersion.Product,
+            DataNeeds = store.View.Audit.Level?.Release() ?? "",
+            UpgradesTo = FeatureLevels.Newest.Release(),
+            WaitsFor = { store.MembersWithout(FeatureLevels.Newest) },
+        };
+        foreach (var member in cluster.Members)
+        {
+            var isSelf = member.Id == store.Status.MemberId;
+            answer.Members.Add(
+                new GetVersionsResponse.Types.Member
+                {
+                    Name = member.Name.Length > 0 ? member.Name : $"{member.Id:x}",
+                    Version = isSelf ? ServerVersion.Product : cluster.ReleaseOf(member.Id),
+                    IsReachable = isSelf || cluster.IsConnected(member.Id),
+                }
+            );
+        }
+
+        return Task.FromResult(answer);
     }
 
     public override async Task<ReconfigureResponse> Reconfigure(ReconfigureRequest request, ServerCallContext context)

@@ -490,7 +490,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         await store.ChooseAsync(move.AcceptsFailover, cancellation).ConfigureAwait(false);
         if (store.Address.NeedsNewFeatures)
         {
-            replica.RequireNewFeatures(store.Address.ToString());
+            replica.Require(Feature.StoreConnections);
         }
 
         if (

@@ -348,6 +348,7 @@ internal sealed class ConcordServer : IAsyncDisposable
                 AdvertiseUrls = [.. options.InitialAdvertisePeerUrls.Select(UrlText.Of)],
                 ListenUrls = options.ListenPeerUrls,
                 Versions = options.DefersNewFeatures ? PeerVersions.Deferring : PeerVersions.Spoken,
+                Release = ServerVersion.Product,
                 ListensAlone = options.HasPeerPort,
 
                 // The limit is half of the share, because the running turn may hold the other half.

@@ -33,10 +33,10 @@ public sealed record AuditEvent(string Action, string Target)
 /// <param name="KeepBytes">The oldest entries beyond this size are dropped first. 0 drops none.</param>
 /// <param name="KeepSinceUnixMs">So are the entries from before this time.</param>
 /// <param name="IsRawWrite">The event is appended exactly if the command changes a reserved key.</param>
-/// <param name="HasFourthLevel">See <see cref="Audit.AuditLog.HasFourthLevel"/>.</param>
+/// <param name="Level">See <see cref="Audit.AuditLog.Level"/>.</param>
 public readonly record struct AuditOptions(
     long KeepBytes = 0,
     long KeepSinceUnixMs = 0,
     bool IsRawWrite = false,
-    bool HasFourthLevel = false
+    FeatureLevel Level = FeatureLevel.Third
 );

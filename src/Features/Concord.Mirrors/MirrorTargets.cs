@@ -20,7 +20,7 @@ internal static class MirrorTargets
     {
         Require(options, url, store.View.Auth.IsEnabled);
         if (
-            store.MembersWithout(FeatureLevel.Third) is { Count: > 0 } members
+            store.MembersWithout(Feature.StoreConnections.Level) is { Count: > 0 } members
             && MirrorStores.NeedsNewFeatures(url, TlsOf(options))
         )
         {

@@ -107,13 +107,13 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
             if (registration is { Persistent: true, Environment.Length: > 0 })
             {
                 // An older member drops the field when it changes a record, and nobody would register this one again.
-                store.RequireNewFeatures("Environments of persistent instances");
+                store.Require(Feature.PersistentEnvironments);
             }
 
             if (registration.Checks is { } checks)
             {
                 // An older member would not run the list, and would drop it when it changes the record.
-                store.RequireNewFeatures("Several checks, and checks with headers or a method,", FeatureLevel.Fourth);
+                store.Require(Feature.CheckLists);
                 foreach (var check in checks.Where(static one => one.Check.Kind == HealthCheckKind.Ttl))
                 {
                     var own = await store.GrantAsync(check.Check.TtlSeconds, cancellation, plan.IsAboutKnown);

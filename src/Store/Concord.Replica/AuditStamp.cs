@@ -9,7 +9,7 @@ internal static class AuditStamp
     /// <summary>Enough for dozens of paths. An entry then takes a few kilobytes at most.</summary>
     private const int CharactersMax = 1000;
 
-    public static AuditEvent Apply(AuditEvent audit, ReplicaOptions options, bool hasFourthLevel)
+    public static AuditEvent Apply(AuditEvent audit, ReplicaOptions options, FeatureLevel level)
     {
         var now = options.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var since = options.AuditRetention > TimeSpan.Zero ? now - (long)options.AuditRetention.TotalMilliseconds : 0;
@@ -27,7 +27,7 @@ internal static class AuditStamp
             {
                 KeepBytes = options.AuditRetentionBytes,
                 KeepSinceUnixMs = since,
-                HasFourthLevel = hasFourthLevel,
+                Level = level,
             },
         };
     }

@@ -90,6 +90,8 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     bool ICluster.IsConnected(ulong member) => IsConnected(new(member));
 
+    string ICluster.ReleaseOf(ulong member) => _engine.Network?.LastReleaseOf(new(member)) ?? "";
+
     internal bool IsConnected(MemberId member) => _engine.Network?.IsConnected(member) ?? false;
 
     /// <summary>The connected members whose release does not know stores that vote.</summary>
@@ -348,8 +350,11 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     }
 
     /// <summary>An older member stops at the first audit entry of a level, so from then on there is none.</summary>
-    private bool IsPermanent(FeatureLevel level) =>
-        level == FeatureLevel.Third ? View.Audit.Count > 0 : View.Audit.HasFourthLevel;
+    private bool IsPermanent(FeatureLevel level) => View.Audit.Level >= level;
+
+    /// <summary>The highest level that all members have. Null if one has none.</summary>
+    private FeatureLevel? SharedLevel() =>
+        FeatureLevels.All.Where(level => MembersWithout(level).Count == 0).Max(static level => (FeatureLevel?)level);
 
     /// <summary>A member that has never started holds nothing back: it has no version yet.</summary>
     private bool MayLack(ClusterMember member, FeatureLevel level)
@@ -358,8 +363,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             member.Id == _options.Identity.MemberId
                 ? (_options.Peers?.Versions ?? PeerVersions.Spoken).Newest
                 : _engine.Network?.LastVersionOf(new(member.Id)) ?? 0;
-        return version < PeerVersions.With(level)
-            && (version > 0 || member.ClientUrls.Count > 0 || member.Id == LeaderId);
+        return version < level.PeerVersion() && (version > 0 || member.ClientUrls.Count > 0 || member.Id == LeaderId);
     }
 
     private ValueTask<CommandResult> Propose(Command command, bool isBrief, CancellationToken cancellation) =>
@@ -367,18 +371,14 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     private async ValueTask<CommandResult> ProposeAuditedAsync(Command command, CancellationToken cancellation)
     {
-        var mayRaiseLevel =
-            !IsPermanent(FeatureLevel.Third)
-            || (!IsPermanent(FeatureLevel.Fourth) && this.HasNewFeatures(FeatureLevel.Fourth));
+        var mayRaiseLevel = View.Audit.Level is not { } stored || SharedLevel() > stored;
         if (mayRaiseLevel && !_engine.IsDiskFull)
         {
             // A member that lags knows neither the level of the audit log, nor who the members are.
             await ReadAsync(cancellation).ConfigureAwait(false);
         }
 
-        var audit = this.HasNewFeatures()
-            ? AuditStamp.Apply(command.Audit!, _options, this.HasNewFeatures(FeatureLevel.Fourth))
-            : null;
+        var audit = SharedLevel() is { } level ? AuditStamp.Apply(command.Audit!, _options, level) : null;
         return await Enqueue(command with { Audit = audit }, isBrief: false, cancellation).ConfigureAwait(false);
     }
 
@@ -387,7 +387,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         command is not WriteCommand { IsBulk: true }
         || _options.BulkBytesMax <= _requestBytesMax
         || _hasVoterStore
-        || !this.HasNewFeatures()
+        || !this.Has(Feature.BulkWrites)
             ? StoreFailures.TooLarge(bytes, _requestBytesMax)
         : bytes > _options.BulkBytesMax
             ? new(

@@ -28,11 +28,10 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
     /// <summary>The newest applied view. It does not wait.</summary>
     public KeySpaceView View() => store.View;
 
-    public bool HasNewFeatures(FeatureLevel level = FeatureLevel.Third) => store.HasNewFeatures(level);
+    public bool Has(Feature feature) => store.Has(feature);
 
-    /// <inheritdoc cref="NewFeatures.RequireNewFeatures"/>
-    public void RequireNewFeatures(string feature, FeatureLevel level = FeatureLevel.Third) =>
-        store.RequireNewFeatures(feature, level);
+    /// <inheritdoc cref="NewFeatures.Require"/>
+    public void Require(Feature feature) => store.Require(feature);
 
     /// <inheritdoc cref="Auditing.RecordAsync"/>
     public Task RecordAsync(AuditEvent audit, CancellationToken cancellation) =>

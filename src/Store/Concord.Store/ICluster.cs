@@ -15,6 +15,9 @@ public interface ICluster
     /// <summary>True if this server has a connection to another member.</summary>
     bool IsConnected(ulong member);
 
+    /// <summary>The version of Concord that another member ran when it last answered. Empty if it never has.</summary>
+    string ReleaseOf(ulong member);
+
     /// <summary>
     /// Sets what this member answers when others call <see cref="AskOthersAsync"/>. The function must not throw.
     /// </summary>

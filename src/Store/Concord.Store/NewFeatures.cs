@@ -1,3 +1,5 @@
+using Concord.Mvcc;
+
 namespace Concord.Store;
 
 /// <summary>
@@ -6,19 +8,21 @@ namespace Concord.Store;
 /// </summary>
 public static class NewFeatures
 {
-    public static bool HasNewFeatures(this IStore store, FeatureLevel level = FeatureLevel.Third) =>
-        store.MembersWithout(level).Count == 0;
+    public static bool Has(this IStore store, Feature feature) => store.MembersWithout(feature.Level).Count == 0;
 
-    /// <param name="feature">The subject of the refusal, such as "Secrets".</param>
+    /// <summary>True if no member without the feature can ever open this data again.</summary>
+    public static bool HasPermanently(this KeySpaceView view, Feature feature) => view.Audit.Level >= feature.Level;
+
     /// <exception cref="StoreException">A member may not know the feature.</exception>
-    public static void RequireNewFeatures(this IStore store, string feature, FeatureLevel level = FeatureLevel.Third)
+    public static void Require(this IStore store, Feature feature)
     {
-        if (store.MembersWithout(level) is { Count: > 0 } members)
+        if (store.MembersWithout(feature.Level) is { Count: > 0 } members)
         {
             throw new StoreException(
                 StoreFailure.MembersOutdated,
-                $"{feature} cannot be used until all members run this version. These members are older, "
-                    + $"unreachable or started with --defer-new-features: {string.Join(", ", members)}."
+                $"{feature.Subject} cannot be used until all members run {feature.Level.Release()} or later. These "
+                    + "members are older, unreachable or started with --defer-new-features: "
+                    + $"{string.Join(", ", members)}."
             );
         }
     }

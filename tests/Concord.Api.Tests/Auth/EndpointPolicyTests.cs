@@ -35,6 +35,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         "concord.v1.Approvals/ListPolicies",
         "concord.v1.Approvals/ListReviews",
         "concord.v1.Approvals/RequestReview",
+        "concord.v1.Cluster/GetVersions",
         "concord.v1.Cluster/ListMembers",
         "concord.v1.Cluster/ListProblems",
         "concord.v1.Gossip/ListGossipMembers",

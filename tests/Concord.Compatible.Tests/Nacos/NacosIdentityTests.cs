@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Concord.Api.Compatible;
 using Concord.Registry.Model;
+using Concord.Store;
 using Concord.Tests.Administration;
 
 namespace Concord.Tests.Compatible;
@@ -146,7 +147,7 @@ public sealed class NacosIdentityTests(SecuredCluster cluster) : SecuredClusterT
 
         var time = JsonElement.Parse(list).GetProperty("lastRefTime").GetInt64();
         var view = own.Server(0).Replica.View;
-        Assert.Equal((defers, !defers), (time <= view.Revision, view.Audit.HasFourthLevel));
+        Assert.Equal((defers, !defers), (time <= view.Revision, view.HasPermanently(Feature.NacosTime)));
     }
 
     private static async Task<List<string>> ListAsync(JavaClient client, object query, string field)

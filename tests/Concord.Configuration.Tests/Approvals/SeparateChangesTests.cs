@@ -144,10 +144,10 @@ public sealed class SeparateChangesTests : IAsyncLifetime
     [Fact]
     public async Task A_review_from_before_the_upgrade_holds_its_whole_draft()
     {
-        _centre.Bare.Level = Concord.Store.FeatureLevel.Third;
+        _centre.Bare.Level = Concord.Mvcc.FeatureLevel.Third;
         await RequestAsync("eve");
         Assert.Null(Draft!.Parts);
-        _centre.Bare.Level = Concord.Store.FeatureLevel.Fourth;
+        _centre.Bare.Level = Concord.Mvcc.FeatureLevel.Fourth;
         await SetAsync("sam", "password", "new");
 
         Assert.Equal(ConfigErrorCode.Conflict, await RefusedAsync("sam"));

@@ -1,4 +1,5 @@
 using Concord.Documents.Formats;
+using Concord.Mvcc;
 using Concord.Store;
 
 namespace Concord.Tests.Configs;

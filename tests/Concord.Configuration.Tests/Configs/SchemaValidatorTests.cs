@@ -106,7 +106,7 @@ public sealed class SchemaValidatorTests : IAsyncDisposable
     {
         const string Draft4 = """{"$schema": "http://json-schema.org/draft-04/schema#"}""";
         await Schemas.PutAsync("cart", Draft4, "ann", null, Stop);
-        _centre.Bare.Level = Concord.Store.FeatureLevel.Third;
+        _centre.Bare.Level = Concord.Mvcc.FeatureLevel.Third;
 
         await PutAsync();
         await Assert.ThrowsAsync<Concord.Store.StoreException>(() =>

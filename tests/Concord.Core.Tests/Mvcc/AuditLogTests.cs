@@ -114,26 +114,38 @@ public sealed class AuditLogTests
     }
 
     [Fact]
-    public void The_fourth_level_outlives_retention_and_a_backup()
+    public void A_level_outlives_retention_and_a_backup()
     {
+        Assert.Null(Log.Level);
         Apply(Put("a"), Event);
-        Assert.False(Log.HasFourthLevel);
+        Assert.Equal(FeatureLevel.Third, Log.Level);
 
-        Apply(Put("a"), Event with { Options = new(HasFourthLevel: true) });
-        Apply(Put("a"), Event with { Options = new(KeepBytes: 1) });
+        Apply(Put("a"), Event with { Options = new(Level: FeatureLevel.Fifth) });
+        Apply(Put("a"), Event with { Options = new(KeepBytes: 1, Level: FeatureLevel.Fourth) });
 
         Assert.Equal(1, Log.Count);
-        Assert.True(AuditLog.Load([.. Log.Encoded]).HasFourthLevel);
+        Assert.Equal(FeatureLevel.Fifth, AuditLog.Load([.. Log.Encoded]).Level);
         Assert.Null(AuditVerifier.Verify(Log.Entries()).Problem);
     }
 
-    /// <summary>The third release reads only the options 0 and 1, and entries of version 1.</summary>
-    [Theory]
-    [InlineData(false, 0, 1)]
-    [InlineData(true, 2, 2)]
-    public void Only_the_fourth_level_stops_the_third_release(bool hasLevel, byte option, byte version)
+    [Fact]
+    public void The_level_of_a_later_release_is_refused()
     {
-        var audit = Event with { Options = new(HasFourthLevel: hasLevel) };
+        var audit = Event with { Options = new(Level: Enum.GetValues<FeatureLevel>()[^1] + 1) };
+        Apply(Put("a"), audit);
+
+        Assert.Throws<FormatException>(() => CommandCodec.Decode(CommandCodec.Encode(Put("a") with { Audit = audit })));
+        Assert.Throws<FormatException>(() => AuditLog.Load([.. Log.Encoded]));
+    }
+
+    /// <summary>0.3 reads options up to 1 and entries of version 1. 0.4 reads options up to 3 and version 2.</summary>
+    [Theory]
+    [InlineData(FeatureLevel.Third, 0, 1)]
+    [InlineData(FeatureLevel.Fourth, 2, 2)]
+    [InlineData(FeatureLevel.Fifth, 4, 3)]
+    public void A_level_stops_only_the_releases_before_it(FeatureLevel level, byte option, byte version)
+    {
+        var audit = Event with { Options = new(Level: level) };
         var commandBytes = CommandCodec.Encode(Put("a")).Length;
         Apply(Put("a"), audit);
 

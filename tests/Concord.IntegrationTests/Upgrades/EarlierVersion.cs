@@ -13,6 +13,9 @@ internal static class EarlierVersion
 
     public const string Archive = "stored.tar.xz";
 
+    /// <summary>The file in the archive with the key of its secrets, which was made for the recording.</summary>
+    public const string MasterKey = "master.key";
+
     /// <summary>The `artifacts/bin` of a checkout of an earlier version that was built for release.</summary>
     private static readonly string? ProgramsFolder = Environment.GetEnvironmentVariable("CONCORD_REMEMBER_FROM");
 
@@ -26,6 +29,10 @@ internal static class EarlierVersion
             .DefaultIfEmpty(new TheoryDataRow<string>("") { Skip = "no version is recorded" });
 
     public static string PathOf(string version, string file) => Path.Combine(Folder, version, file);
+
+    /// <summary>Empty for a version without secrets.</summary>
+    public static string[] KeyFlags(TemporaryFolder folder) =>
+        File.Exists(folder[MasterKey]) ? ["--secrets-key-file", folder[MasterKey]] : [];
 
     public static async Task<JsonObject> AnswersAsync(string version) =>
         JsonNode

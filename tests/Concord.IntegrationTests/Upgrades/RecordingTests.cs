@@ -25,6 +25,15 @@ public sealed class RecordingTests
         var answers = new JsonObject();
         var site = MemberSite.Loopback with { Program = EarlierVersion.Of(Built.Server) };
         string[] flags = ["--name", EarlierVersion.Member, "--snapshot-count", "20", "--gossip-listen", "127.0.0.1:0"];
+        var commands = await HelpReader.AllAsync();
+        var hasPolicies = commands.Contains("concord policy set");
+        if (hasPolicies)
+        {
+            var key = await new EarlierCommandLine("").RunAsync("secrets", "keygen");
+            await File.WriteAllTextAsync(folder[EarlierVersion.MasterKey], key, TestContext.Current.CancellationToken);
+        }
+
+        flags = [.. flags, .. EarlierVersion.KeyFlags(folder)];
         await using (var server = await ServerProcess.StartAsync(site, folder["data"], 0, flags))
         {
             var concord = new EarlierCommandLine(server.Address);
@@ -35,6 +44,11 @@ public sealed class RecordingTests
             await concord.RunAsync("role", "add", "reader");
             await concord.RunAsync("role", "grant", "reader", "read", "orders/", "--prefix");
             await concord.RunAsync("user", "add", "ann:ann-1", "--role", "reader");
+            if (hasPolicies)
+            {
+                await FillSafetyAsync(concord, folder);
+            }
+
             await concord.RunAsync("snapshot", "save", folder["copy"]);
 
             var routes = await StoredQuestions.RoutesAsync(server.Address);
@@ -44,19 +58,25 @@ public sealed class RecordingTests
                 answers[question] = await StoredQuestions.AskAsync(server.Address, question);
             }
 
+            foreach (var command in hasPolicies ? StoredQuestions.Commands : [])
+            {
+                answers[command] = await StoredQuestions.RunAsync(concord.RunAsync, command);
+            }
+
             await server.Process.KillAsync();
         }
 
         Assert.NotEmpty(Directory.GetFiles(Path.Combine(folder["data"], "snapshots")));
         Directory.CreateDirectory(EarlierVersion.PathOf(version!, ""));
         await WriteAsync("answers.json", answers.ToJsonString(new JsonSerializerOptions { WriteIndented = true }));
-        await WriteAsync("commands.txt", string.Join('\n', await HelpReader.AllAsync()));
+        await WriteAsync("commands.txt", string.Join('\n', commands));
         string[] owner = ["--owner=0", "--group=0", "--sort=name", "--sparse"];
         string[] parts = ["--directory", folder.Path, "data", "copy", "agent", "service"];
+        string[] keys = hasPolicies ? [EarlierVersion.MasterKey] : [];
         var archive = EarlierVersion.PathOf(version!, EarlierVersion.Archive);
         var (exitCode, output) = await TestProcess.RunAsync(
             "tar",
-            ["--create", "--xz", .. owner, "--file", archive, .. parts]
+            ["--create", "--xz", .. owner, "--file", archive, .. parts, .. keys]
         );
         Assert.True(exitCode == 0, output);
 
@@ -110,6 +130,23 @@ public sealed class RecordingTests
             await File.WriteAllTextAsync(folder["document"], text, TestContext.Current.CancellationToken);
             await concord.RunAsync("config", "put", path, "--file", folder["document"], "--format", format);
         }
+    }
+
+    /// <summary>The formats that 0.3 has added.</summary>
+    private static async Task FillSafetyAsync(EarlierCommandLine concord, TemporaryFolder folder)
+    {
+        const string schema = """{"properties": {"Workers": {"type": "integer", "maximum": 50}}}""";
+        await File.WriteAllTextAsync(folder["schema.json"], schema, TestContext.Current.CancellationToken);
+        await concord.RunAsync("schema", "put", "mailer", "--file", folder["schema.json"]);
+        await concord.RunAsync("config", "put", "mailer/prod", "Workers=4");
+        await concord.RunAsync("config", "put", "mailer/prod", "Password=correct-horse", "--secret");
+        await concord.RunAsync("config", "publish", "mailer/prod", "-m", "Start");
+        await concord.RunAsync("flag", "on", "mailer/prod", "digest", "--percent", "10");
+        await concord.RunAsync("token", "create", "mailer-ci", "--role", "reader");
+        await concord.RunAsync("webhook", "add", "deploys", "http://127.0.0.1:1/concord", "--scope", "other/*");
+        await concord.RunAsync("policy", "set", "*/prod", "--approvals", "1");
+        await concord.RunAsync("config", "put", "mailer/prod", "Workers=8");
+        await concord.RunAsync("review", "request", "mailer/prod", "-m", "More workers");
     }
 
     /// <summary>An agent keeps what the services of its host follow.</summary>

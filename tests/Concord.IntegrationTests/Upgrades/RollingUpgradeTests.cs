@@ -46,6 +46,13 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
             // Writes through the member that has just changed its version, whichever version the leader has.
             await ConcordAsync(member, "config", "put", "orders/dev", $"Step={step}");
             await ConcordAsync(member, "config", "publish", "orders/dev", "-m", $"Step {step}");
+            if (server == Built.Server)
+            {
+                var status = await ConcordAsync(member, "status");
+                var upgrade = step == steps.Length - 1 ? "Upgrade: final." : "Upgrade: not final.";
+                Assert.Contains(upgrade, status, StringComparison.Ordinal);
+                output.WriteLine(status);
+            }
         }
 
         await load.StopAsync();

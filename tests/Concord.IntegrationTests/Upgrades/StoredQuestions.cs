@@ -42,6 +42,18 @@ internal static class StoredQuestions
         $$"""POST /v3/kv/range {"key": "{{Base64("history/a")}}", "revision": 2}""",
     ];
 
+    /// <summary>Commands that show the data for which 0.3 has no REST route.</summary>
+    public static readonly IReadOnlyList<string> Commands =
+    [
+        "config get mailer/prod --reveal",
+        "schema get mailer",
+        "flag list mailer/prod",
+        "token list",
+        "webhook list",
+        "policy list",
+        "review show 1",
+    ];
+
     /// <summary>The fields that change with each start or over time.</summary>
     private static readonly HashSet<string> Fleeting = ["header", "traceId", "stateSince", "index"];
 
@@ -64,6 +76,10 @@ internal static class StoredQuestions
         var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
         return new JsonObject { ["status"] = (int)answer.StatusCode, ["body"] = Lasting(JsonNode.Parse(text)) };
     }
+
+    /// <summary>The JSON output of one of the <see cref="Commands"/>.</summary>
+    public static async Task<JsonNode?> RunAsync(Func<string[], Task<string>> concord, string command) =>
+        Lasting(JsonNode.Parse(await concord([.. command.Split(' '), "-o", "json"])));
 
     /// <summary>All routes with their parameters, as the server describes them itself.</summary>
     public static async Task<IReadOnlyList<string>> RoutesAsync(string server)

@@ -19,7 +19,7 @@ public sealed class UpgradeTests
         using var folder = await EarlierVersion.UnpackAsync(version);
         await using var server = await ServerProcess.StartAsync(
             folder["data"],
-            more: ["--name", EarlierVersion.Member]
+            more: ["--name", EarlierVersion.Member, .. EarlierVersion.KeyFlags(folder)]
         );
         await CompareAsync(version, server.Address, [.. StoredQuestions.All, .. StoredQuestions.OfThePast]);
         await EarlierCommandLine.RunAsync(Built.CommandLine, server.Address, "kv", "put", "new", "1");
@@ -45,7 +45,10 @@ public sealed class UpgradeTests
         string[] restore = ["snapshot", "restore", folder["copy"], .. founding, "--data-dir", folder["restored"]];
         // The answers contain the revision, which a restore raises by default.
         await EarlierCommandLine.RunAsync(Built.CommandLine, "", [.. restore, "--bump-revision", "0"]);
-        await using var server = await ServerProcess.StartAsync(folder["restored"], more: founding);
+        await using var server = await ServerProcess.StartAsync(
+            folder["restored"],
+            more: [.. founding, .. EarlierVersion.KeyFlags(folder)]
+        );
         await CompareAsync(version, server.Address, StoredQuestions.All);
     }
 
@@ -73,9 +76,11 @@ public sealed class UpgradeTests
     {
         var before = await EarlierVersion.AnswersAsync(version);
         var differences = new List<string>();
-        foreach (var question in questions.Where(before.ContainsKey))
+        foreach (var question in questions.Concat(StoredQuestions.Commands).Where(before.ContainsKey))
         {
-            var now = await StoredQuestions.AskAsync(server, question);
+            var now = StoredQuestions.Commands.Contains(question)
+                ? await StoredQuestions.RunAsync(new EarlierCommandLine(server).RunAsync, question)
+                : await StoredQuestions.AskAsync(server, question);
             if (StoredQuestions.Difference(before[question], now) is { } difference)
             {
                 differences.Add($"{question}: {difference}");

@@ -1,4 +1,5 @@
 using Concord.Mvcc.Audit;
+using Concord.Settings;
 using Concord.Store;
 using Concord.Tests.Administration;
 using Concord.Tests.Auth;
@@ -40,23 +41,27 @@ public sealed class AuditClusterTests
         await cluster.StopAsync(2);
         await RestartAsync(cluster, 0);
         await AddRoleAsync(cluster, 0, "old-is-down");
-        var refusal = Assert.Throws<StoreException>(() => cluster.Server(0).Replica.RequireNewFeatures("Secrets"));
+        var refusal = Assert.Throws<StoreException>(() => cluster.Server(0).Replica.Require(Feature.Secrets));
         Assert.EndsWith(": n2.", refusal.Message, StringComparison.Ordinal);
         var list = await new CliStart { Endpoint = cluster.ClientUrl(0) }.RunAsync("audit", "list");
         Assert.Contains("n2", list.Error, StringComparison.Ordinal);
+        var status = await StatusAsync(cluster);
+        Assert.Contains("n2 unknown (unreachable)", status, StringComparison.Ordinal);
+        Assert.Matches("Upgrade: not final.* wait for n2 ", status);
 
         isOld = false;
         await RestartAsync(cluster, 2);
-        await Wait.UntilAsync(
-            () => cluster.Server(0).Replica.HasNewFeatures(FeatureLevel.Fourth),
-            "the upgrade is seen"
-        );
+        await Wait.UntilAsync(() => cluster.Server(0).Replica.Has(Feature.ForeignNames), "the upgrade is seen");
+        Assert.Contains("Upgrade: not final until", await StatusAsync(cluster), StringComparison.Ordinal);
         await AddRoleAsync(cluster, 0, "upgraded");
+        status = await StatusAsync(cluster);
+        Assert.Contains("Upgrade: final.", status, StringComparison.Ordinal);
+        Assert.Contains($"n1 {ServerVersion.Product}", status, StringComparison.Ordinal);
         await cluster.StopAsync(2);
         await RestartAsync(cluster, 0);
         await AddRoleAsync(cluster, 0, "new-is-down");
 
-        Assert.True(cluster.Server(0).Replica.HasNewFeatures(FeatureLevel.Fourth));
+        Assert.True(cluster.Server(0).Replica.Has(Feature.ForeignNames));
         Assert.Equal(
             ["upgraded", "new-is-down"],
             AuditTests.Changes(cluster.Server(0)).Select(static one => one.Target)
@@ -116,6 +121,9 @@ public sealed class AuditClusterTests
         );
         Assert.Null(AuditVerifier.Verify(restored.Server.Replica.View.Audit.Entries()).Problem);
     }
+
+    private static async Task<string> StatusAsync(TestCluster cluster) =>
+        (await new CliStart { Endpoint = cluster.ClientUrl(0) }.RunAsync("status")).Out;
 
     private static Task<TestCluster> StartAsync(Func<string, bool> isOld) =>
         TestCluster.StartAsync(3, o => o with { DefersNewFeatures = isOld(o.Name) });

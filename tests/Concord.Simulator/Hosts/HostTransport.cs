@@ -45,7 +45,7 @@ internal sealed class HostTransport(HostProcess process, PeerOptions options, Sn
         bool isWelcomed = false;
         connection.Received = reader =>
         {
-            int version = PeerWelcome.Read(reader);
+            var version = PeerWelcome.Read(reader).Version;
             isWelcomed = true;
             welcomed(version);
         };

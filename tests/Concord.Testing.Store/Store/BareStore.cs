@@ -39,7 +39,7 @@ internal class BareStore : IStore, IDisposable
     public IReadOnlyList<string> OutdatedMembers { get; set; } = [];
 
     /// <summary>The highest level that the other members have.</summary>
-    public FeatureLevel Level { get; set; } = FeatureLevel.Fourth;
+    public FeatureLevel Level { get; set; } = FeatureLevels.Newest;
 
     public IReadOnlyList<string> MembersWithout(FeatureLevel level) =>
         level > Level ? [.. OutdatedMembers, "previous"] : OutdatedMembers;

@@ -15,12 +15,12 @@ internal sealed partial class NacosClock(IStore store, ILogger<NacosClock> logge
     private Task _recording = Task.CompletedTask;
 
     /// <summary>Older members send the revision alone, so the offset begins when none of them can return.</summary>
-    public long TimeOf(long revision) => revision + (store.View.Audit.HasFourthLevel ? Offset : 0);
+    public long TimeOf(long revision) => revision + (store.View.HasPermanently(Feature.NacosTime) ? Offset : 0);
 
     /// <summary>Any audit entry makes an upgrade final, but a fleet may arrive before the first one.</summary>
     public Task StartAsync()
     {
-        if (store.View.Audit.HasFourthLevel || !store.Status.HasLeader || !store.HasNewFeatures(FeatureLevel.Fourth))
+        if (store.View.HasPermanently(Feature.NacosTime) || !store.Status.HasLeader || !store.Has(Feature.NacosTime))
         {
             return Task.CompletedTask;
         }

@@ -97,7 +97,7 @@ internal sealed class NacosInstances(AdapterRegistry registry, StreamServices se
 
     private InstanceHolder HolderFor(NacosCall call)
     {
-        services.Store.RequireNewFeatures("Registration through this API");
+        services.Store.Require(Feature.AdapterRegistration);
         if (_isClosed || (_holder is not null && _user != call.Context.Caller?.User))
         {
             throw new StoreException(StoreFailure.Stopped, "The stream has ended, or belongs to another user.");

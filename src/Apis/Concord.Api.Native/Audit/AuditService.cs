@@ -31,7 +31,7 @@ internal sealed class AuditService(IStore store) : Protocol.V1.Audit.AuditBase
         RequireNotNegative(request.After, "after");
         RequireNotNegative(request.Before, "before");
         var page = AuditQuery.List(await ReadAsync(context), request);
-        page.OutdatedMembers.AddRange(store.MembersWithout(FeatureLevel.Third));
+        page.OutdatedMembers.AddRange(store.MembersWithout(Feature.AuditLog.Level));
         return page;
     }
 

@@ -27,6 +27,7 @@ internal static class MethodTable
             ["BulkConfigs/ApplyConfigs"] = ConfigEdit,
             ["Cluster/ListMembers"] = Read | WhileJoining,
             ["Cluster/ListProblems"] = Read,
+            ["Cluster/GetVersions"] = Read,
             ["Cluster/Reconfigure"] = Root,
             ["Cluster/SaveSnapshot"] = Root | Streams,
             ["Configs/ListApplications"] = ConfigRead | Forwarded,

@@ -6,42 +6,34 @@ namespace Concord.Mvcc.Audit;
 /// <summary>The bytes of events in commands, and of entries in memory and in backups.</summary>
 internal static class AuditEncoding
 {
-    private const byte EntryVersion = 1;
+    /// <summary>The lowest bit of a command's options. The other bits have the level.</summary>
+    private const int RawWriteBit = 1;
 
-    /// <summary>It has the same fields. The third release refuses it, as it refuses the bit in a command.</summary>
-    private const byte FourthLevelVersion = 2;
-
-    private const byte RawWriteBit = 1;
-    private const byte FourthLevelBit = 2;
+    private static readonly FeatureLevel NewestLevel = Enum.GetValues<FeatureLevel>()[^1];
 
     public static void Write(CommandWriter writer, AuditEvent audit)
     {
         WriteFields(writer, audit);
         writer.Number(audit.Options.KeepBytes);
         writer.Number(audit.Options.KeepSinceUnixMs);
-        writer.Byte(
-            (byte)((audit.Options.IsRawWrite ? RawWriteBit : 0) | (audit.Options.HasFourthLevel ? FourthLevelBit : 0))
-        );
+        writer.Byte((byte)((audit.Options.IsRawWrite ? RawWriteBit : 0) | ((int)audit.Options.Level << 1)));
     }
 
     public static AuditEvent Read(ref CommandReader reader)
     {
         var audit = ReadFields(ref reader);
         var (keepBytes, keepSince) = (reader.Number(), reader.Number());
-        var bits = reader.Option(RawWriteBit | FourthLevelBit);
-        return audit with
-        {
-            Options = new(keepBytes, keepSince, (bits & RawWriteBit) != 0, (bits & FourthLevelBit) != 0),
-        };
+        var bits = reader.Option((byte)(RawWriteBit | ((int)NewestLevel << 1)));
+        return audit with { Options = new(keepBytes, keepSince, (bits & RawWriteBit) != 0, (FeatureLevel)(bits >> 1)) };
     }
 
-    public static bool HasFourthLevel(byte[] entry) => entry[0] == FourthLevelVersion;
+    public static FeatureLevel LevelOf(byte[] entry) => (FeatureLevel)(entry[0] - 1);
 
-    public static byte[] Encode(AuditEntry entry, bool hasFourthLevel)
+    public static byte[] Encode(AuditEntry entry, FeatureLevel level)
     {
         var buffer = new ArrayBufferWriter<byte>();
         var writer = new CommandWriter(buffer);
-        writer.Byte(hasFourthLevel ? FourthLevelVersion : EntryVersion);
+        writer.Byte(VersionOf(level));
         writer.Number(entry.Sequence);
         writer.Number(entry.Oldest);
         writer.Number(entry.Revision);
@@ -55,10 +47,11 @@ internal static class AuditEncoding
     public static AuditEntry Decode(ReadOnlyMemory<byte> data)
     {
         var reader = new CommandReader(data);
-        if (reader.Byte() is not (EntryVersion or FourthLevelVersion) and var version)
+        var version = reader.Byte();
+        if (version == 0 || version > VersionOf(NewestLevel))
         {
             throw new FormatException(
-                $"An audit entry has version {version}; this program reads up to {FourthLevelVersion}."
+                $"An audit entry has version {version}; this program reads up to {VersionOf(NewestLevel)}."
             );
         }
 
@@ -73,6 +66,9 @@ internal static class AuditEncoding
         reader.End();
         return entry;
     }
+
+    /// <summary>All versions have the same fields. A version only stops the releases that lack its level.</summary>
+    private static byte VersionOf(FeatureLevel level) => (byte)(level + 1);
 
     private static void WriteFields(CommandWriter writer, AuditEvent audit)
     {

@@ -28,10 +28,10 @@ public sealed class AuditLog
     public long SizeBytes { get; }
 
     /// <summary>
-    /// All members have had the features of the fourth release. Each entry inherits this from the one before, so
-    /// retention cannot drop it, and every snapshot and backup has it.
+    /// The highest level that all members have had; null without entries. Each entry inherits it from the one before,
+    /// so retention cannot drop it, and every snapshot and backup has it.
     /// </summary>
-    public bool HasFourthLevel => Count > 0 && AuditEncoding.HasFourthLevel(_entries[^1]);
+    public FeatureLevel? Level => Count == 0 ? null : AuditEncoding.LevelOf(_entries[^1]);
 
     /// <summary>
     /// Keys up to this revision come from a backup. It is 0 without a restore, and after a restart if retention has
@@ -74,7 +74,7 @@ public sealed class AuditLog
 
     internal AuditLog Append(AuditEvent audit, long revision)
     {
-        var (keepBytes, keepSince, _, hasFourthLevel) = audit.Options;
+        var (keepBytes, keepSince, _, level) = audit.Options;
         var (dropped, bytes) = (0, SizeBytes);
         while (dropped < Count && ((keepBytes > 0 && bytes > keepBytes) || this[dropped].Event.TimeUnixMs < keepSince))
         {
@@ -87,7 +87,13 @@ public sealed class AuditLog
         // Taken from the first stored entry, this number would cover up entries that somebody has removed.
         var oldest = (previous?.Oldest ?? 1) + dropped;
         var entry = new AuditEntry(sequence, oldest, revision, audit, previous?.Hash ?? "", "");
-        var encoded = AuditEncoding.Encode(entry with { Hash = entry.ComputeHash() }, hasFourthLevel || HasFourthLevel);
+        var encoded = AuditEncoding.Encode(
+            entry with
+            {
+                Hash = entry.ComputeHash(),
+            },
+            Level > level ? Level.Value : level
+        );
         return new(
             _entries.RemoveRange(0, dropped).Add(encoded),
             bytes + SizeOf(encoded),

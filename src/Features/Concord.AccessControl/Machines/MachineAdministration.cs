@@ -36,7 +36,7 @@ public sealed class MachineAdministration(
         }
 
         var machines = await ReadAsync(request);
-        store.RequireNewFeatures("Tokens");
+        store.Require(Feature.Tokens);
         var user = MachineDirectory.TokenPrefix + name;
         Check(machines.State, name, roles);
         RequireUnused(machines.State, user, "Choose another name, or revoke that token first.");
@@ -56,7 +56,7 @@ public sealed class MachineAdministration(
     public async Task AddRuleAsync(RequestContext request, JwtTrustRule rule, bool replace)
     {
         var machines = await ReadAsync(request);
-        store.RequireNewFeatures("Trust rules");
+        store.Require(Feature.TrustRules);
         Check(machines.State, rule.Name, rule.Roles);
         var (user, trust) = (MachineDirectory.RulePrefix + rule.Name, TrustedIssuer.Of(rule));
         AuthChange[] removal = replace && machines.ByUser.ContainsKey(user) ? [new DeleteUser(user)] : [];
@@ -139,7 +139,7 @@ public sealed class MachineAdministration(
             throw IdentityException.NotFound("name", $"There is no {what} '{audit.Target}'.", $"List the {what}s.");
         }
 
-        store.RequireNewFeatures($"A {what}");
+        store.Require(Feature.Tokens);
         await CommitAsync(request, [new DeleteUser(user)], audit);
         await writer.EndLeasesAsync(user);
         await DeleteKeysAsync(user);

@@ -4,6 +4,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 
 namespace Concord.Configuration.Approvals;
 
@@ -62,7 +63,7 @@ public sealed class ConfigPolicies(ConfigStore store)
 
         Update<PublishPolicy?> Plan(ConfigState state)
         {
-            store.RequireNewFeatures("Policies");
+            store.Require(Feature.Policies);
             var all = ApprovalRecords.Policies(state);
             var policy = change(all.FirstOrDefault(one => one.Pattern == pattern));
             if (policy is { Strategy.Length: > 0 })

@@ -4,6 +4,7 @@ using Concord.Configuration.Releases;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
+using Concord.Store;
 
 namespace Concord.Configuration.Bulk;
 
@@ -104,7 +105,7 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
             );
         if (!request.DryRun)
         {
-            store.RequireNewFeatures("Applied files");
+            store.Require(Feature.AppliedFiles);
             if (targets.Count > 0 && !needsReview)
             {
                 return new((null, targets), null, []);

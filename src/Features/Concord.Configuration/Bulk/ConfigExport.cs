@@ -31,8 +31,7 @@ public sealed record ConfigExport(
         var (export, bytes) = (
             new ConfigExport([], [], [])
             {
-                AcceptsForeignNames =
-                    store.HasNewFeatures(FeatureLevel.Fourth) && ForeignNamePolicy.MayName(state.Rights),
+                AcceptsForeignNames = store.Has(Feature.ForeignNames) && ForeignNamePolicy.MayName(state.Rights),
             },
             0L
         );

@@ -54,14 +54,14 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
             if (!_isSending)
             {
                 _isSending = true;
-                _ = Task.Run(() => SendAllAsync(() => caller.HasNewFeatures()));
+                _ = Task.Run(() => SendAllAsync(() => caller.Has(Feature.RelayedReports)));
             }
         }
 
         var (isTaken, isCertain) = await queued.Outcome.Task;
         if (!isTaken)
         {
-            caller.RequireNewFeatures("A report to another member than that of the stream");
+            caller.Require(Feature.RelayedReports);
             var missing = $"'{ConfigNames.Shorten(instance)}' has no stream of {view.Application}/{view.Environment}";
             throw new ConfigException(
                 isCertain

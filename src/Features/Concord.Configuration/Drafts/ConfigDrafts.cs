@@ -407,7 +407,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             var ciphertexts = secrets.WritesFor(record);
             if (ciphertexts is not null)
             {
-                store.RequireNewFeatures("Secrets");
+                store.Require(Feature.Secrets);
             }
 
             var key = ConfigKeys.Draft(spelled);

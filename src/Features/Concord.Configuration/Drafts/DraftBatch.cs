@@ -5,6 +5,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
+using Concord.Store;
 
 namespace Concord.Configuration.Drafts;
 
@@ -97,7 +98,7 @@ internal sealed class DraftBatch(ConfigStore store, ConfigState state, string au
         };
         if (Naming(path, () => secrets.WritesFor(record, _secrets)) is { } ciphertexts)
         {
-            store.RequireNewFeatures("Secrets");
+            store.Require(Feature.Secrets);
             Add(ciphertexts);
         }
 

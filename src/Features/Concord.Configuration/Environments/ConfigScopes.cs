@@ -4,6 +4,7 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Store;
 
 namespace Concord.Configuration.Environments;
 
@@ -73,7 +74,7 @@ public sealed class ConfigScopes(ConfigStore store)
 
         Update<IReadOnlyList<string>> Plan(ConfigState state)
         {
-            store.RequireNewFeatures("Environment keys");
+            store.Require(Feature.EnvironmentKeys);
             var old = KeysOf(state, application);
             if (
                 remove.ExceptBy(old.Select(KeyText.Normalise), KeyText.Normalise, KeyText.Identity).FirstOrDefault() is

@@ -107,13 +107,13 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
             if (request.Rollout is not null)
             {
-                store.RequireNewFeatures("Rollouts");
+                store.Require(Feature.Rollouts);
                 store.RequireKnown(request.Rollout);
             }
 
             var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow())
             {
-                MayPassRollouts = store.HasNewFeatures(FeatureLevel.Fourth),
+                MayPassRollouts = store.Has(Feature.PassingRollouts),
             };
             if (context.Change.Selected is null && spelled.Any(static one => one.Keys.Count > 0))
             {
@@ -122,17 +122,17 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
             if (context.Change.Documents.Any(ForeignNamePolicy.IsNewFormat))
             {
-                store.RequireNewFeatures("Foreign names", FeatureLevel.Fourth);
+                store.Require(Feature.ForeignNames);
             }
 
             if (context.Change.Documents.Any(static one => one.After is { } after && JoinedQuotes.AreIn(after)))
             {
-                store.RequireNewFeatures("Apostrophes inside single quotes in .env", FeatureLevel.Fourth);
+                store.Require(Feature.JoinedQuotes);
             }
 
             var transaction = Pipeline.Run(context, spelled);
             (warnings, withSecrets) = (context.Warnings, context.ReachesSecrets ? context.Change : null);
-            if (!request.DryRun && store.HasNewFeatures())
+            if (!request.DryRun && store.Has(Feature.AuditLog))
             {
                 transaction = transaction with
                 {

@@ -5,6 +5,7 @@ using Concord.Documents.Model;
 using Concord.Documents.Schemas;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
+using Concord.Store;
 
 namespace Concord.Configuration.Releases;
 
@@ -42,7 +43,7 @@ public sealed class ConfigSchemas(ConfigStore store)
             new("schema.put", application) { Author = author },
             (state, revision) =>
             {
-                store.RequireNewFeatures("Schemas");
+                store.Require(Feature.Schemas);
                 return ifRevision is null || ifRevision == revision
                     ? (
                         Check(state, application, record.Compile()),

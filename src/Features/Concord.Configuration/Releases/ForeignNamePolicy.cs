@@ -16,7 +16,7 @@ namespace Concord.Configuration.Releases;
 /// </summary>
 public sealed class ForeignNamePolicy : IChangePolicy
 {
-    /// <summary>Members before <see cref="Store.FeatureLevel.Fourth"/> would give services other settings.</summary>
+    /// <summary>Members without <see cref="Store.Feature.ForeignNames"/> would give services other settings.</summary>
     public static bool IsNewFormat(DocumentChange change) =>
         change.After is not null
         && (NameList.IsList(change.Path) || change.Path.IsSection || SpringKeys.IsMarked(change.After));

@@ -6,6 +6,7 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
+using Concord.Store;
 
 namespace Concord.Configuration.Retention;
 
@@ -113,7 +114,7 @@ public sealed class HistoryPruner(ConfigStore store, FleetInstances fleet)
 
     private async Task<IReadOnlyList<long>> FollowedAsync(PruneRequest request)
     {
-        store.RequireNewFeatures("Pruning");
+        store.Require(Feature.Pruning);
         var (releases, silent) = await fleet.FixedReleasesAsync();
         return silent.Count == 0 || request.IgnoreUnreachable
             ? releases

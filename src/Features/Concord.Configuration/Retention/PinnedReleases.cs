@@ -2,6 +2,7 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
+using Concord.Store;
 
 namespace Concord.Configuration.Retention;
 
@@ -45,7 +46,7 @@ public sealed class PinnedReleases(ConfigStore store)
 
         if (request.Pinned)
         {
-            store.RequireNewFeatures("Pinning");
+            store.Require(Feature.Pinning);
             Known.RequireServed(state, application, environment);
             Known.RequireRelease(state, release, "release");
 

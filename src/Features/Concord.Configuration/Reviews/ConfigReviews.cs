@@ -44,7 +44,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
     );
 
     /// <summary>An older member would drop the marks in a draft, and publish all of it with a review.</summary>
-    private bool HasKeys => store.HasNewFeatures(FeatureLevel.Fourth);
+    private bool HasKeys => store.Has(Feature.KeyReviews);
 
     /// <summary>
     /// Opens one review for all targets. It replaces earlier reviews of the same keys, unless nothing has changed.
@@ -67,7 +67,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
 
         Update<long> Plan(ConfigState state)
         {
-            store.RequireNewFeatures("Reviews");
+            store.Require(Feature.Reviews);
 
             // A caller who has seen the plan of a publish means exactly its keys.
             var selection = new DraftSelection
@@ -77,7 +77,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             };
             if (targets.Any(static one => one.Keys.Count > 0))
             {
-                store.RequireNewFeatures("Reviews of single keys", FeatureLevel.Fourth);
+                store.Require(Feature.KeyReviews);
             }
 
             var view = Propose(state, targets, rollbackTo, request.Comment, actor, selection);

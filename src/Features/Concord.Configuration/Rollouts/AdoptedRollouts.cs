@@ -37,7 +37,7 @@ public static class AdoptedRollouts
         CancellationToken cancellation
     )
     {
-        releases.Store.RequireNewFeatures("Rollouts across regions", FeatureLevel.Fourth);
+        releases.Store.Require(Feature.RegionalRollouts);
         plan = await GateSecrets.BindAsync(releases.Store, plan, cancellation);
         await releases.ReleaseAsync(Plan, [], request with { Rollout = plan }, cancellation);
 

@@ -7,6 +7,7 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
+using Concord.Store;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -202,7 +203,7 @@ public sealed class ConfigRollouts(
 
         ConfigRights Authorize(ConfigState state)
         {
-            store.RequireNewFeatures("Outcomes of releases");
+            store.Require(Feature.ReleaseOutcomes);
             RequireVisible(
                 state,
                 Known.RequireRecord(state, release, "release").Items.Select(static one => one.ConfigPath)

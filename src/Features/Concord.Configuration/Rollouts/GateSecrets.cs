@@ -22,7 +22,7 @@ internal static class GateSecrets
             return plan;
         }
 
-        store.RequireNewFeatures("Headers of gates", FeatureLevel.Fourth);
+        store.Require(Feature.GateHeaders);
         var gates = await store.ReadAsync(
             state =>
                 plan.Gates.Select(gate =>

@@ -6,6 +6,7 @@ using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Mvcc;
+using Concord.Store;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -56,7 +57,7 @@ public sealed class ReleaseOutcomes(
 
                 foreach (var release in due)
                 {
-                    if (store.HasNewFeatures())
+                    if (store.Has(Feature.ReleaseOutcomes))
                     {
                         await MeasureAsync(release, stopping);
                     }

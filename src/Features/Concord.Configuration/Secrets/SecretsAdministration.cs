@@ -40,7 +40,7 @@ public sealed class SecretsAdministration(ICluster cluster, SecretsKeeper keeper
 
         Update<bool> Plan(ConfigState state)
         {
-            store.RequireNewFeatures("Secrets");
+            store.Require(Feature.Secrets);
             var key = state.Keyring.Create(request.MasterKey);
             var keys = new DataKeys(key, null, []);
             if (DataKeys.Of(state.Store) is { } old)
@@ -82,7 +82,7 @@ public sealed class SecretsAdministration(ICluster cluster, SecretsKeeper keeper
             var own = state.Spelled(path);
             state.Rights.RequirePublish(own);
             state.Rights.RequireRead(own);
-            store.RequireNewFeatures("Secrets");
+            store.Require(Feature.Secrets);
             var found = state
                 .Versions(own)
                 .SelectMany(release => SecretSealer.ValuesOf(own, state.Document(own, release)))

@@ -7,6 +7,7 @@ using Concord.Configuration.Model;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
+using Concord.Store;
 
 namespace Concord.Configuration.Storage;
 
@@ -43,7 +44,7 @@ internal static class RolloutRecords
     {
         if (plan.Restarts)
         {
-            store.RequireNewFeatures("Rollouts with restarts", Store.FeatureLevel.Fourth);
+            store.Require(Feature.RestartRollouts);
         }
     }
 

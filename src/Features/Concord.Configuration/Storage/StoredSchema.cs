@@ -6,6 +6,7 @@ using System.Text.Json.Serialization;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Documents.Schemas;
+using Concord.Store;
 
 namespace Concord.Configuration.Storage;
 
@@ -63,7 +64,7 @@ public sealed record StoredSchema(int Version, string Content, string Author, lo
     {
         if (Compile().IsTranslated)
         {
-            store.RequireNewFeatures("This '$schema'", Store.FeatureLevel.Fourth);
+            store.Require(Feature.TranslatedSchemas);
         }
 
         return JsonSerializer.SerializeToUtf8Bytes(this, SchemaJson.Unescaped.StoredSchema);

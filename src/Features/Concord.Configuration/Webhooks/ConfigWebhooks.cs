@@ -37,11 +37,11 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
 
         TransactionOperation Plan(ConfigState state)
         {
-            store.RequireNewFeatures("Webhooks");
+            store.Require(Feature.Webhooks);
             if (stored.Settings.Format is not (WebhookRequest.Json or ChatMessage.Slack))
             {
                 // An older leader would send the whole event, and take the refusal for a delivery.
-                store.RequireNewFeatures($"Webhooks for {stored.Settings.Format}", FeatureLevel.Fourth);
+                store.Require(Feature.ChatWebhooks);
             }
 
             var key = Outbox.Target(name);
@@ -64,7 +64,7 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
             // An event may have been committed just after an earlier webhook of this name was removed.
             Operation[] cleanup = present is null ? [new DeleteOperation(Outbox.All(name))] : [];
             var put =
-                store.HasNewFeatures(FeatureLevel.Fourth) && state.Keyring.MasterKeys.Count > 0
+                store.Has(Feature.EncryptedWebhooks) && state.Keyring.MasterKeys.Count > 0
                     ? WebhookSecrets.Put(state, stored)
                     : new([], [VersionedRecord.Put(key, stored, WebhookJson.Default.StoredWebhook)], []);
             return new(

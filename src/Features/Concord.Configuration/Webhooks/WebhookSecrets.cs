@@ -2,6 +2,7 @@ using System.Text.Json;
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
+using Concord.Store;
 
 namespace Concord.Configuration.Webhooks;
 
@@ -46,7 +47,7 @@ internal static class WebhookSecrets
         from stored in Outbox.Webhooks(state.Store)
         where
             stored.Encrypted is null
-                ? state.Store.Audit.HasFourthLevel
+                ? state.Store.HasPermanently(Feature.EncryptedWebhooks)
                 : SecretRecords.KeyIdOf(stored.Encrypted) != activeKey
         let put = Put(state, Open(state, stored))
         select put with

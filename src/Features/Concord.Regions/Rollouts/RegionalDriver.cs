@@ -46,7 +46,7 @@ public sealed class RegionalDriver(
             return;
         }
 
-        if (store.View.Raw(FormatKey) is null && regions.Here is not null && store.HasNewFeatures(FeatureLevel.Fourth))
+        if (store.View.Raw(FormatKey) is null && regions.Here is not null && store.Has(Feature.RegionalRollouts))
         {
             await WriteAsync(new([], [], [(FormatKey, KnownValues.Text(Format))]), stopping);
         }

@@ -19,7 +19,7 @@ public sealed class RegionalRollouts(RegionDirectory regions, IStore store)
     /// <exception cref="RegionException">A region does not answer, or cannot take part.</exception>
     public async Task<IChangePolicy> PrepareAsync(IReadOnlyList<string> names, CancellationToken cancellation)
     {
-        store.RequireNewFeatures("Rollouts across regions", FeatureLevel.Fourth);
+        store.Require(Feature.RegionalRollouts);
         var list = RegionDirectory.ListIn(await store.ReadAsync(cancellation));
         if (names.Count == 0 || names.Distinct().Count() < names.Count)
         {

@@ -33,6 +33,9 @@ internal sealed class PeerConnection : IDisposable
     /// <summary>The protocol version of the messages that the connecting side may send.</summary>
     public int Version { get; private set; }
 
+    /// <inheritdoc cref="PeerWelcome.Release"/>
+    public string Release { get; private set; } = "";
+
     public FrameReader Reader { get; }
 
     /// <summary>Connects and sends the hello. If the host has several addresses, it tries them in order.</summary>
@@ -53,7 +56,9 @@ internal sealed class PeerConnection : IDisposable
             var frame = new FrameBuffer();
             hello.Encode(frame);
             stream.Write(frame.Written);
-            connection.Version = PeerWelcome.Read(connection.Reader);
+            var welcome = PeerWelcome.Read(connection.Reader);
+            connection.Version = welcome.Version;
+            connection.Release = welcome.Release;
             return connection;
         }
         catch (AuthenticationException error)

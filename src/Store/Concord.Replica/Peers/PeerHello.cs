@@ -138,6 +138,9 @@ internal enum PeerRefusal : byte
 /// refused.</param>
 internal sealed record PeerWelcome(PeerRefusal Refusal, string Text, int Version = 0)
 {
+    /// <summary>The version of Concord that answers. Releases before 0.5 send none.</summary>
+    public string Release { get; init; } = "";
+
     public void Encode(FrameBuffer output)
     {
         output.Begin();
@@ -145,19 +148,23 @@ internal sealed record PeerWelcome(PeerRefusal Refusal, string Text, int Version
         writer.Byte((byte)Refusal);
         writer.Text(Text);
         writer.Int32(Version);
+        writer.Text(Release);
         output.End();
     }
 
     public static PeerWelcome Decode(ReadOnlyMemory<byte> payload)
     {
         var reader = new PeerReader(payload);
-        return new((PeerRefusal)reader.Byte(), reader.Text(), reader.Int32());
+        return new((PeerRefusal)reader.Byte(), reader.Text(), reader.Int32())
+        {
+            Release = reader.HasMore ? reader.Text() : "",
+        };
     }
 
-    /// <summary>Reads the answer to a hello. Returns the protocol version of the connection.</summary>
+    /// <summary>Reads the answer to a hello.</summary>
     /// <exception cref="PeerRefusedException">The other member refused the connection.</exception>
     /// <exception cref="IOException">The connection broke, or another program answers.</exception>
-    public static int Read(FrameReader reader)
+    public static PeerWelcome Read(FrameReader reader)
     {
         // Any program may answer at the address, and the text of a refusal is copied several times for the log.
         if (!reader.TryRead(out var answer, PeerHello.BytesMax))
@@ -169,7 +176,7 @@ internal sealed record PeerWelcome(PeerRefusal Refusal, string Text, int Version
 
         var welcome = Decode(answer);
         return welcome.Refusal == PeerRefusal.None
-            ? welcome.Version
+            ? welcome
             : throw new PeerRefusedException(welcome.Refusal, welcome.Text);
     }
 }

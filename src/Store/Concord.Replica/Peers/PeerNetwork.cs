@@ -164,6 +164,9 @@ internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
     /// <inheritdoc cref="PeerSender.LastVersion"/>
     public int LastVersionOf(MemberId member) => _senders.GetValueOrDefault(member)?.LastVersion ?? 0;
 
+    /// <inheritdoc cref="Store.ICluster.ReleaseOf"/>
+    public string LastReleaseOf(MemberId member) => _senders.GetValueOrDefault(member)?.LastRelease ?? "";
+
     /// <summary>The addresses that messages to a member go to. Empty if the member is unknown.</summary>
     public IReadOnlyList<string> AddressesOf(MemberId member)
     {
@@ -245,7 +248,7 @@ internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
         }
 
         var version = _options.Versions.CommonWith(hello.Versions) ?? 0;
-        new PeerWelcome(PeerRefusal.None, "", version).Encode(answer);
+        new PeerWelcome(PeerRefusal.None, "", version) { Release = _options.Release }.Encode(answer);
         switch (hello.Lane)
         {
             case PeerConnectionKind.Question:

@@ -21,6 +21,9 @@ internal sealed record PeerOptions
     /// </summary>
     public PeerVersions Versions { get; init; } = PeerVersions.Spoken;
 
+    /// <summary>The version of Concord, which the other members show to operators.</summary>
+    public string Release { get; init; } = "";
+
     /// <summary>Listens also while the cluster has this member only, so that others can be added.</summary>
     public bool ListensAlone { get; init; } = true;
 

@@ -34,6 +34,7 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
     private IReadOnlyList<string> _fallback = [];
     private volatile int _version;
     private volatile int _lastVersion;
+    private volatile string _lastRelease = "";
     private volatile bool _isEnding;
 
     // Used only by the one who keeps the connection.
@@ -56,6 +57,9 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
         get => _lastVersion;
         set => _lastVersion = value;
     }
+
+    /// <inheritdoc cref="Store.ICluster.ReleaseOf"/>
+    public string LastRelease => _lastRelease;
 
     protected PeerRoute Route => route;
 
@@ -197,11 +201,12 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
         return pause;
     }
 
-    protected void Connected(string url, int version)
+    protected void Connected(string url, int version, string release = "")
     {
         lock (Gate)
         {
             _lastVersion = version;
+            _lastRelease = release.Length > 0 ? release : PeerVersions.ReleaseOf(version);
             _version = version;
             _fallback = [];
             _isDropping = false;

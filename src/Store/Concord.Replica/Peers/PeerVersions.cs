@@ -1,3 +1,4 @@
+using Concord.Mvcc;
 using Concord.Store;
 
 namespace Concord.Replica.Peers;
@@ -13,16 +14,16 @@ internal readonly record struct PeerVersions(int Oldest, int Newest)
     /// member says that its disk is full (<see cref="PeerMessage.Condition"/>). 5: questions for data that is in no log
     /// (<see cref="PeerConnectionKind.Inquiry"/>). 6: a change of a member may omit the name and addresses that do not
     /// change
-    /// (<see cref="PeerMessage.Change.LeavesOut"/>). 7 and 8: no new messages; they announce a
+    /// (<see cref="PeerMessage.Change.LeavesOut"/>). 7 to 9: no new messages; they announce a
     /// <see cref="FeatureLevel"/>.
     /// </summary>
-    public static PeerVersions Spoken { get; } = new(1, 8);
+    public static PeerVersions Spoken { get; } = new(1, FeatureLevels.Newest.PeerVersion());
 
     /// <summary>
     /// What a member announces to hold back all levels. Those that the data already has stay on, so the data remains
     /// readable by the release that wrote it.
     /// </summary>
-    public static PeerVersions Deferring { get; } = Spoken with { Newest = With(FeatureLevel.Third) - 1 };
+    public static PeerVersions Deferring { get; } = Spoken with { Newest = FeatureLevel.Third.PeerVersion() - 1 };
 
     /// <summary>The first version with <see cref="PeerConnectionKind.Inquiry"/>.</summary>
     public const int WithInquiries = 5;
@@ -33,8 +34,10 @@ internal readonly record struct PeerVersions(int Oldest, int Newest)
     /// </summary>
     public const int WithStores = 6;
 
-    /// <summary>The first version that announces a level.</summary>
-    public static int With(FeatureLevel level) => level == FeatureLevel.Third ? 7 : 8;
+    /// <summary>Names a release that sends no name, as far as the version of a connection to it tells.</summary>
+    public static string ReleaseOf(int version) =>
+        FeatureLevels.All.Where(level => level.PeerVersion() == version).Select(FeatureLevels.Release).FirstOrDefault()
+        ?? "older";
 
     /// <summary>The newest version that both speak, or null if there is none.</summary>
     public int? CommonWith(PeerVersions other)

@@ -170,7 +170,7 @@ internal sealed class SocketSender : PeerSender
                     _suspectUntil = 0;
                 }
 
-                Connected(url, connection.Version);
+                Connected(url, connection.Version, connection.Release);
                 return connection;
             }
             catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)

@@ -108,6 +108,7 @@ internal static class WaysInData
             Target = "orders",
         }),
         ["concord.v1.Cluster/ListMembers"] = ("grep", static _ => new ListMembersRequest()),
+        ["concord.v1.Cluster/GetVersions"] = ("grep", static _ => new GetVersionsRequest()),
         ["concord.v1.Cluster/ListProblems"] = ("grep", static _ => new ListProblemsRequest()),
         ["concord.v1.Gossip/ListGossipMembers"] = ("grep", static _ => new ListGossipMembersRequest()),
 
