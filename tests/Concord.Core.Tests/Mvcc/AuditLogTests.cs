@@ -132,10 +132,11 @@ public sealed class AuditLogTests
     public void The_level_of_a_later_release_is_refused()
     {
         var audit = Event with { Options = new(Level: Enum.GetValues<FeatureLevel>()[^1] + 1) };
-        Apply(Put("a"), audit);
+        Apply(Put("a"), Event);
+        byte[] entry = [(byte)(audit.Options.Level + 1), .. Log.Encoded.Single()[1..]];
 
         Assert.Throws<FormatException>(() => CommandCodec.Decode(CommandCodec.Encode(Put("a") with { Audit = audit })));
-        Assert.Throws<FormatException>(() => AuditLog.Load([.. Log.Encoded]));
+        Assert.Throws<FormatException>(() => AuditLog.Load([entry]));
     }
 
     /// <summary>0.3 reads options up to 1 and entries of version 1. 0.4 reads options up to 3 and version 2.</summary>
@@ -160,7 +161,8 @@ public sealed class AuditLogTests
         List<byte[]> stored = [.. Log.Encoded.Select(static one => one.ToArray())];
         foreach (var entry in stored)
         {
-            for (var i = 0; i < entry.Length; i++)
+            // The first byte is the level, which is no part of the event.
+            for (var i = 1; i < entry.Length; i++)
             {
                 entry[i] ^= 2;
                 var error = Record.Exception(() =>

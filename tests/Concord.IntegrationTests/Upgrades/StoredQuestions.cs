@@ -119,7 +119,7 @@ internal static class StoredQuestions
                 .FirstOrDefault(found => found is not null);
         }
 
-        return JsonNode.DeepEquals(before, now) || IsMoreExact(where, before, now)
+        return JsonNode.DeepEquals(before, now) || IsMoreExact(where, before, now) || HasMovedOn(where, before, now)
             ? null
             : $"{where} is {Text(now)}, it was {Text(before)}";
     }
@@ -133,6 +133,10 @@ internal static class StoredQuestions
         && before is not null
         && now is not null
         && now.GetValue<long>() < before.GetValue<long>();
+
+    /// <summary>A restore and background work write too, so the revision of the whole store may have grown.</summary>
+    private static bool HasMovedOn(string where, JsonNode? before, JsonNode? now) =>
+        where == "/body/revision" && now?.GetValue<long>() > before?.GetValue<long>();
 
     /// <summary>The answer without the fields that change with each start or over time.</summary>
     public static JsonNode? Lasting(JsonNode? node) =>
