@@ -32,6 +32,10 @@ internal static class FleetText
                 $"{one.State}{kept}{contact}: {Visible.Of(entry.AbsenceReason)}",
                 Palette.Removed
             ),
+            _ when entry.RestartMode == V1.WatchConfigRequest.Types.RestartMode.Queued => new(
+                $"queued to restart with {instance.SentRelease}{kept}",
+                Palette.Changed
+            ),
             ReleaseStatus.Rejected => new(
                 $"rejected {instance.RejectedRelease}{kept}: {Visible.Of(instance.Reason)}",
                 Palette.Removed

@@ -17,6 +17,11 @@ internal static class RolloutReport
         var reason = rollout is { State: RolloutPhase.Completed, Regional: { } all } ? all.AbortReason : rollout.Reason;
         call.Screen.Line($"Rollout {rollout.Release} is ", State(rollout), Visible.Of($". {reason}".TrimEnd()));
         Reasons(call.Screen, rollout.Gates.SelectMany(static gate => gate.Findings));
+        if (rollout.RestartsPending > 0)
+        {
+            call.Screen.Hint("These instances still use earlier values:  concord config instances --behind");
+        }
+
         if (rollout.RevertedBy is { } release)
         {
             call.Screen.Line($"Release {release} has restored the stable settings.");
@@ -110,6 +115,12 @@ internal static class RolloutReport
     private static Ink State(RolloutProgress rollout) =>
         rollout.State switch
         {
+            RolloutPhase.Completed
+                when rollout
+                    is {
+                        RestartsPending: > 0 and var count,
+                        Regional: null or { HasEnded: true, AbortReason: null }
+                    } => new($"completed, {count} {(count == 1 ? "restart" : "restarts")} pending", Palette.Warning),
             RolloutPhase.Completed when rollout.Regional is { } all => RegionalReport.State(all),
             RolloutPhase.Completed => new("completed", Palette.Added),
             RolloutPhase.Aborted => new("aborted", Palette.Problem),

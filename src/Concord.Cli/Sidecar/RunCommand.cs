@@ -16,9 +16,18 @@ internal sealed class RunCommand : SidecarCommand
     {
         Description = "Restart the program when its settings change, and take part in rollouts",
     };
+    private readonly Option<bool> _pace = new("--pace")
+    {
+        Description = "With --restart: let the leader pace the restarts, so that some instances always keep serving",
+    };
     private readonly Option<TimeSpan?> _startTime = TimeOption.Create(
         "--start-time",
         "A program that fails within this time rejects its settings. Default: 5s",
+        canBeZero: true
+    );
+    private readonly Option<TimeSpan?> _watchTime = TimeOption.Create(
+        "--watch-time",
+        "After a restart, so does a failure within this further time, or during the rollout. 0 turns it off. Default: 1m",
         canBeZero: true
     );
     private readonly Option<TimeSpan?> _stopTime = TimeOption.Create(
@@ -46,12 +55,17 @@ internal sealed class RunCommand : SidecarCommand
         : base("run", "Run a program with its settings as environment variables.")
     {
         Add(_command);
-        AddOptions(_restart, _startTime, _stopTime, _register, _addresses, _id);
+        AddOptions(_restart, _pace, _startTime, _watchTime, _stopTime, _register, _addresses, _id);
         Validators.Add(result =>
         {
             if (result.GetResult(_register) is null != result.GetResult(_addresses) is null)
             {
                 result.AddError("--register and --address belong together");
+            }
+
+            if (result.GetValue(_pace) && !result.GetValue(_restart))
+            {
+                result.AddError("--pace needs --restart");
             }
 
             if (result.GetResult(_command)?.Tokens is [{ Value: ['-', ..] } word, ..])
@@ -63,8 +77,8 @@ internal sealed class RunCommand : SidecarCommand
 
     public override IReadOnlyList<string> Examples { get; } =
     [
-        "concord run orders/prod -- env",
-        "concord run orders/prod --upper --restart --register orders --address http://127.0.0.1:8080 -- node server.js",
+        "concord run orders/prod --upper -- env",
+        "concord run orders/prod --restart --pace --register orders --address http://127.0.0.1:8080 -- node server.js",
     ];
 
     public override bool RelaysSignals => true;
@@ -75,12 +89,13 @@ internal sealed class RunCommand : SidecarCommand
         await using var program = new Supervisor(context, call.Get(_command), InstanceOf(context))
         {
             StartTime = call.Get(_startTime) ?? TimeSpan.FromSeconds(5),
+            WatchTime = call.Get(_watchTime) ?? TimeSpan.FromMinutes(1),
             StopTime = call.Get(_stopTime) ?? TimeSpan.FromSeconds(10),
         };
         call.Host.RelaySignals(program.Signal);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var running = call.Get(_restart)
-            ? FollowAsync(context, program, ending.Token)
+            ? FollowAsync(context, program, call.Get(_pace), ending.Token)
             : RunOnceAsync(context, program, ending.Token);
         await Task.WhenAny(running, program.Exit);
         await ending.CancelAsync();
@@ -100,12 +115,15 @@ internal sealed class RunCommand : SidecarCommand
         return (ExitCode)await program.Exit.WaitAsync(stop);
     }
 
-    private static async Task FollowAsync(SidecarContext context, Supervisor program, CancellationToken stop)
+    private static async Task FollowAsync(
+        SidecarContext context,
+        Supervisor program,
+        bool isPaced,
+        CancellationToken stop
+    )
     {
-        await using var follower = new SettingsFollower(context, program.ApplyAsync);
-        await follower.StartAsync(stop);
-        follower.Follow();
-        await program.Exit.WaitAsync(stop);
+        await using var follower = new ProgramFollower(context, program, isPaced);
+        await follower.RunAsync(stop);
     }
 
     /// <summary>A job must not run twice, and a program that gets no changes must not be chosen as a canary.</summary>
@@ -117,8 +135,8 @@ internal sealed class RunCommand : SidecarCommand
             settings = await follower.StartAsync(stop);
         }
 
-        await program.ApplyAsync(settings, stop);
-        SettingsFollower.CacheOf(context).Save(settings);
+        await program.TryApplyAsync(settings, static () => Task.FromResult(false), stop);
+        context.OpenCache().Save(settings);
     }
 
     private InstanceRegistration? InstanceOf(SidecarContext context) =>

@@ -14,6 +14,7 @@ internal sealed class RunningProgram : IAsyncDisposable
     private readonly TimeSpan _stopTime;
     private readonly ChildProcess _process;
     private readonly CancellationTokenSource _leaving = new();
+    private readonly TaskCompletionSource _listens = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _registering;
     private volatile bool _isStopped;
     private volatile int _lastSignal;
@@ -30,10 +31,20 @@ internal sealed class RunningProgram : IAsyncDisposable
         var marked = new Dictionary<string, string>(variables) { [MarkVariable] = Guid.NewGuid().ToString("N") };
         _process = ChildProcess.Start(command, marked, MarkVariable);
         Exit = _process.WaitAsync(CancellationToken.None);
+        Listens = instance is null ? Task.CompletedTask : _listens.Task;
         _registering = instance is null ? Task.CompletedTask : RegisterAsync(instance, _leaving.Token);
     }
 
     public Task<int> Exit { get; }
+
+    /// <summary>Completes when the address of the instance accepts connections, and at once without an instance.</summary>
+    public Task Listens { get; }
+
+    /// <summary>False for success, and if somebody has ended the process with TERM, INT or a relayed signal.</summary>
+    public bool IsFailure(int code) =>
+        code != 0
+        && code - ProcessSignals.KilledBy is not (ProcessSignals.Terminate or ProcessSignals.Interrupt) and var signal
+        && (_lastSignal == 0 || signal != _lastSignal);
 
     /// <param name="stops">The signal asks the program to end, so its instance is drained first.</param>
     /// <param name="isDelivered">The program has got the signal from elsewhere.</param>
@@ -122,6 +133,7 @@ internal sealed class RunningProgram : IAsyncDisposable
 
         async Task<bool> TryHoldAsync()
         {
+            _listens.TrySetResult();
             try
             {
                 await using var registration = await _context.Call.Client.Registry.RegisterAsync(instance, null, stop);

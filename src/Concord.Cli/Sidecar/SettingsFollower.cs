@@ -17,13 +17,12 @@ internal sealed class SettingsFollower : IAsyncDisposable
     private readonly ConfigCacheFile _cache;
     private readonly ConfigSubscription _subscription;
     private volatile SettingsSnapshot? _applied;
-    private bool _isConnected;
 
     /// <param name="apply">Throws a <see cref="CommandException"/> to reject the settings.</param>
     public SettingsFollower(SidecarContext context, Func<SettingsSnapshot, CancellationToken, Task> apply)
     {
         (_context, _apply) = (context, apply);
-        _cache = CacheOf(context);
+        _cache = context.OpenCache();
         _subscription = context.Call.Client.Subscribe(
             context.View,
             new()
@@ -42,39 +41,18 @@ internal sealed class SettingsFollower : IAsyncDisposable
     /// <summary>Why the newest release is not in use. Null if it is.</summary>
     public string? Rejection => _subscription.State.RejectedReason;
 
-    public static ConfigCacheFile CacheOf(SidecarContext context) =>
-        new(context.CacheDirectory, context.View, context.Log)
-        {
-            AllowClearSecrets = context.CachesSecrets,
-            SecretsRemedy = "To save them in clear text, add --cache-secrets",
-        };
-
     /// <summary>Applies the newest settings. If they are rejected or unavailable, it applies the saved ones.</summary>
     /// <exception cref="ConcordException">The server refuses, or none answers and nothing is saved.</exception>
     /// <exception cref="CommandException">All settings were rejected.</exception>
     public async Task<SettingsSnapshot> StartAsync(CancellationToken stop)
     {
-        await _subscription.FirstAttempt.WaitAsync(stop);
-        if (_subscription.State.Refusal is { } refusal)
-        {
-            throw refusal;
-        }
-
-        if (_subscription.Received is null)
-        {
-            // A call fails with the exact reason, such as a wrong password. A stream only tries again.
-            await _context.Call.Client.Configs.GetEffectiveAsync(_context.View, cancellationToken: stop);
-            await _subscription.WaitForServerAsync(stop);
-        }
-
+        await _context.WaitForSettingsAsync(_subscription, stop);
         var fault = Rejection;
         if (_applied is null && _subscription.Current is { } saved)
         {
             if (fault is not null || !_subscription.State.Connected)
             {
-                _context.Log.Warn(
-                    $"Using the last known good release {saved.Release}. {_subscription.State.LastError}"
-                );
+                _context.WarnOfFallback(saved, _subscription.State.LastError);
             }
 
             fault = await TryApplyAsync(() => _applied ?? saved, stop);
@@ -100,8 +78,7 @@ internal sealed class SettingsFollower : IAsyncDisposable
     /// <summary>Begins to report and to save. Call it after <see cref="StartAsync"/>, even if that failed.</summary>
     public void Follow()
     {
-        _isConnected = _subscription.State.Connected;
-        _subscription.StateChanged += LogConnection;
+        _context.LogConnection(_subscription);
         _subscription.Changed += _ => Save();
         _subscription.Renewed += _ => Save();
         Save();
@@ -184,9 +161,7 @@ internal sealed class SettingsFollower : IAsyncDisposable
         }
         catch (Exception error) when (error is CommandException or ConcordException { IsTransient: false })
         {
-            return snapshot
-                .Redact($"{error.Message} {(error as CommandException)?.Remedy}".TrimEnd())
-                .ReplaceLineEndings(" ");
+            return snapshot.ReasonOf(error);
         }
         finally
         {
@@ -203,14 +178,6 @@ internal sealed class SettingsFollower : IAsyncDisposable
                 _cache.Save(current);
                 Confirmed?.Invoke(current);
             }
-        }
-    }
-
-    private void LogConnection(ConfigSubscriptionState state)
-    {
-        if (Interlocked.Exchange(ref _isConnected, state.Connected) != state.Connected)
-        {
-            _context.Log.Note(state.Connected ? "Connected." : $"Disconnected; the settings stay. {state.LastError}");
         }
     }
 }

@@ -14,12 +14,37 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     /// <summary>The variables of the last successful start.</summary>
     private SortedDictionary<string, string>? _good;
 
+    /// <summary>The variables before the last restart. Null if a failure says nothing about the present ones.</summary>
+    private volatile SortedDictionary<string, string>? _former;
+
+    private volatile string? _failure;
+    private volatile bool _isCanary;
+
     /// <summary>A signal has asked the program to end, so it is not started again.</summary>
     private volatile bool _isEnding;
 
     public required TimeSpan StartTime { get; init; }
 
     public required TimeSpan StopTime { get; init; }
+
+    /// <summary>After a restart and its start time, a failure within this time counts against the settings.</summary>
+    public required TimeSpan WatchTime { get; init; }
+
+    /// <summary>Raised when <see cref="IsReady"/> or <see cref="Failure"/> is set.</summary>
+    public event Action? Changed;
+
+    /// <summary>The settings are being rolled out. Until that ends, a failure counts against them.</summary>
+    public bool IsCanary
+    {
+        get => _isCanary;
+        set => _isCanary = value;
+    }
+
+    /// <summary>False while the address of a registered program refuses connections after its start.</summary>
+    public bool IsReady => _running is { Listens.IsCompleted: true };
+
+    /// <summary>Set if the program has failed while it was watched. Then call <see cref="FallBackAsync"/>.</summary>
+    public string? Failure => _failure;
 
     /// <summary>The exit code, once the program has ended and will not be replaced.</summary>
     public Task<int> Exit => _exit.Task;
@@ -28,15 +53,31 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     public int? FailedWith { get; private set; }
 
     /// <summary>Starts or restarts the program. Calls must not overlap.</summary>
+    /// <param name="mayRestart">Called before a running process is stopped.</param>
+    /// <returns>False if it may not restart, or has a <see cref="Failure"/>. Nothing has changed then.</returns>
     /// <exception cref="CommandException">The program fails with these settings. It has the former ones.</exception>
-    public async Task ApplyAsync(SettingsSnapshot settings, CancellationToken stop)
+    public async Task<bool> TryApplyAsync(
+        SettingsSnapshot settings,
+        Func<Task<bool>> mayRestart,
+        CancellationToken stop
+    )
     {
         var variables = context.Variables.Of(settings.Settings);
         if (_good is not null)
         {
             if (_good.SequenceEqual(variables))
             {
-                return;
+                lock (_lock)
+                {
+                    // The process was not started for these settings, so its failure could not count against them.
+                    _former = _failure is null ? null : _former;
+                    return _failure is null;
+                }
+            }
+
+            if (!await mayRestart())
+            {
+                return false;
             }
 
             context.Log.Note($"Restarting {command[0]} with release {settings.Release}.");
@@ -44,8 +85,9 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
 
         try
         {
-            await ReplaceAsync(variables, stop);
+            await ReplaceAsync(variables, _good, settings.IsStaged, stop);
             _good = variables;
+            return true;
         }
         catch (CommandException) when (_good is not null)
         {
@@ -53,6 +95,9 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
             throw;
         }
     }
+
+    /// <summary>Starts the program with the settings before its last restart, after a <see cref="Failure"/>.</summary>
+    public Task FallBackAsync(CancellationToken stop) => RestoreAsync(_good = _former!, stop);
 
     public void Signal(int number)
     {
@@ -92,7 +137,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     {
         try
         {
-            await ReplaceAsync(variables, stop);
+            await ReplaceAsync(variables, null, isCanary: false, stop);
         }
         catch (CommandException error)
         {
@@ -101,13 +146,21 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
         }
     }
 
-    private async Task ReplaceAsync(SortedDictionary<string, string> variables, CancellationToken stop)
+    /// <param name="former">The variables to return to, if the new process fails while it is watched.</param>
+    private async Task ReplaceAsync(
+        SortedDictionary<string, string> variables,
+        SortedDictionary<string, string>? former,
+        bool isCanary,
+        CancellationToken stop
+    )
     {
-        if (TakeRunning() is { } former)
+        if (TakeRunning() is { } old)
         {
-            await former.EndAsync();
-            await former.DisposeAsync();
+            await old.EndAsync();
+            await old.DisposeAsync();
         }
+
+        (_former, _failure, _isCanary) = (former, null, isCanary);
 
         if (TryStart(variables) is { } started)
         {
@@ -115,7 +168,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
             stop.ThrowIfCancellationRequested();
             if (!started.Exit.IsCompleted || await started.Exit == 0)
             {
-                _ = ExitWithAsync(started);
+                _ = WatchAsync(started);
                 return;
             }
 
@@ -147,6 +200,34 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
                 ? null
                 : _running = new(context, command, variables, instance, StopTime);
         }
+    }
+
+    private async Task WatchAsync(RunningProgram program)
+    {
+        var since = context.Time.GetTimestamp();
+        await Task.WhenAny(program.Listens, program.Exit);
+        Changed?.Invoke();
+        var code = await program.Exit;
+        var watched = context.Time.GetElapsedTime(since);
+        lock (_lock)
+        {
+            if (_running != program)
+            {
+                return;
+            }
+
+            var isWatched = _former is not null && WatchTime > TimeSpan.Zero && (_isCanary || watched < WatchTime);
+            if (!isWatched || _isEnding || !program.IsFailure(code))
+            {
+                _exit.TrySetResult(code);
+                return;
+            }
+
+            _failure =
+                $"{command[0]} exited with code {code}, {(int)(StartTime + watched).TotalSeconds} s after its start.";
+        }
+
+        Changed?.Invoke();
     }
 
     private async Task ExitWithAsync(RunningProgram program)

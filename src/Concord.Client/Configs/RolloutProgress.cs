@@ -58,6 +58,9 @@ public sealed record RolloutProgress
 
     public required IReadOnlyList<GateProgress> Gates { get; init; }
 
+    /// <summary>Once it is completed: the instances that still need a restart to use it.</summary>
+    public int RestartsPending { get; init; }
+
     /// <summary>Set for a rollout across regions. All other properties are about this region.</summary>
     public RegionalProgress? Regional { get; init; }
 }

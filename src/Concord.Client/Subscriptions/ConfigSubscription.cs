@@ -50,7 +50,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     private long? _askAgainAt;
     private bool _reportDue;
     private bool _holdReports;
-    private bool _isStopping;
+    private RestartMode _restartMode;
 
     /// <summary>What each report says about keys. Its usage is sent once for each connection and change.</summary>
     private V1.WatchConfigRequest.Types.Report _keys = new();
@@ -115,6 +115,9 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// with a <see cref="ConfigSubscriptionOptions.Workload"/> that had a handler at its last report is asked.
     /// </summary>
     public event Action<ConfigSubscription>? RestartRequested;
+
+    /// <summary>The leader's answer to a queued program: true if it may restart, false if it must go on waiting.</summary>
+    internal event Action<bool>? Paced;
 
     internal int Number { get; }
 
@@ -232,6 +235,23 @@ public sealed class ConfigSubscription : IAsyncDisposable
         _stream.Wake();
     }
 
+    /// <summary>Reports for <see cref="ConfigSubscriptionOptions.ProgramRestarts"/>. A repetition sends nothing.</summary>
+    /// <param name="snapshot">The last one that the program has tried.</param>
+    internal void ReportProgram(SettingsSnapshot snapshot, string? rejection, RestartMode mode)
+    {
+        lock (_gate)
+        {
+            if (_verdict == (snapshot, rejection) && _restartMode == mode)
+            {
+                return;
+            }
+
+            (_verdict, _restartMode, _reportDue) = ((snapshot, rejection), mode, true);
+        }
+
+        _stream.Wake();
+    }
+
     /// <summary>Adds the messages that are due on this connection.</summary>
     /// <returns>The time until the next message is due. Null if there is none before something happens.</returns>
     internal TimeSpan? TakeDue(int connection, V1.Instance instance, List<V1.WatchConfigRequest> due)
@@ -301,10 +321,14 @@ public sealed class ConfigSubscription : IAsyncDisposable
                     new ConcordServerException(StatusCode.FailedPrecondition, message.Refusal.Error, inner: null)
                 );
                 break;
-            case V1.WatchConfigResponse.EventOneofCase.Restart when !_isStopping:
+            case V1.WatchConfigResponse.EventOneofCase.Restart
+            or V1.WatchConfigResponse.EventOneofCase.Queued when _options.ProgramRestarts != V1.ProgramRestarts.None:
+                Raise(Paced, message.Restart is not null);
+                break;
+            case V1.WatchConfigResponse.EventOneofCase.Restart when _restartMode != RestartMode.Stopping:
                 lock (_gate)
                 {
-                    (_isStopping, _reportDue) = (true, true);
+                    (_restartMode, _reportDue) = (RestartMode.Stopping, true);
                 }
 
                 _stream.Wake();
@@ -405,11 +429,11 @@ public sealed class ConfigSubscription : IAsyncDisposable
         {
             _knownRevision = Math.Max(_knownRevision, snapshot.Revision);
             _wantsFullView = false;
-            if (_options.OnBehalfOf is null)
+            if (_options is { OnBehalfOf: null, ProgramRestarts: V1.ProgramRestarts.None })
             {
                 _verdict = (snapshot, _state.RejectedReason);
             }
-            else if (_verdict is { } old && old.Snapshot.Version != snapshot.Version)
+            else if (_options.OnBehalfOf is not null && _verdict is { } old && old.Snapshot.Version != snapshot.Version)
             {
                 // Without its version, the old verdict cannot count for a later release of the same content.
                 _verdict = (SettingsSnapshot.From(new() { Release = old.Snapshot.Release }), old.Rejection);
@@ -568,7 +592,8 @@ public sealed class ConfigSubscription : IAsyncDisposable
         {
             Subscription = Number,
             View = View.ToMessage(),
-            Instance = _options.OnBehalfOf ?? new(instance) { Workload = _options.Workload },
+            Instance = _options.OnBehalfOf
+                ?? new(instance) { Workload = _options.Workload, ProgramRestarts = _options.ProgramRestarts },
             KnownRevision = _options.KnownRevision,
         };
         if (_received is { } known && !_wantsFullView)
@@ -592,9 +617,9 @@ public sealed class ConfigSubscription : IAsyncDisposable
             ChangedKeys = { _keys.ChangedKeys },
             RestartKeys = { _keys.RestartKeys },
             Restart =
-                _isStopping ? RestartMode.Stopping
-                : RestartRequested is null ? RestartMode.Manual
-                : RestartMode.OnRequest,
+                _restartMode == RestartMode.Manual && RestartRequested is not null
+                    ? RestartMode.OnRequest
+                    : _restartMode,
         };
 
     private void ChangeState(Func<ConfigSubscriptionState, ConfigSubscriptionState> change)

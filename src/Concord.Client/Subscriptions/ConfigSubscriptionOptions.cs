@@ -33,6 +33,12 @@ public sealed record ConfigSubscriptionOptions
     /// </summary>
     internal Protocol.V1.Instance? OnBehalfOf { get; init; }
 
+    /// <summary>
+    /// Set if this process restarts a program for each change. Only <see cref="ConfigSubscription.ReportProgram"/> then
+    /// reports, so that the stream stays readable during a restart.
+    /// </summary>
+    internal Protocol.V1.ProgramRestarts ProgramRestarts { get; init; }
+
     /// <summary>Without <see cref="Known"/>: a member that is behind this revision must not answer.</summary>
     internal long KnownRevision { get; init; }
 

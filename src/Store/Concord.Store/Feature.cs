@@ -48,6 +48,8 @@ public sealed class Feature
     public static readonly Feature RestartRollouts = new(Fourth, "Rollouts with restarts");
     public static readonly Feature TranslatedSchemas = new(Fourth, "This '$schema'");
 
+    public static readonly Feature PacedRestarts = new(Fifth, "Paced restarts");
+
     private Feature(FeatureLevel level, string subject)
     {
         Level = level;

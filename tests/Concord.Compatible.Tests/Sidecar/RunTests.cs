@@ -63,6 +63,63 @@ public sealed class RunTests : SidecarHost
         await Host.UntilPrintsAsync("service show orders", "passing");
     }
 
+    [Theory]
+    [InlineData("--restart", true)]
+    [InlineData("--restart --pace", true)]
+    [InlineData("--restart --watch-time 0", false)]
+    public async Task A_program_that_fails_after_it_has_applied_a_release_rejects_it(string options, bool rejects)
+    {
+        await Host.PublishAsync("orders/prod", """{"v":"good"}""");
+        var program = $"echo $v >>{PathOf("out")}; until [ -e {PathOf("fail-")}$v ]; do sleep 0.05; done; exit 3";
+        var run = RunAsync("run", [.. options.Split(' '), "--start-time", "0", "--", "sh", "-c", program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        await UntilAsync("out", "good");
+        await Host.StartRolloutAsync("v=bad");
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
+
+        Write("fail-bad", "");
+
+        if (rejects)
+        {
+            await Host.UntilPrintsAsync("rollout status 2", "sh exited with code 3");
+            await Host.UntilPrintsAsync("config instances orders/prod", "applied 3");
+            await UntilAsync("out", "good\nbad\ngood\n");
+            Write("fail-good", "");
+        }
+
+        Assert.Equal(3, (await run).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_queued_program_restarts_alone_when_no_server_answers()
+    {
+        await Host.PublishAsync("orders/prod", """{"v":1}""");
+
+        // It never ends its start, so it keeps the permit from the other one.
+        await using var starting = Shell("concord run --restart --pace --start-time 1h -- sleep 600");
+        await Host.UntilPrintsAsync("config instances orders/prod", "delivered 1");
+        _ = RunAsync(
+            "run",
+            [.. "--restart --pace --start-time 0 -- sh -c".Split(' '), $"echo $v >>{PathOf("out")}; exec sleep 600"]
+        );
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        await Host.PublishAsync("orders/prod", """{"v":2}""");
+        await Host.UntilPrintsAsync("config instances orders/prod", "queued to restart with 2, keeps 1");
+        await Host.PublishAsync("orders/prod", """{"v":3}""");
+        await Host.UntilPrintsAsync("config instances orders/prod", "queued to restart with 3, keeps 1");
+
+        await Host.Cluster.StopAsync(0);
+
+        // Its patience can be as long as the bound of a usual wait.
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        while (Read("out").Length < "1\n3\n".Length)
+        {
+            await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+        }
+
+        Assert.Equal("1\n3\n", Read("out"));
+    }
+
     [Fact]
     public async Task Signals_reach_the_program()
     {

@@ -16,7 +16,10 @@ public abstract class SidecarHost : IAsyncLifetime
     /// <summary>Further commands get an endpoint at which nothing listens.</summary>
     protected bool IsDown { get; set; }
 
-    public async ValueTask InitializeAsync() => Host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+    protected virtual int Members => 1;
+
+    public async ValueTask InitializeAsync() =>
+        Host = await AdapterHost.StartAsync(Members, configure: Scenarios.WithSecrets);
 
     public async ValueTask DisposeAsync()
     {
@@ -43,8 +46,9 @@ public abstract class SidecarHost : IAsyncLifetime
     {
         var here = new DirectoryInfo(AppContext.BaseDirectory);
         var built = Path.Combine(here.FullName, "../../Concord.Cli", here.Name, "concord.dll");
+        var endpoints = string.Join(',', Enumerable.Range(0, Members).Select(member => Host.Url("concord", member)));
         var start = $$"""
-            set -e; cd '{{PathOf("")}}'; export CONCORD_ENDPOINTS={{Host.Url("concord")}}
+            set -e; cd '{{PathOf("")}}'; export CONCORD_ENDPOINTS={{endpoints}}
             concord() { v=$1; shift; exec dotnet '{{built}}' $v orders/prod --cache-dir cache --timeout 1m "$@"; }
             """;
 

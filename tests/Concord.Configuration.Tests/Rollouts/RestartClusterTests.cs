@@ -54,6 +54,8 @@ public sealed class RestartClusterTests : IAsyncLifetime
         await _cluster.RollAsync("new", 0, "waits for no restart", "--steps 100 --bake 1s --wait");
 
         await _cluster.UntilAsync("(?s)(restart pending for 2: mode.*){3}", "config instances --behind");
+        await _cluster.RunAsync(0, "is completed, 3 restarts pending.", "rollout status 2 --wait");
+        await _cluster.RunAsync(0, "completed, 3 restarts pending", "rollout list");
         await UntilUsageAsync(@"timeout +missing .*is timeuot misspelt\?\s+timeuot +unused");
 
         // Nor does a later rollout restart them for a key that it does not change.
@@ -70,6 +72,18 @@ public sealed class RestartClusterTests : IAsyncLifetime
             new Uri(new(_cluster.Servers.ClientUrl(1)), "/v1/apps/shop/prod/effective/watch")
         );
         await UntilUsageAsync("timeuot +unknown +3 unread, 1 unknown");
+    }
+
+    [Fact]
+    public async Task Pending_restarts_are_counted_after_a_promotion_and_until_the_processes_end()
+    {
+        await _cluster.RollAsync("new", 0, "", "--steps instance:none");
+        await _cluster.RunAsync(0, "", "rollout promote 2 --full");
+        await _cluster.UntilAsync("is completed, 3 restarts pending", "rollout status 2");
+
+        await _end.CancelAsync();
+
+        await _cluster.UntilAsync(@"is completed\. ", "rollout status 2");
     }
 
     [Fact]

@@ -41,6 +41,77 @@ public sealed class RolloutControllerTests
         Assert.True(_canaries.Contains(CanarySet.KeyOf(_rollout.Release, $"i{index}")));
     }
 
+    [Theory]
+    [InlineData("20", 5, 2, 5, 1)]
+    [InlineData("99", 5, 2, 5, 1)]
+    [InlineData("1,50", 1000, 10, 100, 1)]
+    [InlineData("10,50", 1000, 2, 200, 1)]
+    [InlineData("10,zone:a", 1000, 2, 1000, 1)]
+    [InlineData("50", 3, 10, 3, 5)]
+    [InlineData("10", 1000, 1, 100, 1)]
+    [InlineData("80", 1, 2, 1, 2)]
+    public void A_share_counts_within_each_environment(string steps, int environments, int size, int reached, int each)
+    {
+        _fleet.Clear();
+        _fleet.AddRange(
+            from environment in Enumerable.Range(0, environments)
+            from i in Enumerable.Range(0, size)
+            select new Subscriber($"{environment}-{i}", "", $"app{environment / 2}", "", Uptake.Applied)
+            {
+                Environment = $"env{environment % 2}",
+            }
+        );
+
+        Start(steps);
+
+        var canaries = _fleet.Where(IsCanary).CountBy(static one => (one.Application, one.Environment));
+        Assert.Equal(Enumerable.Repeat(each, reached), canaries.Select(static one => one.Value));
+    }
+
+    [Fact]
+    public void An_only_instance_is_chosen_last()
+    {
+        _fleet.Add(new("only", "", "mail", "", Uptake.Applied) { Reports = true });
+        Start("15");
+        Assert.Equal(["shop", "shop"], _fleet.Where(IsCanary).Select(static one => one.Application));
+    }
+
+    [Theory]
+    [InlineData(true, RolloutState.Completed)]
+    [InlineData(false, RolloutState.Aborted)]
+    public void Each_paced_program_has_the_whole_timeout(bool isPaced, RolloutState end)
+    {
+        List<Subscriber> applied = [.. _fleet.Select(one => one with { IsPaced = isPaced })];
+        _fleet.Clear();
+        _fleet.AddRange(applied.Select(static one => one with { Uptake = Uptake.Pending }));
+        Start("100");
+        foreach (var (index, one) in applied.Index())
+        {
+            Run(60);
+            _fleet[index] = one;
+        }
+
+        Assert.Equal(end, Run(30));
+    }
+
+    [Theory]
+    [InlineData(false, 0, 0, "is completed.")]
+    [InlineData(false, 1, 0, "is completed, but 1 restart is pending.")]
+    [InlineData(false, 1, 9, "is completed, but 10 restarts are pending.")]
+    [InlineData(true, 0, 9, "is completed, but 9 restarts are pending.")]
+    public void A_webhook_names_the_pending_restarts(bool restarts, int pending, int stable, string text)
+    {
+        Start("10");
+        var completed = _rollout with
+        {
+            State = RolloutState.Completed,
+            Plan = _rollout.Plan with { Restarts = restarts },
+            Instances = new(1, 0, 0, 0, stable) { RestartPending = pending },
+        };
+        var (_, _, _, _, said) = RolloutEvent.Between(_rollout, completed)!.ToWebhooks(completed, new("", ""), default);
+        Assert.Equal(text, said);
+    }
+
     [Fact]
     public void Without_an_instance_that_can_be_a_canary_it_pauses()
     {
@@ -130,9 +201,19 @@ public sealed class RolloutControllerTests
         Assert.Single(_rollout.Steps);
     }
 
-    private void Start(string step, int tolerance = 0, bool isComplete = true)
+    private bool IsCanary(Subscriber one) => _canaries.Contains(CanarySet.KeyOf(_rollout.Release, one.Id));
+
+    private void Start(string steps, int tolerance = 0, bool isComplete = true)
     {
-        _rollout = new(2, 1, RolloutPlan.From("", new([step], 20_000, 0, tolerance, "", [])), [], "ann", "", 0);
+        _rollout = new(
+            2,
+            1,
+            RolloutPlan.From("", new(steps.Split(','), 20_000, 0, tolerance, "", [])),
+            [],
+            "ann",
+            "",
+            0
+        );
         Run(1, isComplete);
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Protocol.V1;
@@ -133,6 +134,53 @@ public sealed class RolloutRightsTests
         Assert.DoesNotMatch("shared|private|root", await team.OkAsync("tom", "rollout abort 7 -o json"));
         await team.ShowsAsync("root", "rollout status 7", "(as tom)");
         await team.OkAsync("tom", "config rollback shop/dev --to 5 -m back");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_canary_that_may_not_read_a_new_import_fails_the_rollout(bool polls)
+    {
+        using var directory = new TemporaryDirectory();
+        var imports = directory.Write("imports.json", """["mail"]""");
+        await using var team = await Team.StartAsync();
+        await team.OkAsync(
+            "root",
+            "config put mail/dev host=a",
+            "config put shop/dev mode=old",
+            "config publish --all -m m",
+            "role add tom",
+            "user add tom:tom --role tom",
+            "role grant-config tom read shop/dev",
+            $"config put shop/dev/imports --file \"{imports}\""
+        );
+        await using var client = team.Server.Client("tom", "tom");
+        await using var subscription = polls ? null : client.Subscribe(new("shop", "dev"), new());
+        await Wait.UntilAsync(
+            async () => Regex.IsMatch(await AskAsync("config instances shop/dev"), "(applied|delivered) 4"),
+            "it is listed"
+        );
+
+        await team.OkAsync("root", "rollout start shop/dev -m m --steps 100 --tolerate 50");
+
+        await Wait.UntilAsync(
+            async () => (await AskAsync("rollout status 5")).Contains("is aborted", StringComparison.Ordinal),
+            "it is aborted"
+        );
+        Assert.Matches(
+            "'authorized' failed: 1 of 1 canary got locked out.*\n.*may not read the settings.*mail/dev",
+            await team.OkAsync("root", "rollout status 5")
+        );
+
+        async Task<string> AskAsync(string command)
+        {
+            if (polls)
+            {
+                await team.RestAsync("tom", "POST", "/v1/apps/shop/dev/effective/poll?instance=web");
+            }
+
+            return await team.OkAsync("root", command);
+        }
     }
 
     private static async Task DeniedAsync(Task call) =>

@@ -25,6 +25,7 @@ public enum RolloutBug
     AllRestartAtOnce,
     NewcomersInherit,
     AbortRestartsNobody,
+    SharesCountOverTheFleet,
 }
 
 internal sealed class RolloutViolationException(string message) : Exception(message);
@@ -32,6 +33,7 @@ internal sealed class RolloutViolationException(string message) : Exception(mess
 /// <summary>
 /// One rollout on three members, second by second. The controller, its transactions, the key space and the selection of
 /// views are real. In half of the runs, other keys of the same document or of the defaults are released meanwhile.
+/// In some, the instances count as those of three importers.
 /// Raft is one ordered store: members lag behind it, and proposals arrive late or never.
 /// </summary>
 /// <param name="restarts">The key is read only at start, and some good releases are aborted by a person.</param>
@@ -164,7 +166,13 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
         _others.Add(((await _centre.PublishAsync(layer)).Revision, _others.Count));
     }
 
-    private void Join() => _instances.Add(new($"{seed}-{_instances.Count}", _instances.Count % 2 == 0 ? "a" : "b"));
+    private void Join() =>
+        _instances.Add(
+            new($"{seed}-{_instances.Count}", _instances.Count % 2 == 0 ? "a" : "b")
+            {
+                Application = restarts || seed % 5 < 3 ? "shop" : $"importer-{_instances.Count % 3}",
+            }
+        );
 
     /// <summary>The former leader does not notice it at once.</summary>
     private void Elect()
@@ -333,6 +341,11 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
         var (isNew, seen) = (leader.Controller is null, Observe(leader));
         var transition = (leader.Controller ??= new()).Next(stored, seen);
         Restart(leader, leader.Controller.Restarts);
+        if (transition?.Canaries is { } canaries)
+        {
+            CheckShares(stored, seen.Fleet, canaries);
+        }
+
         transition = bug switch
         {
             RolloutBug.NewLeaderEndsTheStep when isNew && stored.Passed < stored.Steps.Count => new(
@@ -353,6 +366,32 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
         {
             var update = TransitionEncoder.Encode(leader.State, transition, TransitionEncoder.Controller, default);
             _proposals.Add((Math.Max(_now, leader.CutOffUntil) + _random.Next(3), WithBug(update)));
+        }
+    }
+
+    private void CheckShares(Rollout stored, Fleet fleet, CanarySet canaries)
+    {
+        var importers = fleet.Subscribers.ToLookup(one => _instances.Find(other => other.Id == one.Id)!.Application);
+        if (
+            importers.Count < 2
+            || RolloutStep.Parse(stored.Plan.Steps[stored.Passed]) is not RolloutStep.Share { Percent: < 100 }
+        )
+        {
+            return;
+        }
+
+        foreach (
+            var keys in importers.Select(same => same.Select(fleet.KeyOf).ToList()).Where(static keys => keys.Count > 1)
+        )
+        {
+            Check(
+                !keys.TrueForAll(canaries.Contains) || keys.TrueForAll(fleet.Chosen.Contains),
+                "an importer has no stable instance"
+            );
+            Check(
+                keys.Exists(canaries.Contains) || stored.Passed + 2 < stored.Plan.Steps.Count,
+                "an importer has no canary"
+            );
         }
     }
 
@@ -388,7 +427,13 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
             : one.HasChange ? Uptake.Applied
             : one.At?.State.Rollout(Release) is { State: RolloutState.Aborted } ? Uptake.Superseded
             : Uptake.Pending
-            select new Subscriber(one.Id, one.Host, "shop", $"zone={one.Zone}", uptake)
+            select new Subscriber(
+                one.Id,
+                one.Host,
+                bug == RolloutBug.SharesCountOverTheFleet ? "shop" : one.Application,
+                $"zone={one.Zone}",
+                uptake
+            )
             {
                 Workload = restarts ? one.Workload : null,
                 NeedsRestart = NeedsRestart(one) && one.Life != Life.Starting && bug != RolloutBug.RestartIsNotAwaited,
@@ -468,6 +513,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
 
     private sealed class Instance(string host, string zone)
     {
+        public required string Application { get; init; }
         public string Host => host;
         public string Id => Process == 0 ? host : $"{host}-{Process}";
         public string Workload => $"shop/prod/{host}";

@@ -27,6 +27,7 @@ public sealed class RolloutSimulationTests
     [InlineData(RolloutBug.MissingCountsAsApplied, "a bad release passes a step")]
     [InlineData(RolloutBug.CanariesMissOtherReleases, "an instance lacks another release")]
     [InlineData(RolloutBug.CompletionOvertakes, "a reader has wrong settings")]
+    [InlineData(RolloutBug.SharesCountOverTheFleet, "an importer has no")]
     [InlineData(RolloutBug.RestartIsNotAwaited, "stays on the values", true)]
     [InlineData(RolloutBug.AllRestartAtOnce, "two instances restart at once", true)]
     [InlineData(RolloutBug.NewcomersInherit, "gets the release early", true)]

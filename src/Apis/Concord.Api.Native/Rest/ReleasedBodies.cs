@@ -32,6 +32,9 @@ internal sealed record Rollout(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long CompletedBy { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int RestartsPending { get; init; }
+
     public static Rollout Of(Model.Rollout one) =>
         new(
             one.Release,
@@ -54,6 +57,7 @@ internal sealed record Rollout(
             EndedUnixMs = one.EndedUnixMs,
             RevertedBy = one.RevertedBy,
             CompletedBy = one.CompletedBy,
+            RestartsPending = one.RestartsPending,
         };
 }
 

@@ -64,6 +64,7 @@ internal static class RolloutMessages
             },
             Gates = { rollout.Gates.Select(Reading) },
             RevertedBy = rollout.RevertedBy,
+            RestartsPending = rollout.RestartsPending,
         };
 
     public static GetOutcomeResponse Outcome(DeliveryOutcome outcome) =>

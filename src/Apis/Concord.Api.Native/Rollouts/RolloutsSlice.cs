@@ -23,6 +23,8 @@ public static class RolloutsSlice
         services.AddSingleton<ReleaseOutcomes>();
         services.AddHostedService(static all => all.GetRequiredService<ReleaseOutcomes>());
         services.AddHostedService<RolloutDriver>();
+        services.AddSingleton<ProgramDriver>();
+        services.AddHostedService(static all => all.GetRequiredService<ProgramDriver>());
         services.AddSingleton<RolloutAccess>();
 
         services.AddNative<OverviewService>().AddNative<RolloutsService>();
@@ -35,8 +37,16 @@ public static class RolloutsSlice
         routes.AddService<OverviewService>("Overview");
         var census = app.Services.GetRequiredService<ClusterCensus>();
         var reports = app.Services.GetRequiredService<ReportRelay>();
+        var programs = app.Services.GetRequiredService<ProgramDriver>();
         app.Services.GetRequiredService<ICluster>()
-            .Answer(question => ReportRelay.Answers(question) ? reports.Answer(question) : census.Answer(question));
+            .Answer(question =>
+                question switch
+                {
+                    _ when ReportRelay.Answers(question) => reports.Answer(question),
+                    _ when ProgramDriver.Answers(question) => programs.Answer(question),
+                    _ => census.Answer(question),
+                }
+            );
     }
 
     /// <summary>Users name the addresses of gates, so the rules for the targets of health checks apply.</summary>

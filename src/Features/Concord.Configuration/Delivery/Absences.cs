@@ -97,8 +97,22 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
             : ConnectedInstance.Of(polled, store.MemberName(), null);
         if (known is not null || mayBeNew)
         {
-            Keep(known ?? Unknown(user, query), Presence.Refused, reason, Now);
+            known ??= Unknown(user, query);
+            Keep(known.With(known.Status with { LockedOutBy = StagedFor(query) }), Presence.Refused, reason, Now);
         }
+    }
+
+    /// <summary>The canaries whose users may not read the release of this rollout.</summary>
+    public IEnumerable<ConnectedInstance> LockedOutBy(long release) =>
+        All().Where(one => one.Status.Presence == Presence.Refused && one.Status.LockedOutBy == release);
+
+    /// <summary>The rollout whose release a query gets, or 0. Most refused callers cost no selection.</summary>
+    private long StagedFor(ConfigQuery query)
+    {
+        var state = store.State();
+        return state.ActiveRollouts().Any(one => query.Instance!.IsAmong(state.Canaries(one), one, query.Key))
+            ? new ViewSelection(state, query).Key.Staged
+            : 0;
     }
 
     private ConnectedInstance Unknown(string user, ConfigQuery query) =>

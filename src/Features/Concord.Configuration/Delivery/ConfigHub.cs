@@ -225,7 +225,7 @@ public sealed class ConfigHub : IDisposable
         {
             if (one.Instance.WorkloadIn(one.Query.Key) is { } workload && workloads.Contains(workload))
             {
-                one.AskRestart();
+                one.TellOfRestart(new WatchEvent.Restart());
                 Signal(one.Connection);
             }
         }

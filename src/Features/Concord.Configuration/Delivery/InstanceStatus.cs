@@ -4,6 +4,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Google.Protobuf;
 using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 
 namespace Concord.Configuration.Delivery;
 
@@ -53,6 +54,11 @@ public sealed record InstanceStatus(
     /// <inheritdoc cref="ViewSubscription.RestartKeys"/>
     public IReadOnlyList<string> RestartKeys { get; init; } = [];
 
+    public RestartMode RestartMode { get; init; }
+
+    /// <summary>The rollout whose release it was refused, or 0. Only the member that has refused it knows that.</summary>
+    internal long LockedOutBy { get; init; }
+
     /// <inheritdoc cref="ViewSubscription.Usage"/>
     internal ByteString? Usage { get; init; }
 
@@ -87,6 +93,8 @@ public sealed record InstanceStatus(
             DueRelease = current.Release,
             Imports = current.Layers.FoundImports,
             RestartKeys = subscription.RestartKeys,
+            RestartMode = subscription.RestartMode,
+            LockedOutBy = subscription.IsRefused ? subscription.Key.Staged : 0,
             Usage = subscription.Usage,
         };
         return rights is null || current.Layers.Access.IsGrantedTo(rights) ? status : status.WithoutContent(rights);

@@ -43,6 +43,9 @@ public sealed class KeyReports(ConfigStore store, InstanceChangeSignal news)
     private int _misses;
     private volatile Declared? _last;
 
+    /// <summary>Signalled when a program asks for a paced restart.</summary>
+    internal InstanceChangeSignal Queued { get; } = new();
+
     /// <summary>
     /// Call it before the outcome is taken, so that no census finds the release applied without this.
     /// </summary>
@@ -61,6 +64,11 @@ public sealed class KeyReports(ConfigStore store, InstanceChangeSignal news)
         if (report?.Usage is { } usage)
         {
             subscription.Usage = Share(usage);
+        }
+
+        if (subscription.RestartMode == RestartMode.Queued)
+        {
+            Queued.Tell();
         }
 
         news.Tell();

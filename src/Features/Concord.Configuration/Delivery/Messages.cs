@@ -250,6 +250,7 @@ public static class Messages
                 ProcessId = status.Instance.ProcessId,
                 Client = status.Instance.Client,
                 Workload = status.Instance.Workload,
+                ProgramRestarts = status.Instance.ProgramRestarts,
             },
             View = new()
             {
@@ -276,6 +277,7 @@ public static class Messages
             LastContactUnixMs = status.LastContactUnixMs,
             DueRelease = status.DueRelease,
             RestartKeys = { status.RestartKeys },
+            RestartMode = status.RestartMode,
             Imports = { status.Imports.Select(static one => $"{one.Application}/{one.Name}") },
         };
     }
@@ -289,7 +291,11 @@ public static class Messages
         var (instance, view, labels) = (entry.Instance, entry.View, Labels.From(entry.View.Labels, ""));
         return new(
             new(
-                new(instance.Id, instance.Host, instance.ProcessId, instance.Client) { Workload = instance.Workload },
+                new(instance.Id, instance.Host, instance.ProcessId, instance.Client)
+                {
+                    Workload = instance.Workload,
+                    ProgramRestarts = instance.ProgramRestarts,
+                },
                 new(view.Application, view.Environment, [.. view.Names], labels, view.Release),
                 entry.SentVersion,
                 entry.SentRelease,
@@ -307,6 +313,7 @@ public static class Messages
                 LastContactUnixMs = entry.LastContactUnixMs,
                 DueRelease = entry.DueRelease,
                 RestartKeys = [.. entry.RestartKeys],
+                RestartMode = entry.RestartMode,
                 Usage = usage,
                 Imports =
                 [

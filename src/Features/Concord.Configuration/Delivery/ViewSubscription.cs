@@ -36,7 +36,7 @@ public sealed class ViewSubscription(
     private volatile bool _hasEnded;
     private volatile SentSecrets? _secrets;
     private bool _sentStaged;
-    private bool _isRestartDue;
+    private WatchEvent? _restartNews;
 
     public WatchConnection Connection => connection;
 
@@ -118,7 +118,8 @@ public sealed class ViewSubscription(
     /// <summary>Shared and counted by <see cref="KeyReports"/>. Null if it is unknown.</summary>
     internal ByteString? Usage { get; set; }
 
-    internal void AskRestart() => Volatile.Write(ref _isRestartDue, true);
+    /// <param name="news">A <see cref="WatchEvent.Restart"/> or a <see cref="WatchEvent.Queued"/>.</param>
+    internal void TellOfRestart(WatchEvent news) => Volatile.Write(ref _restartNews, news);
 
     /// <summary>
     /// Stops all sending, also by a write in progress, because the client may use the number for another view now.
@@ -134,7 +135,11 @@ public sealed class ViewSubscription(
     /// <summary>A report that only has news about keys, or withdraws its version, is not counted again.</summary>
     public void Take(ApplyReport report)
     {
-        if (report.Version.Length == 0 && (report.Release, report.Applied) == (_report?.Release, _report?.Applied))
+        // A program repeats its last verdict with each change of its restart mode.
+        var mayRepeat =
+            report.Version.Length == 0
+            || (Instance.ProgramRestarts != default && !report.Applied && report.Version == _report?.Version);
+        if (mayRepeat && (report.Release, report.Applied) == (_report?.Release, _report?.Applied))
         {
             Keep(report);
         }
@@ -192,11 +197,11 @@ public sealed class ViewSubscription(
         }
 
         // New settings void the request for a restart. The leader repeats it if it is still needed.
-        var isRestartDue = Interlocked.Exchange(ref _isRestartDue, false);
+        var restartNews = Interlocked.Exchange(ref _restartNews, null);
         var version = query.VersionOf(published.View);
         if (_isAnswered && _sentVersion == version && _sentStaged == published.View.IsStaged)
         {
-            return isRestartDue ? new WatchEvent.Restart() : null;
+            return restartNews;
         }
 
         if (_secrets is not null || published.View.Secrets.Count > 0)

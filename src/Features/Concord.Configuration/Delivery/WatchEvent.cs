@@ -62,6 +62,9 @@ public abstract class WatchEvent
     /// <summary>Only for gRPC clients that have offered to stop.</summary>
     public sealed class Restart : WatchEvent;
 
+    /// <summary>Only for gRPC clients that wait for a paced restart.</summary>
+    public sealed class Queued : WatchEvent;
+
     public sealed class Refusal(ConfigError error) : WatchEvent
     {
         public ConfigError Error => error;

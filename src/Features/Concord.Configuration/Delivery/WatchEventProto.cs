@@ -16,6 +16,7 @@ internal static class WatchEventProto
             WatchEvent.Heartbeat heartbeat => new() { Heartbeat = new() { Revision = heartbeat.Revision } },
             WatchEvent.Refusal refusal => new() { Refusal = new() { Error = Messages.Error(refusal.Error) } },
             WatchEvent.Restart => new() { Restart = new() },
+            WatchEvent.Queued => new() { Queued = new() },
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 

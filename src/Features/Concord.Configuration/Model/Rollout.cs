@@ -73,6 +73,25 @@ public sealed record Rollout(
     [JsonIgnore]
     public bool IsActive => State is RolloutState.Running or RolloutState.Paused;
 
+    /// <summary>Some instances may have got the release only with its completion, so no gate has seen them.</summary>
+    [JsonIgnore]
+    public bool HasUnseenInstances => Instances.Stable + Instances.Pending > 0 || Passed < Plan.Steps.Count;
+
+    /// <summary>
+    /// Once it is completed: the instances that still need a restart to use it. Until they are counted again, it is
+    /// the count at the end, where unseen instances are taken to be like the canaries.
+    /// </summary>
+    [JsonIgnore]
+    public int RestartsPending =>
+        State != RolloutState.Completed
+            ? 0
+            : CountedRestarts
+                ?? Instances.RestartPending
+                    + (Plan.Restarts || Instances.RestartPending > 0 ? Instances.Stable + Instances.Pending : 0);
+
+    [JsonIgnore]
+    public int? CountedRestarts { get; init; }
+
     public IEnumerable<ConfigPath> ConfigPaths() => Paths.Select(static path => ConfigPath.Parse(path));
 
     public IReadOnlyList<Scope> Scopes() =>

@@ -1,5 +1,6 @@
 using Concord.Configuration.Model;
 using Concord.Documents.Model;
+using ProgramRestarts = Concord.Protocol.V1.ProgramRestarts;
 
 namespace Concord.Configuration.Resolution;
 
@@ -23,6 +24,9 @@ public sealed record InstanceIdentity(string Id, string Host, int ProcessId, str
         get;
         init => field = Cut(value);
     } = "";
+
+    /// <summary>Set for a program under <c>concord run --restart</c>, which each change of its settings restarts.</summary>
+    public ProgramRestarts ProgramRestarts { get; init; }
 
     /// <summary>The description is kept while the instance is listed, so its length is limited.</summary>
     public static InstanceIdentity From(string id, string host, int processId, string client) =>

@@ -95,11 +95,14 @@ public sealed class ConfigRollouts(
         return await releases.PublishAsync(targets, request, cancellation);
     }
 
-    public Task<Rollout> GetAsync(long release, CancellationToken cancellation) =>
-        store.ReadAsync(state => Visible(state.Rights, Require(state, release)), cancellation);
+    public async Task<Rollout> GetAsync(long release, CancellationToken cancellation)
+    {
+        var rollout = await store.ReadAsync(state => Visible(state.Rights, Require(state, release)), cancellation);
+        return (await CountRestartsAsync([rollout], cancellation))[0];
+    }
 
     /// <summary>Newest first. An empty name is any, and <paramref name="before"/> 0 begins with the newest.</summary>
-    public Task<(IReadOnlyList<Rollout> Rollouts, bool More)> ListAsync(
+    public async Task<(IReadOnlyList<Rollout> Rollouts, bool More)> ListAsync(
         string application,
         string environment,
         int limit,
@@ -110,7 +113,8 @@ public sealed class ConfigRollouts(
         application = application.Length == 0 ? "" : ConfigNames.Application(application, "application");
         environment = environment.Length == 0 ? "" : ConfigNames.Environment(environment, "environment");
         limit = limit > 0 ? Math.Min(limit, PageMax) : PageDefault;
-        return store.ReadAsync(List, cancellation);
+        var (page, more) = await store.ReadAsync(List, cancellation);
+        return (await CountRestartsAsync(page, cancellation), more);
 
         (IReadOnlyList<Rollout>, bool) List(ConfigState state)
         {
@@ -174,7 +178,7 @@ public sealed class ConfigRollouts(
                     Audit = new RolloutEvent(
                         "promote",
                         EventTypes.RolloutAdvanced,
-                        next.IsActive ? "skips a step" : "is completed"
+                        next.IsActive ? "skips a step" : RolloutEvent.Completion(next)
                     ).ToAudit(next, actor),
                 };
             }
@@ -210,6 +214,30 @@ public sealed class ConfigRollouts(
             );
             return state.Rights;
         }
+    }
+
+    /// <summary>
+    /// Instances restart after the end, which the record does not follow. Each count asks all members, so it is made
+    /// only where restarts can be pending, and the older rollouts of a long page keep the count at their end.
+    /// </summary>
+    private async Task<IReadOnlyList<Rollout>> CountRestartsAsync(
+        IReadOnlyList<Rollout> rollouts,
+        CancellationToken cancellation
+    )
+    {
+        var open = rollouts
+            .Where(static one => one.State == RolloutState.Completed)
+            .Where(static one => one.RestartsPending > 0 || one.HasUnseenInstances)
+            .Take(PageDefault)
+            .ToList();
+        if (open.Count == 0)
+        {
+            return rollouts;
+        }
+
+        store.Context?.ReleasePermit();
+        var counted = await Task.WhenAll(open.Select(one => outcomes.CountRestartsAsync(one, cancellation)));
+        return [.. rollouts.Select(one => Array.Find(counted, other => other.Release == one.Release) ?? one)];
     }
 
     /// <summary>Asking for the state that a rollout has changes nothing, so such a request can be repeated.</summary>

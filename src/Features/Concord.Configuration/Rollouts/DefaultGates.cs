@@ -8,10 +8,10 @@ internal static class DefaultGates
     public const string HealthName = "healthy";
 
     public static GateReading Accepted(Fleet fleet) =>
-        Count("accepted", fleet, fleet.Counts.Rejected, 0, GateVerdict.Fail, "rejected the release") with
-        {
-            Findings = [.. fleet.Rejections.Take(Finding.KeptMax)],
-        };
+        Rejections("accepted", fleet, fleet.Rejecting[false], "rejected the release");
+
+    public static GateReading Authorized(Fleet fleet) =>
+        Rejections("authorized", fleet, fleet.Rejecting[true], "got locked out, without the right to read the release");
 
     public static GateReading Applied(Fleet fleet, bool isOverdue) =>
         Count("applied", fleet, fleet.Counts.Pending, 0, FailIf(isOverdue), "did not answer the release");
@@ -46,4 +46,10 @@ internal static class DefaultGates
             limit,
             $"{value} of {fleet.Chosen.Count} {(fleet.Chosen.Count == 1 ? "canary" : "canaries")} {did} (limit {limit})"
         );
+
+    private static GateReading Rejections(string name, Fleet fleet, IEnumerable<Subscriber> canaries, string did) =>
+        Count(name, fleet, canaries.Count(), 0, GateVerdict.Fail, did) with
+        {
+            Findings = [.. canaries.Select(static one => one.Rejection).OfType<Finding>().Take(Finding.KeptMax)],
+        };
 }

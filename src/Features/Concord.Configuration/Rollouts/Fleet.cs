@@ -26,6 +26,13 @@ internal sealed record Subscriber(string Id, string Host, string Application, st
 
     public bool Reports { get; init; }
 
+    /// <summary>Null from a member older than 0.5.</summary>
+    public string? Environment { get; init; }
+
+    /// <summary>It counts as a rejection, because its user may not read the release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsLockedOut { get; init; }
+
     /// <summary>APP/ENV/NAME. Set only in a rollout with restarts.</summary>
     public string? Workload { get; init; }
 
@@ -34,6 +41,10 @@ internal sealed record Subscriber(string Id, string Host, string Application, st
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RestartMode RestartMode { get; init; }
+
+    /// <summary>A program whose restarts the <see cref="ProgramPacer"/> permits.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPaced { get; init; }
 
     /// <summary>What a step chooses.</summary>
     [JsonIgnore]
@@ -115,8 +126,9 @@ internal sealed class Fleet
                 ? [.. RegistrationsOf(Canaries)]
                 : [.. Registered.Except(RegistrationsOf(Rest)).Union(RegistrationsOf(Canaries))];
 
-    public IReadOnlyList<Finding> Rejections =>
-        field ??= [.. Canaries.Select(static one => one.Rejection).OfType<Finding>()];
+    /// <summary>The canaries that have rejected the release, by whether they are locked out.</summary>
+    public ILookup<bool, Subscriber> Rejecting =>
+        field ??= Canaries.Where(static one => one.Uptake == Uptake.Rejected).ToLookup(static one => one.IsLockedOut);
 
     public IReadOnlyList<Finding> Failures =>
         field ??= [.. Watched.Select(static one => one.Failure).OfType<Finding>()];
@@ -141,21 +153,24 @@ internal sealed class Fleet
         subscribers.Select(static one => one.Host).Distinct().SelectMany(host => _byHost[host]).Distinct();
 
     /// <summary>The canaries after a step has begun. Null if the step matches no instance.</summary>
-    public CanarySet? Choose(RolloutStep step)
+    /// <param name="isLastShare">No later step has a share below 100%.</param>
+    public CanarySet? Choose(RolloutStep step, bool isLastShare = false)
     {
+        // Instances that report and are healthy come first, because the gates learn less from the others.
         var matching = Subscribers
             .Where(one => one.Uptake != Uptake.Unreported && Matches(step, one))
             .DistinctBy(static one => one.Name)
-            .ToList();
-        var count = step is RolloutStep.Share share ? ((matching.Count * share.Percent) + 99) / 100 : matching.Count;
-
-        // Instances that report and are healthy come first, because the gates learn less from the others.
-        var ordered = matching
-            .OrderByDescending(one => Chosen.Contains(KeyOf(one)))
+            .OrderByDescending(IsChosen)
             .ThenByDescending(static one => one.Reports)
             .ThenByDescending(one => _byHost[one.Host].Any(static registered => registered.IsHealthy))
-            .ThenBy(KeyOf);
-        return count == 0 ? null : Chosen.With(ordered.Take(count).SelectMany(Linked).Select(KeyOf));
+            .ThenBy(KeyOf)
+            .ToList();
+        var taken = step is RolloutStep.Share share
+            ? CanaryShares.Take(matching, share.Percent, isLastShare, IsChosen)
+            : matching;
+        return matching.Count == 0 ? null : Chosen.With(taken.SelectMany(Linked).Select(KeyOf));
+
+        bool IsChosen(Subscriber one) => Chosen.Contains(KeyOf(one));
     }
 
     private bool Matches(RolloutStep step, Subscriber one) =>

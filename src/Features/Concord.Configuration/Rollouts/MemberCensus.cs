@@ -83,6 +83,11 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             }
         }
 
+        if (rollout is { IsActive: true })
+        {
+            found.AddRange(hub.Absent.LockedOutBy(release).Select(one => DescribeLockedOut(state, one, rollout)));
+        }
+
         _changes = changes;
         var listed = Condense(found);
         return _last = listed.SequenceEqual(_last.Subscribers!) ? _last : new(Random.Shared.NextInt64(), listed);
@@ -168,7 +173,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
                 report.Reason
             ),
             _ when !isActive && view.Release > release => (Uptake.Superseded, null),
-            _ when one.IsRefused && hasRelease => (Uptake.Rejected, "Its user may not read the settings."),
+            _ when one.IsRefused && hasRelease => (Uptake.Rejected, LockOutReason(one.Refusal!)),
             null when one.Query.Instance is null || one.Connection.CarriesReports => (Uptake.Unreported, null),
             null when hasRelease && one.SentVersion == version => (Uptake.Delivered, null),
             { Applied: true } when hasRelease && report.Version == version => (Uptake.Applied, null),
@@ -177,13 +182,34 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         return new(instance.Id, instance.Host, view.Key.Application, one.Labels.Text, uptake)
         {
             Reports = report is not null,
+            Environment = one.Group.View.Selection.Environment,
+            IsLockedOut = uptake == Uptake.Rejected && one.IsRefused,
+            IsPaced = instance.ProgramRestarts == Protocol.V1.ProgramRestarts.Paced,
             Workload = workload,
             RestartMode = one.RestartMode,
-            Rejection = reason is null
-                ? null
-                : new(instance.Id, reason, [.. view.Layers.Layers.Select(static layer => layer.Head.Path.Text)]),
+            Rejection = reason is null ? null : new(instance.Id, reason, SourcesOf(view.Layers)),
         };
     }
+
+    /// <summary>A refused client asks again, or polls, and then has no subscription any more.</summary>
+    private Subscriber DescribeLockedOut(ConfigState state, ConnectedInstance one, Rollout rollout)
+    {
+        var (instance, view) = (one.Status.Instance, one.Status.View);
+        var sources = SourcesOf(ViewLayers.Of(state, At(view.With(one.Labels), release)));
+        return new(instance.Id, instance.Host, view.Application, one.Labels.Text, Uptake.Rejected)
+        {
+            Reports = true,
+            Environment = state.Spelled(view.Application, view.Environment),
+            IsLockedOut = true,
+            Workload = rollout.Plan.Restarts ? instance.WorkloadIn(view) : null,
+            Rejection = new(instance.Id, LockOutReason(one.Status.AbsenceReason), sources),
+        };
+    }
+
+    private static string LockOutReason(string refusal) => $"Its user may not read the settings. {refusal}";
+
+    private static List<string> SourcesOf(ViewLayers view) =>
+        [.. view.Layers.Select(static layer => layer.Head.Path.Text)];
 
     /// <summary>One entry for each instance, and only a few of their reasons.</summary>
     private static List<Subscriber> Condense(List<Subscriber> found)

@@ -7,6 +7,7 @@ using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Mvcc;
 using Concord.Store;
+using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -38,6 +39,20 @@ public sealed class ReleaseOutcomes(
         return Plan(store.State(), release, live) is { Transaction: null } unchanged
             ? unchanged.Result
             : (await store.UpdateAsync(Recording, state => Plan(state, release, live), cancellation)).Result;
+    }
+
+    /// <summary>A completed rollout, with the restarts that are pending now.</summary>
+    internal async Task<Rollout> CountRestartsAsync(Rollout rollout, CancellationToken cancellation)
+    {
+        var (live, silent) = await census.TakeAsync(Math.Max(rollout.Release, rollout.CompletedBy), cancellation);
+        var pending = live.Where(static one => one.NeedsRestart || one.RestartMode == RestartMode.Queued).ToList();
+
+        // An instance with a later release may need its restart for that one, so it cannot raise the count.
+        var count = Math.Max(
+            pending.Count(static one => one.Uptake != Uptake.Superseded),
+            Math.Min(pending.Count, rollout.RestartsPending)
+        );
+        return count == 0 && silent.Count > 0 ? rollout : rollout with { CountedRestarts = count };
     }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken)

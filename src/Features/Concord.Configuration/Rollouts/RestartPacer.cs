@@ -16,6 +16,8 @@ internal sealed class RestartPacer
     /// <summary>The environments that have had several workloads. One that is down is not in the fleet.</summary>
     private readonly HashSet<string> _onceSeveral = [];
 
+    public static int PermitsOf(int size) => Math.Max(1, size * UnavailablePercent / 100);
+
     /// <summary>
     /// The canaries that wait for a request to restart. The processes of a workload stop together, so they get none
     /// if they are all that their environment has.
@@ -35,10 +37,7 @@ internal sealed class RestartPacer
     {
         var (unavailable, sizes) = (Unavailable(fleet, settled), SizesOf(fleet));
         _onceSeveral.UnionWith(sizes.Where(static one => one.Value > 1).Select(static one => one.Key));
-        var permits = sizes.ToDictionary(
-            static one => one.Key,
-            one => Math.Max(1, one.Value * UnavailablePercent / 100) - unavailable
-        );
+        var permits = sizes.ToDictionary(static one => one.Key, one => PermitsOf(one.Value) - unavailable);
         var serving = fleet.Canaries.Concat(fleet.Rest).Where(IsServing).CountBy(EnvironmentOf).ToDictionary();
         List<string> chosen = [];
         foreach (var one in Automatic(fleet).Where(one => one.Uptake == settled).OrderBy(fleet.KeyOf))

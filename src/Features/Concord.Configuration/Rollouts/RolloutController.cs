@@ -48,6 +48,7 @@ internal sealed class RolloutController
     private Streak _disconnected;
     private Streak _incomplete;
     private long _bakedMs;
+    private int _fewestPending;
 
     /// <summary>The workloads that should restart, as of the last <see cref="Next"/>.</summary>
     public IReadOnlyList<string> Restarts { get; private set; } = [];
@@ -70,6 +71,7 @@ internal sealed class RolloutController
             _phase = (stored.Steps.Count, stored.Passed, stored.State);
             _passing = _blocked = _pending = _disconnected = _incomplete = default;
             _bakedMs = stored.BakedMs;
+            _fewestPending = int.MaxValue;
         }
 
         var next = Decide(stored with { Instances = seen.Fleet.Counts, Gates = [.. Measure(stored, seen)] }, seen);
@@ -106,9 +108,22 @@ internal sealed class RolloutController
             _bakedMs = restarts.HasReplaced ? 0 : _bakedMs;
         }
 
+        if (fleet.Counts.Pending < _fewestPending && fleet.Canaries.Any(static one => one.IsPaced))
+        {
+            // Paced programs answer one after another. The timeout is for one of them.
+            _blocked = _pending = default;
+        }
+
+        _fewestPending = Math.Min(_fewestPending, fleet.Counts.Pending);
+
         // A canary that is missing while a member is silent may be connected to that member.
         _disconnected.Observe(fleet.Counts.Disconnected > tolerated && seen.IsComplete, seen.NowMs);
         _pending.Observe(fleet.Counts.Pending > 0, seen.NowMs);
+        if (DefaultGates.Authorized(fleet) is { Verdict: GateVerdict.Fail } lockedOut)
+        {
+            yield return lockedOut;
+        }
+
         yield return DefaultGates.Accepted(fleet);
         if (restarts is not null)
         {
@@ -184,7 +199,10 @@ internal sealed class RolloutController
         }
 
         var step = rollout.Plan.Steps[rollout.Passed];
-        if (seen.Fleet.Choose(RolloutStep.Parse(step)) is not { } canaries)
+        var isLastShare = !rollout
+            .Plan.Steps.Skip(rollout.Passed + 1)
+            .Any(static later => RolloutStep.Parse(later) is RolloutStep.Share { Percent: < 100 });
+        if (seen.Fleet.Choose(RolloutStep.Parse(step), isLastShare) is not { } canaries)
         {
             var reason =
                 $"No connected instance whose settings change matches the step {step}. "

@@ -14,7 +14,7 @@ internal sealed record RolloutEvent(string Verb, string Type, string Text)
         (before.State, next.State) switch
         {
             (_, RolloutState.Aborted) => new("abort", EventTypes.RolloutAborted, "is aborted"),
-            (_, RolloutState.Completed) => new("complete", EventTypes.RolloutCompleted, "is completed"),
+            (_, RolloutState.Completed) => new("complete", EventTypes.RolloutCompleted, Completion(next)),
             (RolloutState.Running, RolloutState.Paused) => new("pause", EventTypes.RolloutPaused, "is paused"),
             (RolloutState.Paused, RolloutState.Running) => new("resume", EventTypes.RolloutResumed, "continues"),
             _ when next.Steps.Count > before.Steps.Count => new(
@@ -25,6 +25,11 @@ internal sealed record RolloutEvent(string Verb, string Type, string Text)
             ),
             _ => null,
         };
+
+    public static string Completion(Rollout rollout) =>
+        rollout.RestartsPending is > 0 and var count
+            ? $"is completed, but {count} {(count == 1 ? "restart is" : "restarts are")} pending"
+            : "is completed";
 
     public AuditEvent ToAudit(Rollout rollout, Actor actor) =>
         new($"rollout.{Verb}", TargetOf(rollout))

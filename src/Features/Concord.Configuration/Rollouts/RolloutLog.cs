@@ -13,4 +13,11 @@ internal sealed partial class RolloutLog(ILogger logger)
 
     [LoggerMessage(9703, LogLevel.Warning, "A rejection cannot be recorded at the moment. The server tries again.")]
     public partial void RecordingFailed(Exception error);
+
+    [LoggerMessage(
+        9704,
+        LogLevel.Warning,
+        "Restarts of programs cannot be paced at the moment. The server tries again."
+    )]
+    public partial void PacingFailed(Exception error);
 }

@@ -206,6 +206,7 @@ internal sealed class GrpcWatchConnection(
             : InstanceIdentity.From(instance.Id, instance.Host, instance.ProcessId, instance.Client) with
             {
                 Workload = instance.Workload,
+                ProgramRestarts = instance.ProgramRestarts,
             };
 
     private static string Cut(string text, int charactersMax) =>
