@@ -38,10 +38,26 @@ BUNDLED = {
     "BlazorMonaco": [
         Component("Monaco Editor", "Microsoft Corporation", "https://github.com/microsoft/monaco-editor", "MIT"),
         Component("Codicons", "Microsoft Corporation", "https://github.com/microsoft/vscode-codicons", "CC-BY-4.0"),
-        Component("DOMPurify", "Cure53 and other contributors", "https://github.com/cure53/DOMPurify", "Apache-2.0"),
-        Component("marked", "MarkedJS and Christopher Jeffrey", "https://github.com/markedjs/marked", "MIT"),
     ],
 }
+
+# eng/bundled.py lists the libraries inside the scripts of these packages.
+WITH_SCRIPTS = {"BlazorMonaco", "Scalar.AspNetCore"}
+
+
+def bundled_file(name: str, version: str) -> Path:
+    return REPOSITORY / "eng" / "licenses" / f"{name}-{version}.txt"
+
+
+def missing_notices(name: str, version: str) -> Iterator[Path]:
+    """The notices that a package needs but does not contain."""
+    if name == "AWSSDK.Core":
+        yield REPOSITORY / "eng" / "licenses" / "AWSSDK.Core.txt"
+    if name in WITH_SCRIPTS:
+        file = bundled_file(name, version)
+        if not file.exists():
+            raise NoticeError(f"The libraries inside {name} {version} are not listed. Run python3 eng/bundled.py.")
+        yield file
 
 
 def packages_of(project: str) -> Iterator[tuple[str, str]]:
@@ -90,6 +106,7 @@ def describe(name: str, version: str, folders: list[Path]) -> Component:
         return metadata.findtext(f"{{*}}metadata/{{*}}{path}", "").strip()
 
     files = {file for file in nuspec.parent.iterdir() if file.is_file() and LEGAL_FILE.fullmatch(file.name)}
+    files.update(missing_notices(name, version))
     expression = field("license[@type='expression']")
     if own_terms := field("license[@type='file']"):
         files.add(nuspec.parent / own_terms.replace("\\", "/"))
