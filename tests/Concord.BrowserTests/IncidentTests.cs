@@ -160,7 +160,7 @@ public sealed class IncidentTests : IAsyncLifetime
         if (Pictures.Folder.Length > 0)
         {
             await amir.GotoAsync("");
-            await Pictures.ShootAsync(amir, "home", 860);
+            await Pictures.ShootAsync(amir, "home", 790);
         }
 
         await RunAsAsync("olga", "config put payments/prod mode=invalid");
