@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
+using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.FeatureFlags;
 
@@ -31,6 +32,7 @@ internal sealed class FlagChangeCommand : CliCommand
         _definition?.AddTo(this);
         _publish.AddTo(this);
         Add(_draft);
+        Add(Question.YesOption("Do not ask if the application or environment is new"));
         Add(OutputOption.TableOrJson());
     }
 
@@ -49,7 +51,9 @@ internal sealed class FlagChangeCommand : CliCommand
             Remove = Name == "delete",
             AsDraft = call.Get(_draft) && !options.DryRun,
         };
-        var result = await call.Client.Flags.ChangeAsync(path, _definition?.ApplyTo(change, call) ?? change, stop);
+        change = _definition?.ApplyTo(change, call) ?? change;
+        var confirmed = await ConfirmAsync(call, path, change, stop);
+        var result = await call.Client.Flags.ChangeAsync(path, change, stop);
         var (flag, created, release, draft) = result;
         PublishReport.Warn(
             call,
@@ -60,7 +64,8 @@ internal sealed class FlagChangeCommand : CliCommand
             DraftReport.Warn(call, draft);
         }
 
-        PublishReport.Warn(call, release?.Warnings ?? []);
+        var warnings = release?.Warnings ?? (result.NameWarning is { } warning ? [warning] : []);
+        PublishReport.Warn(call, warnings.Where(one => one != confirmed));
         if (call.WantsJson)
         {
             call.WriteJson(
@@ -97,5 +102,42 @@ internal sealed class FlagChangeCommand : CliCommand
         }
 
         return ExitCode.Ok;
+    }
+
+    /// <summary>Asks a person before a release creates an application or environment.</summary>
+    /// <returns>The warning that the person has accepted, if any.</returns>
+    /// <exception cref="CommandException">The answer is no.</exception>
+    private static async Task<string?> ConfirmAsync(
+        Invocation call,
+        ConfigurationPath path,
+        FlagChange change,
+        CancellationToken stop
+    )
+    {
+        if (change.DryRun || change.AsDraft || !Question.CanAsk(call))
+        {
+            return null;
+        }
+
+        FlagChangeResult trial;
+        try
+        {
+            trial = await call.Client.Flags.ChangeAsync(path, change with { DryRun = true }, stop);
+        }
+        catch (ConcordServerException refusal) when (!refusal.IsTransient)
+        {
+            // A rollout refuses the dry run, but the real 'flag off' aborts it. Any other refusal comes again.
+            return null;
+        }
+
+        if (trial is not { NameWarning: { } warning, Release: not null })
+        {
+            return null;
+        }
+
+        PublishReport.Warn(call, [warning]);
+        return await Question.AskAsync(call, $"Publish the flag in {path.Application}/{path.Environment}?", stop)
+            ? warning
+            : throw new CommandException(ExitCode.Failure, "Nothing is published.", "Correct the name.");
     }
 }

@@ -99,4 +99,10 @@ public sealed record FlagChangeResult(
 {
     /// <summary>The rollouts that had to end, so that the flag is off for their canaries too.</summary>
     public IReadOnlyList<long> AbortedRollouts { get; init; } = [];
+
+    /// <summary>
+    /// Says that the application or environment is new, and may be misspelt. A release has it among its warnings too,
+    /// and a draft has a note instead.
+    /// </summary>
+    public string? NameWarning { get; init; }
 }

@@ -99,6 +99,7 @@ public sealed class FlagsClient
         )
         {
             AbortedRollouts = [.. answer.AbortedRollouts],
+            NameWarning = OrNull(answer.NameWarning),
         };
     }
 

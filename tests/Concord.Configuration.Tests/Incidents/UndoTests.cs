@@ -245,17 +245,23 @@ public sealed class UndoTests : HistoryTest
         await ConfigErrors.Of(() => Centre.SwitchAsync(Prod, "new", true), ConfigErrorCode.ReviewRequired, "");
     }
 
-    [Fact]
-    public async Task A_flag_is_switched_only_in_an_environment_that_exists()
+    [Theory]
+    [InlineData("shop/prdo", false, "'prdo' is a new environment of 'shop', beside dev, prod. Did you mean 'prod'?")]
+    [InlineData("shop/staging", true, "'staging' is a new environment of 'shop', beside dev, prod.")]
+    [InlineData("shpo/prod", true, "'shpo' is a new application, beside shop. Did you mean 'shop'?")]
+    [InlineData("shpo/default", true, "'shpo' is a new application, beside shop. Did you mean 'shop'?")]
+    [InlineData("shop/production", true, null)]
+    [InlineData("shop/default", false, null)]
+    public async Task A_switch_under_a_new_name_is_published_with_a_warning(string target, bool isOn, string? warning)
     {
-        await Centre.SwitchAsync("shop/default", "pay", true);
-        await Centre.SwitchAsync(Prod, "pay", false);
+        Assert.Null((await Centre.SwitchAsync("shop/default", "pay", true)).NameWarning);
+        Assert.Null((await Centre.SwitchAsync(Prod, "pay", false)).NameWarning);
+        await Centre.SwitchAsync("shop/dev", "pay", false);
 
-        var error = await ConfigErrors.Of(
-            () => Centre.SwitchAsync("shop/prdo", "pay", false),
-            ConfigErrorCode.UnknownEnvironment,
-            "id.environment"
-        );
-        Assert.EndsWith("Did you mean 'shop/prod'?", error.Message, StringComparison.Ordinal);
+        var outcome = await Centre.SwitchAsync(target, "pay", isOn);
+
+        Assert.Equal(warning, outcome.NameWarning);
+        Assert.Equal(warning, outcome.Release!.Warnings.SingleOrDefault());
+        Assert.Equal($"pay:enabled={(isOn ? "true" : "false")}", Centre.Line(target));
     }
 }

@@ -68,6 +68,7 @@ internal sealed class FlagsService(ConfigAccess access, RolloutAccess rollouts, 
             Flag = flag is null ? null : Info(flag),
             Created = isCreated,
             AbortedRollouts = { outcome.AbortedRollouts },
+            NameWarning = outcome.NameWarning ?? "",
             Release = release is null ? null : Messages.Outcome(release),
             Draft = draft is null ? null : Messages.Draft(draft),
         };

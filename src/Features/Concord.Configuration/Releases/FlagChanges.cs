@@ -15,6 +15,9 @@ public sealed record FlagOutcome(Flag? Flag, bool IsCreated, ReleaseOutcome? Rel
 {
     /// <summary>The rollouts that had to end, so that the flag is off for their canaries too.</summary>
     public IReadOnlyList<long> AbortedRollouts { get; init; } = [];
+
+    /// <summary>Says that the application or environment is new, and may be misspelt.</summary>
+    public string? NameWarning { get; init; }
 }
 
 /// <summary>
@@ -45,14 +48,23 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
             );
         }
 
-        if (request.Fields.Contains("enabled"))
+        if (request.Draft)
         {
-            await FlagEnvironment.RequireAsync(releases, path, cancellation);
+            // Every draft announces new names in its notes.
+            return await DraftAsync(path, request, cancellation);
         }
 
-        return await (
-            request.Draft ? DraftAsync(path, request, cancellation) : PublishOrAbortAsync(path, request, cancellation)
-        );
+        var warning = await FlagEnvironment.WarningAsync(releases, path, cancellation);
+        var outcome = await PublishOrAbortAsync(path, request, cancellation);
+        if (warning is not null && outcome.Release is { } release)
+        {
+            outcome = outcome with { Release = release with { Warnings = [warning, .. release.Warnings] } };
+        }
+
+        return outcome with
+        {
+            NameWarning = warning,
+        };
     }
 
     private static bool TurnsOff(ChangeFlagRequest request) =>

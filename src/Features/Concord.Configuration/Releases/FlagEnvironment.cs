@@ -4,59 +4,95 @@ using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
 
-/// <summary>A switch in a misspelt environment would report success, and leave production as it is.</summary>
+/// <summary>
+/// A switch in a misspelt application or environment reports success, and leaves production as it is. It is not
+/// refused, because pipelines set the flags of an environment before they publish it.
+/// </summary>
 internal static class FlagEnvironment
 {
+    private const int NamesListed = 10;
+
     /// <summary>
     /// An environment exists if the application or one of its imports has it, or if a connected instance asks for it.
-    /// An application without any has nothing to confuse.
+    /// The first application, and the first environment of one, cannot be confused with another.
     /// </summary>
-    /// <exception cref="ConfigException">The environment does not exist.</exception>
-    public static async Task RequireAsync(ConfigReleases releases, ConfigPath path, CancellationToken cancellation)
+    /// <returns>Null if the names give no reason for a warning.</returns>
+    public static async Task<string?> WarningAsync(
+        ConfigReleases releases,
+        ConfigPath path,
+        CancellationToken cancellation
+    )
     {
-        var (application, environment) = (path.Application, path.Environment);
-        var (known, rights) = await releases.Store.ReadAsync(Stored, cancellation);
-        if (environment == ConfigNames.DefaultEnvironment || known.Exists(IsMeant))
+        // The census asks all members, so a switch in a stored environment does not wait for it.
+        if (await releases.Store.ReadAsync(state => IsStored(state, path), cancellation))
         {
-            return;
+            return null;
         }
 
+        List<string> connected = [];
         if (releases.TakeCensus is { } takeCensus)
         {
             releases.Store.Context?.ReleasePermit();
-            known.AddRange((await takeCensus()).Of(application).Select(static one => one.View.Environment).Distinct());
+            var instances = (await takeCensus()).Of(path.Application);
+            connected.AddRange(instances.Select(static one => one.View.Environment).Distinct());
         }
 
-        known.RemoveAll(static one => one == ConfigNames.DefaultEnvironment);
-        if (known.Count > 0 && !known.Exists(IsMeant))
+        return await releases.Store.ReadAsync(state => Warning(state, path, connected), cancellation);
+    }
+
+    private static bool IsStored(ConfigState state, ConfigPath path)
+    {
+        var spelled = state.Spelled(path);
+        state.Rights.RequireEdit(spelled);
+        return state.Exists(path.Application, spelled.Environment)
+            || IsAmong(StoredEnvironments(state, path.Application), path);
+    }
+
+    private static string? Warning(ConfigState state, ConfigPath path, List<string> connected)
+    {
+        var application = path.Application;
+        var known = StoredEnvironments(state, application).Union(connected).ToList();
+        if (known.Count == 0)
         {
-            var nearest = NearestName.Of(environment, known.Where(one => rights.MayReadSome(application, one)));
-            throw Refusal.Of(
-                ConfigErrorCode.UnknownEnvironment,
-                $"The application '{application}' has no environment '{environment}'."
-                    + (nearest is null ? "" : $" Did you mean '{application}/{nearest}'?"),
-                $"Correct the name. To create the environment, use "
-                    + $"'concord config put {application}/{environment} KEY=VALUE'.",
-                "id.environment"
-            );
+            var applications = state.VisibleApplications();
+            return applications.Any()
+                ? Describe(state, $"'{application}' is a new application", application, applications)
+                : null;
         }
 
-        bool IsMeant(string name) => name == environment || name == EnvironmentNames.Twin(environment);
-
-        (List<string>, ConfigRights) Stored(ConfigState state)
+        if (IsAmong(known, path) || known is [ConfigNames.DefaultEnvironment])
         {
-            state.Rights.RequireEdit(state.Spelled(path));
-            return (
-                state.Exists(application, state.Spelled(application, environment))
-                    ? [environment]
-                    :
-                    [
-                        .. state
-                            .EnvironmentsWithDrafts(application)
-                            .Union(AffectedScopes.Environments(state, application)),
-                    ],
-                state.Rights
-            );
+            return null;
         }
+
+        return Describe(
+            state,
+            $"'{path.Environment}' is a new environment of '{application}'",
+            path.Environment,
+            known.Where(one => one != ConfigNames.DefaultEnvironment && state.Rights.MayReadSome(application, one))
+        );
+    }
+
+    /// <summary>Empty if the application does not exist.</summary>
+    private static List<string> StoredEnvironments(ConfigState state, string application) =>
+        state.EnvironmentsWithDrafts(application).ToList() is [_, ..] own
+            ? [.. own.Union(AffectedScopes.Environments(state, application))]
+            : [];
+
+    private static bool IsAmong(List<string> environments, ConfigPath path) =>
+        environments.Exists(one =>
+            path.Environment == ConfigNames.DefaultEnvironment
+            || path.Environment == one
+            || path.Environment == EnvironmentNames.Twin(one)
+        );
+
+    private static string Describe(ConfigState state, string news, string name, IEnumerable<string> existing)
+    {
+        var first = existing.Take(NamesListed + 1).ToList();
+        var listed = string.Join(", ", first.Take(NamesListed)) + (first.Count > NamesListed ? " and others" : "");
+        var text = first.Count == 0 ? $"{news}." : $"{news}, beside {listed}.";
+        return NearestName.Of(name, existing, state.Checkpoint) is { } nearest
+            ? $"{text} Did you mean '{nearest}'?"
+            : text;
     }
 }
