@@ -109,7 +109,8 @@ internal sealed class MigrateCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var source = Read(call, stop);
-        var plan = await PlanAsync(call, source, stop);
+        var present = await PresentSettings.ReadAsync(call, stop);
+        var plan = Plan(call, source, progress => Planner.Plan(source, present.ToState(), progress), stop);
         var credentials = plan.Documents.Sum(static one => one.Credentials.Count);
         var encrypts =
             call.Get(_secrets)
@@ -123,7 +124,14 @@ internal sealed class MigrateCommand : CliCommand
                     stop
                 )
             );
-        var drafts = await WriteAsync(call, plan, encrypts, stop);
+        if (!call.Get(_force) && present.MayBeMerged(plan) && await ConflictsAsync(plan))
+        {
+            // Only the server can tell whether the values are equal, because it alone knows the secrets.
+            var merged = Plan(call, source, progress => Planner.PlanMerged(source, present.ToState(), progress), stop);
+            plan = await ConflictsAsync(merged) ? plan : merged;
+        }
+
+        var drafts = await WriteAsync(call, plan, encrypts, call.Get(_dryRun), stop);
         var report = MigrationReport.Of(source, plan, drafts, encrypts) with { DryRun = call.Get(_dryRun) };
         if (!report.DryRun && drafts.Any(static one => one.Effect != DraftEffect.AlreadyPublished))
         {
@@ -145,6 +153,11 @@ internal sealed class MigrateCommand : CliCommand
         }
 
         return call.Get(_exitCode) && plan.Differences.Count > 0 ? ExitCode.Differences : ExitCode.Ok;
+
+        async Task<bool> ConflictsAsync(MigrationPlan tried) =>
+            (await WriteAsync(call, tried, encrypts, isDryRun: true, stop)).Any(static one =>
+                one.Effect == DraftEffect.Changed
+            );
     }
 
     private static Option<string[]> Several(string name, string value, string description) =>
@@ -184,31 +197,15 @@ internal sealed class MigrateCommand : CliCommand
         });
     }
 
-    /// <summary>The layers that Concord has already count too, because services will get them.</summary>
-    private static async Task<MigrationPlan> PlanAsync(Invocation call, SourceSet source, CancellationToken stop)
+    private static MigrationPlan Plan(
+        Invocation call,
+        SourceSet source,
+        Func<Action<int>, MigrationPlan> planner,
+        CancellationToken stop
+    )
     {
-        var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
-        var state = new TargetState { AcceptsForeignNames = present.AcceptsForeignNames };
-
-        // The publish command leaves out the drafts of others.
-        var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
-        var drafted = present
-            .Drafts.IntersectBy(own, static one => one.Path)
-            .Select(static one => (one.Path, one.Document));
-        var published = present.Applications.SelectMany(
-            static one => one.Documents,
-            static (_, one) => (Path: one.Key, Document: (ConfigurationDocument?)one.Value)
-        );
-        foreach (var (path, document) in drafted.UnionBy(published, static one => one.Path))
-        {
-            if (document is not null)
-            {
-                state.Put(path.ToModel(), document.ToModel() with { IsReleased = true });
-            }
-        }
-
         using var progress = new Progress(call.Host, "Checking");
-        return Planner.Plan(source, state, done =>
+        return planner(done =>
         {
             stop.ThrowIfCancellationRequested();
             progress.Show($"{done} of {source.Views.Count} configurations");
@@ -219,6 +216,7 @@ internal sealed class MigrateCommand : CliCommand
         Invocation call,
         MigrationPlan plan,
         bool encrypts,
+        bool isDryRun,
         CancellationToken stop
     )
     {
@@ -235,7 +233,7 @@ internal sealed class MigrateCommand : CliCommand
         var options = new DraftingOptions
         {
             Author = call.Author,
-            DryRun = call.Get(_dryRun),
+            DryRun = isDryRun,
             Force = call.Get(_force),
         };
         return await call.PatientClient.Bulk.PutDraftsAsync(documents, options, stop);

@@ -35,6 +35,34 @@ public sealed class MigrateTests : SecretServers
         Assert.DoesNotContain("hunter", Shown.ToString(), StringComparison.Ordinal);
     }
 
+    /// <summary>The merged document is what version 0.3 makes of the file.</summary>
+    [Theory]
+    [InlineData("spring", "billing-prod.yml", "Tax.Rate: '19'\ndb.password: hunter\n")]
+    [InlineData("apollo", "billing/PRO/application.properties", "Tax.Rate = 19\ndb.password = hunter\n")]
+    public async Task A_merged_migration_is_no_conflict_until_a_value_differs(string system, string file, string text)
+    {
+        const string Merged = "Tax:\n  Rate: \"19\"\ndb:\n  password: hunter\n";
+        var migrate = $"migrate --from {system} ~/old --secrets --exit-code";
+        Directory.CreateDirectory(Path.Combine(Files.Path, "old/billing/PRO"));
+        Files.Write($"old/{file}", text);
+        await using var server = await StartAsync();
+        await RunAsync(
+            server,
+            "config put billing/prod -f - --format yaml --references keep --secret-key db:password",
+            input: Merged
+        );
+        await RunAsync(server, "config publish --all -m moved");
+
+        var again = await RunAsync(server, migrate);
+
+        Assert.EndsWith("0 drafts made, 1 unchanged.\n", again, StringComparison.Ordinal);
+        Assert.Contains("Add --force", again, StringComparison.Ordinal);
+        Files.Write($"old/{file}", text.Replace("hunter", "other", StringComparison.Ordinal));
+        await RunAsync(server, migrate, (int)ExitCode.Conflict);
+        Files.Write($"old/{file}", text);
+        Assert.Contains("FOREIGN NAME", await RunAsync(server, migrate + " --force"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Existing_content_or_a_bad_file_prevents_all_drafts()
     {

@@ -18,6 +18,10 @@ public sealed class Planner
         "The clients of the old system get merged settings, not their documents. For those, all members must have "
         + $"this version, and you must be an owner of {NameList.Application}.";
 
+    private const string StaysMerged =
+        "The settings are here already, merged by an earlier migration, and stay so. "
+        + "Add --force to give the clients of the old system their own documents.";
+
     private static readonly ConfigDocument Empty = new(ConfigFormat.Yaml, "") { KeepsReferences = true };
 
     private readonly List<PlannedDocument> _documents = [];
@@ -29,7 +33,17 @@ public sealed class Planner
     /// <param name="state">What Concord has already. The planned documents are put into it.</param>
     /// <param name="progress">Gets the number of finished views. It can cancel by throwing.</param>
     /// <exception cref="MigrationException">A document would exceed a limit.</exception>
-    public static MigrationPlan Plan(SourceSet source, TargetState state, Action<int>? progress = null)
+    public static MigrationPlan Plan(SourceSet source, TargetState state, Action<int>? progress = null) =>
+        Plan(source, state, keepsMerged: false, progress);
+
+    /// <summary>
+    /// As <see cref="Plan(SourceSet, TargetState, Action{int})"/>, but it repeats a migration that has no foreign
+    /// names: each layer is one merged document.
+    /// </summary>
+    public static MigrationPlan PlanMerged(SourceSet source, TargetState state, Action<int>? progress = null) =>
+        Plan(source, state, keepsMerged: true, progress);
+
+    private static MigrationPlan Plan(SourceSet source, TargetState state, bool keepsMerged, Action<int>? progress)
     {
         var planner = new Planner(state);
         var imported = source.Views.SelectMany(static view => view.Imports).ToHashSet();
@@ -42,10 +56,16 @@ public sealed class Planner
             planner._notes.Add(new(importer, "It is not in the export, but imports settings that the export changes."));
         }
 
-        var hasNames = source.Sections.Count > 0 && state.AcceptsForeignNames;
-        var (names, layout) = hasNames
-            ? (new NamePlanner(source, state), new SectionLayout(source, state))
-            : (null, null);
+        if (keepsMerged)
+        {
+            planner._notes.Add(new(NameList.Application, StaysMerged));
+        }
+
+        var needsNames = source.Sections.Count > 0 && !keepsMerged;
+        var (names, layout) =
+            needsNames && state.AcceptsForeignNames
+                ? (new NamePlanner(source, state), new SectionLayout(source, state))
+                : (null, null);
         planner.AddImports(source.Views);
         var expected = new List<(SourceView View, List<Setting> Settings)>();
         foreach (var view in lowestFirst)
@@ -70,7 +90,7 @@ public sealed class Planner
             .. source.Doubts.Select(static one => new Difference(one.Source, "", null, null, one.Text)),
             .. expected.SelectMany(one => ValueCheck.Differences(one.View, one.Settings, state)),
             .. layout is not null ? planner.AddNames(source, layout, names!)
-            : source.Sections.Count > 0 ? [new(NameList.Application, "", null, null, WithoutNames)]
+            : needsNames ? [new(NameList.Application, "", null, null, WithoutNames)]
             : [],
         ];
         return new(

@@ -1,0 +1,66 @@
+using Concord.Cli.Config;
+using Concord.Client.Configs;
+using Concord.Documents.Foreign;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Migration.Planning;
+
+namespace Concord.Cli.Migrate;
+
+/// <summary>The documents that Concord has before a migration. They count, because services will get them.</summary>
+internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> documents, bool acceptsForeignNames)
+{
+    public static async Task<PresentSettings> ReadAsync(Invocation call, CancellationToken stop)
+    {
+        var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
+
+        // The publish command leaves out the drafts of others.
+        var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
+        var drafted = present
+            .Drafts.IntersectBy(own, static one => one.Path)
+            .Select(static one => (one.Path, one.Document));
+        var published = present.Applications.SelectMany(
+            static one => one.Documents,
+            static (_, one) => (Path: one.Key, Document: (ConfigurationDocument?)one.Value)
+        );
+        var documents = new Dictionary<ConfigPath, ConfigDocument>();
+        foreach (var (path, document) in drafted.UnionBy(published, static one => one.Path))
+        {
+            if (document is not null)
+            {
+                documents[path.ToModel()] = document.ToModel() with { IsReleased = true };
+            }
+        }
+
+        return new(documents, present.AcceptsForeignNames);
+    }
+
+    /// <summary>Each plan needs its own, because it puts its documents there.</summary>
+    public TargetState ToState()
+    {
+        var state = new TargetState { AcceptsForeignNames = acceptsForeignNames };
+        foreach (var (path, document) in documents)
+        {
+            state.Put(path, document);
+        }
+
+        return state;
+    }
+
+    /// <summary>
+    /// Some of the plan's applications exist, but none of its foreign names. So the same export may have been migrated
+    /// without names, as version 0.3 did.
+    /// </summary>
+    public bool MayBeMerged(MigrationPlan plan)
+    {
+        if (plan.Names.Count == 0)
+        {
+            return false;
+        }
+
+        var applications = plan.Documents.Select(static one => one.Path.Application).ToHashSet();
+        var listed = new ForeignIndex(ToState().NameLists().Values.SelectMany(static names => names));
+        return documents.Keys.Any(path => applications.Contains(path.Application))
+            && plan.Names.All(one => listed.Find(one.System, one.Name) is null);
+    }
+}
