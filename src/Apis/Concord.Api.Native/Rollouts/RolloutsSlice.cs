@@ -40,8 +40,9 @@ public static class RolloutsSlice
     }
 
     /// <summary>Users name the addresses of gates, so the rules for the targets of health checks apply.</summary>
-    private static SocketsHttpHandler Handler(CheckTargets targets) =>
-        OutgoingHttp.Handler(
+    internal static SocketsHttpHandler Handler(CheckTargets targets)
+    {
+        var handler = OutgoingHttp.Handler(
             async (to, cancellation) =>
                 new NetworkStream(
                     await targets.ConnectAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation),
@@ -49,4 +50,9 @@ public static class RolloutsSlice
                 ),
             resumes: false
         );
+
+        // IIS and Apache renegotiate for paths that accept client certificates. No issuer is downloaded then either.
+        handler.SslOptions.AllowRenegotiation = true;
+        return handler;
+    }
 }
