@@ -1,4 +1,3 @@
-using Concord.Admission;
 using Concord.Settings;
 using Concord.Store;
 
@@ -9,7 +8,8 @@ namespace Concord.Api;
 /// all streams. The monitor also ends streams that begin later, because another member may have a leader.
 /// A member that cannot store the leader's changes counts as one without a leader.
 /// </summary>
-public sealed class LeaderMonitor(IStore store, ServerOptions options) : BackgroundService
+public sealed partial class LeaderMonitor(IStore store, ServerOptions options, ILogger<LeaderMonitor> logger)
+    : BackgroundService
 {
     /// <summary>How many election timeouts such a stream continues without a leader, as in etcd.</summary>
     private const int AbsenceElections = 3;
@@ -69,15 +69,12 @@ public sealed class LeaderMonitor(IStore store, ServerOptions options) : Backgro
     /// </summary>
     public bool IsOutage => Volatile.Read(ref _looksWithout) >= LooksPerAbsence;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        var interval = options.ElectionTimeout * AbsenceElections / LooksPerAbsence;
-        while (true)
-        {
-            await store.Time.NextTickAsync(interval, stoppingToken).ConfigureAwait(false);
-            await LookAsync().ConfigureAwait(false);
-        }
-    }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new StoreFollower(store, store.Time, error => LogFailed(logger, error)).TickAsync(
+            options.ElectionTimeout * AbsenceElections / LooksPerAbsence,
+            _ => LookAsync(),
+            stoppingToken
+        );
 
     /// <summary>One check. Not to be called concurrently.</summary>
     internal Task LookAsync()
@@ -103,4 +100,7 @@ public sealed class LeaderMonitor(IStore store, ServerOptions options) : Backgro
 
     private static Task EndAsync(ref CancellationTokenSource streams) =>
         Interlocked.Exchange(ref streams, new CancellationTokenSource()).CancelAsync();
+
+    [LoggerMessage(1304, LogLevel.Error, "Ending the streams that require a leader failed")]
+    private static partial void LogFailed(ILogger logger, Exception error);
 }

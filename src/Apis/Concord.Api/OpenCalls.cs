@@ -12,7 +12,7 @@ namespace Concord.Api;
 /// <remarks>
 /// The services check what a user may do with single keys. This class checks whether the caller is still valid at all.
 /// </remarks>
-public sealed class OpenCalls(IStore store) : BackgroundService
+public sealed partial class OpenCalls(IStore store, ILogger<OpenCalls> logger) : BackgroundService
 {
     private readonly ConcurrentDictionary<OpenCall, byte> _calls = new();
 
@@ -29,18 +29,18 @@ public sealed class OpenCalls(IStore store) : BackgroundService
 
     public void Remove(OpenCall call) => _calls.TryRemove(call, out _);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (true)
-        {
-            var change = store.AuthChange;
-            var state = store.View.Auth;
-            foreach (var (call, _) in _calls)
-            {
-                call.Evaluate(state);
-            }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new StoreFollower(store, store.Time, error => LogFailed(logger, error)).FollowAuthAsync(Check, stoppingToken);
 
-            await change.WaitAsync(stoppingToken).ConfigureAwait(false);
+    [LoggerMessage(1305, LogLevel.Error, "Checking the callers of open calls failed; trying again")]
+    private static partial void LogFailed(ILogger logger, Exception error);
+
+    private void Check()
+    {
+        var state = store.View.Auth;
+        foreach (var (call, _) in _calls)
+        {
+            call.Evaluate(state);
         }
     }
 }

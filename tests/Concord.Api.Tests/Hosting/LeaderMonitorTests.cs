@@ -1,6 +1,7 @@
 using Concord.Api;
 using Concord.Store;
 using Concord.Tests.Store;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Tests.Hosting;
 
@@ -10,7 +11,7 @@ public sealed class LeaderMonitorTests
     public async Task A_member_that_is_cut_off_for_an_hour_still_sends_new_followers_away_within_seconds()
     {
         using var store = new LeaderlessStore();
-        using var monitor = new LeaderMonitor(store, new());
+        using var monitor = new LeaderMonitor(store, new(), NullLogger<LeaderMonitor>.Instance);
 
         // With the default election timeout, there is one check each second.
         List<int> stays = [];
@@ -33,7 +34,7 @@ public sealed class LeaderMonitorTests
     public async Task A_member_that_cannot_store_changes_sends_its_followers_away()
     {
         using var store = new BareStore(TimeProvider.System) { IsStalled = true };
-        using var monitor = new LeaderMonitor(store, new());
+        using var monitor = new LeaderMonitor(store, new(), NullLogger<LeaderMonitor>.Instance);
         var lost = monitor.Lost;
         for (var looks = 0; looks < 3; looks++)
         {
@@ -50,7 +51,7 @@ public sealed class LeaderMonitorTests
     public async Task A_member_that_cannot_store_changes_renews_leases_while_it_has_a_leader(bool knowsNoLeader)
     {
         using var store = new BareStore(TimeProvider.System) { IsStalled = true, KnowsNoLeader = knowsNoLeader };
-        using var monitor = new LeaderMonitor(store, new());
+        using var monitor = new LeaderMonitor(store, new(), NullLogger<LeaderMonitor>.Instance);
         var lost = monitor.LostForRenewals;
         for (var looks = 0; looks < 3; looks++)
         {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Concord.Api.Compatible.Eureka;
 using Concord.Registry;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Compatible.Eureka;
@@ -15,7 +16,7 @@ public sealed class EurekaFleetTests
     {
         await using var host = await AdapterHost.StartAsync();
         var (time, store) = (new FakeTimeProvider(), host.Server().Services.GetRequiredService<RegistryStore>());
-        using var fleet = new EurekaFleet(store, time);
+        using var fleet = new EurekaFleet(store, time, NullLogger<EurekaFleet>.Instance);
         await host.SendAsync("eureka", "POST /eureka/apps/A", EurekaTests.Body("A", "old"));
         var encoded = fleet.Read().Fleet.Find("a", "old")!.Start(EurekaFormat.Json);
         time.Advance(EurekaFleet.Retention);

@@ -27,7 +27,8 @@ internal sealed record EurekaSnapshot(
 /// reads only the instances that have changed. After a start, all count as changed. A client that has missed a removal
 /// notices it by the hash code, and fetches all.
 /// </summary>
-internal sealed class EurekaFleet(RegistryStore store, TimeProvider time) : BackgroundService
+internal sealed partial class EurekaFleet(RegistryStore store, TimeProvider time, ILogger<EurekaFleet> logger)
+    : BackgroundService
 {
     /// <summary>As in Eureka. Clients fetch every 30 seconds.</summary>
     public static readonly TimeSpan Retention = TimeSpan.FromMinutes(3);
@@ -77,15 +78,17 @@ internal sealed class EurekaFleet(RegistryStore store, TimeProvider time) : Back
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        store.Follower(time, error => LogFailed(logger, error)).TickAsync(Interval, RefreshAsync, stoppingToken);
+
+    [LoggerMessage(10702, LogLevel.Error, "Following the registry for Eureka's clients failed; trying again")]
+    private static partial void LogFailed(ILogger logger, Exception error);
+
+    private Task RefreshAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(Interval, time);
-        using var stopping = stoppingToken.Register(timer.Dispose);
-        while (await timer.WaitForNextTickAsync(CancellationToken.None))
-        {
-            Read();
-            ForgetOldChanges();
-        }
+        Read();
+        ForgetOldChanges();
+        return Task.CompletedTask;
     }
 
     private void CatchUp(RegistryState state)

@@ -11,7 +11,8 @@ namespace Concord.Api.Etcd.Alarms;
 /// Raises and disarms alarms for an operator. It also makes this member obey them: with NOSPACE it refuses writes that
 /// make the data grow.
 /// </summary>
-public sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) : BackgroundService
+public sealed partial class ManualAlarms(IStore store, IStoreMaintenance maintenance, ILogger<ManualAlarms> logger)
+    : BackgroundService
 {
     /// <summary>Returns the alarm. If it is already active, nothing changes.</summary>
     public async Task<AlarmMember> RaiseAsync(Caller? caller, AlarmMember alarm, ServerCallContext call)
@@ -29,33 +30,27 @@ public sealed class ManualAlarms(IStore store, IStoreMaintenance maintenance) : 
         return result.Deleted > 0 ? alarm : null;
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (true)
-        {
-            try
-            {
-                await FollowAsync(stoppingToken).ConfigureAwait(false);
-            }
-            catch (StoreException error) when (error.Failure == StoreFailure.Stopped)
-            {
-                return;
-            }
-            catch (StoreException error) when (error.Failure == StoreFailure.ConnectionLost)
-            {
-                // A snapshot has replaced history that was not read yet. The next watch begins with the new state.
-            }
-        }
-    }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new StoreFollower(store, store.Time, error => LogFailed(logger, error)).RepeatAsync(FollowAsync, stoppingToken);
+
+    [LoggerMessage(1315, LogLevel.Error, "Following the alarms failed; trying again")]
+    private static partial void LogFailed(ILogger logger, Exception error);
 
     /// <summary>Follows the alarms until a compaction has removed history that was not read yet.</summary>
     private async Task FollowAsync(CancellationToken cancellation)
     {
-        using var stream = store.Watches.OpenStream();
-        stream.Create(new(AlarmList.Raised));
-        while (await stream.ReadAsync(cancellation).ConfigureAwait(false) is not WatchNotice.Canceled)
+        try
         {
-            Act();
+            using var stream = store.Watches.OpenStream();
+            stream.Create(new(AlarmList.Raised));
+            while (await stream.ReadAsync(cancellation).ConfigureAwait(false) is not WatchNotice.Canceled)
+            {
+                Act();
+            }
+        }
+        catch (StoreException error) when (error.Failure == StoreFailure.ConnectionLost)
+        {
+            // A snapshot has replaced history that was not read yet. The next watch begins with the new state.
         }
     }
 

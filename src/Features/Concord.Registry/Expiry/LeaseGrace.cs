@@ -61,21 +61,23 @@ public sealed partial class LeaseGrace(IStore store, TimeProvider time, ILogger<
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        while (!stoppingToken.IsCancellationRequested)
+        return new StoreFollower(store, time, error => LogFailed(logger, error)).RepeatAsync(RoundAsync, stoppingToken);
+
+        async Task RoundAsync(CancellationToken stopping)
         {
             if (store.View.HasLeases)
             {
                 await Task.Factory.StartNew(
-                    () => ProbeThreadPool(stoppingToken),
+                    () => ProbeThreadPool(stopping),
                     CancellationToken.None,
                     TaskCreationOptions.LongRunning,
                     TaskScheduler.Default
                 );
             }
 
-            await time.NextTickAsync(Second, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await time.NextTickAsync(Second, stopping);
         }
     }
 
@@ -147,4 +149,7 @@ public sealed partial class LeaseGrace(IStore store, TimeProvider time, ILogger<
 
     [LoggerMessage(9101, LogLevel.Debug, "The leader did not defer the expiry of leases; trying again: {Problem}")]
     private static partial void LogNotDeferred(ILogger logger, string problem);
+
+    [LoggerMessage(9104, LogLevel.Error, "Watching for an overload failed; trying again")]
+    private static partial void LogFailed(ILogger logger, Exception error);
 }
