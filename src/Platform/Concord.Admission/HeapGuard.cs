@@ -43,7 +43,6 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
     private const double BytesPerSecondMax = 500e6;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(10);
 
     private readonly long _full = (long)(FullShare * heap.Most);
     private readonly long _step = (long)(StepShare * heap.Most);
@@ -66,6 +65,8 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
 
     /// <summary>The full collections in a row that took longer than the time before them.</summary>
     private int _inRow;
+
+    internal TimeSpan PauseMax { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <param name="makeRoom">Gets the bytes that are alive, and the limit of the heap.</param>
     /// <param name="dropPooled">Empties the pools that only this program has.</param>

@@ -4,6 +4,7 @@ using System.Text;
 using Concord.Client;
 using Concord.Protocol.V1;
 using Grpc.Core;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Client;
 
@@ -17,7 +18,10 @@ public sealed class FailoverTests
         await using var balancer = new FreezingProxy(server.Endpoint);
         var (configured, connections) = (0, new List<Stream>());
         await using var client = new ConcordClient(
-            new ConcordClientOptions { Endpoints = [balancer.Endpoint], ConfigureHandler = Configure }
+            TestClients.Options(balancer.Endpoint) with
+            {
+                ConfigureHandler = Configure,
+            }
         );
         await client.Configs.ListApplicationsAsync(TestContext.Current.CancellationToken);
 
@@ -43,7 +47,7 @@ public sealed class FailoverTests
     public async Task A_call_goes_on_to_the_next_endpoint_when_the_first_is_dead_and_stays_there()
     {
         await using var server = await FakeConfigServer.StartAsync();
-        await using var client = new ConcordClient(TestClients.Options(TestClients.Dead(), server.Endpoint));
+        await using var client = WithoutHedging(TestClients.Dead(), server.Endpoint);
 
         await client.Configs.ListApplicationsAsync(TestContext.Current.CancellationToken);
 
@@ -144,7 +148,7 @@ public sealed class FailoverTests
                 ActualRelease = 7,
             }
         );
-        await using var client = new ConcordClient(TestClients.Options(server.Endpoint, other.Endpoint));
+        await using var client = WithoutHedging(server.Endpoint, other.Endpoint);
 
         var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
             client.Configs.ListApplicationsAsync(TestContext.Current.CancellationToken)
@@ -167,7 +171,7 @@ public sealed class FailoverTests
         await using var server = await FakeConfigServer.StartAsync();
         await using var other = await FakeConfigServer.StartAsync();
         server.FailCalls(StatusCode.Unavailable, "no leader", detail: null);
-        await using var client = new ConcordClient(TestClients.Options(server.Endpoint, other.Endpoint));
+        await using var client = WithoutHedging(server.Endpoint, other.Endpoint);
 
         await client.Configs.ListApplicationsAsync(TestContext.Current.CancellationToken);
         await client.Configs.ListApplicationsAsync(TestContext.Current.CancellationToken);
@@ -200,4 +204,8 @@ public sealed class FailoverTests
             client.Configs.ListApplicationsAsync(new CancellationToken(canceled: true))
         );
     }
+
+    /// <summary>Its clock stands still. Otherwise a slow read is sent to a second server, and counted there.</summary>
+    private static ConcordClient WithoutHedging(params Uri[] endpoints) =>
+        new(TestClients.Options(endpoints) with { TimeProvider = new FakeTimeProvider() });
 }

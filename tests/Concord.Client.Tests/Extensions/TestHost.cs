@@ -1,6 +1,7 @@
 using Concord.Client;
 using Concord.Extensions;
 using Concord.Extensions.Following;
+using Concord.Tests.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 
@@ -17,6 +18,7 @@ internal sealed class TestHost : IDisposable
         _quick = options =>
             options with
             {
+                ConnectTimeout = Wait.Bound,
                 BackoffMin = TimeSpan.FromMilliseconds(5),
                 BackoffMax = TimeSpan.FromMilliseconds(50 + Directory.Length),
                 SpreadOverEndpoints = false,

@@ -46,12 +46,19 @@ public sealed class GeneratedExportTests
     /// <summary>10,000 seeds in the long run.</summary>
     public static TheoryData<int> Parts => [.. Enumerable.Range(0, Tier.IsLong ? 40 : 1)];
 
+    [Fact]
+    public Task Each_client_binds_what_it_did_before() => RunAsync(first: 0, count: 32);
+
     [Theory]
+    [SystemTest]
     [MemberData(nameof(Parts))]
-    public async Task Each_client_binds_what_it_did_before(int part)
+    public Task Each_client_binds_what_it_did_before_for_many_seeds(int part) =>
+        RunAsync(part * SeedsPerPart, SeedsPerPart);
+
+    private static async Task RunAsync(int first, int count)
     {
         var excused = new List<string>();
-        for (var seed = part * SeedsPerPart; seed < (part + 1) * SeedsPerPart; seed++)
+        for (var seed = first; seed < first + count; seed++)
         {
             await using var store = new MigratedStore();
             var (random, run) = (new Random(seed), new Run(store));
@@ -70,7 +77,7 @@ public sealed class GeneratedExportTests
 
         // A report that names a difference for everything would pass too. In about 3 % of the seeds, two exports need
         // the same environment, which the report must name.
-        Assert.True(excused.Count <= SeedsPerPart / 15, string.Join('\n', excused));
+        Assert.True(excused.Count <= count / 15, string.Join('\n', excused));
     }
 
     private static async Task SpringAsync(Run run, Random random)

@@ -113,13 +113,13 @@ public sealed class InstanceTurnsTests
     public async Task A_sleeping_guard_is_woken_and_a_stopped_one_keeps_nobody_waiting()
     {
         var heap = new Heap { Most = 1L << 40 };
-        using var guard = new HeapGuard(heap, static _ => { });
+        using var guard = new HeapGuard(heap, static _ => { }) { PauseMax = TimeSpan.FromHours(1) };
         await guard.StartAsync(Cancellation);
         await Wait.UntilAsync(() => heap.WasMeasured, "the first check");
 
-        // With so much room, the guard sleeps for ten seconds.
+        // With so much room, the guard sleeps for half an hour.
         heap.UsedBytes = heap.Most;
-        await guard.CatchUpAsync().WaitAsync(TimeSpan.FromSeconds(5), Cancellation);
+        await guard.CatchUpAsync().WaitAsync(Wait.Bound, Cancellation);
 
         await guard.StopAsync(Cancellation);
         heap.UsedBytes *= 2;

@@ -27,7 +27,7 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
 
     public ValueTask InitializeAsync()
     {
-        _client = new(server.Url.ToString());
+        _client = new(TestClients.Options(server.Url));
         return default;
     }
 
@@ -92,9 +92,11 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
         await using var watch = Registry.WatchAsync(InstanceFilter.Of("held"), Patience).GetAsyncEnumerator(Patience);
         Assert.Empty((await NextAsync<ServiceWatchEvent.Full>(watch)).View.Instances);
 
-        var registration = await Registry.RegisterAsync(
+        var drain = new HeldDelay();
+        await using var owner = new ConcordClient(TestClients.Options(server.Url) with { TimeProvider = drain });
+        var registration = await owner.Registry.RegisterAsync(
             Instance("held", "a"),
-            new() { DrainTime = TimeSpan.FromMilliseconds(200) },
+            new() { DrainTime = HeldDelay.Duration },
             Patience
         );
         var one = Assert.Single((await NextAsync<ServiceWatchEvent.Changed>(watch)).Set);
@@ -109,6 +111,7 @@ public sealed class RegistryClientTests(RestServer server) : IClassFixture<RestS
             InstanceState.Draining,
             Assert.Single((await NextAsync<ServiceWatchEvent.Changed>(watch)).Set).State
         );
+        drain.End();
         Assert.Equal("a", Assert.Single((await NextAsync<ServiceWatchEvent.Changed>(watch)).Removed).Id);
         await stopping;
         await registration.Completion.WaitAsync(Patience);

@@ -8,12 +8,17 @@ internal static class TestClients
 {
     public static ConfigurationView Orders { get; } = new("orders", "dev");
 
-    /// <summary>Options for a client that reconnects quickly and uses the endpoints in the given order.</summary>
+    /// <summary>
+    /// Options for a client that reconnects quickly and uses the endpoints in the given order. On a busy machine, the
+    /// first call of a process takes longer than the default limits, and a healthy server would count as dead.
+    /// </summary>
     public static ConcordClientOptions Options(params Uri[] endpoints) =>
         new()
         {
             Endpoints = endpoints,
             SpreadOverEndpoints = false,
+            ConnectTimeout = Wait.Bound,
+            CallTimeout = Wait.Bound,
             BackoffMin = TimeSpan.FromMilliseconds(5),
             BackoffMax = TimeSpan.FromMilliseconds(50),
         };

@@ -137,8 +137,12 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
     [Fact]
     public async Task At_a_stop_the_instance_drains_first_and_answers_until_it_is_deregistered()
     {
-        await using var app = Build("stopping", new Probe(), options =>
-            options.DrainTime = TimeSpan.FromMilliseconds(300)
+        var drain = new HeldDelay();
+        await using var app = Build(
+            "stopping",
+            new Probe(),
+            options => options.DrainTime = HeldDelay.Duration,
+            limits: client => client with { TimeProvider = drain }
         );
         await using var watch = Watch("stopping");
         await NextAsync<ServiceWatchEvent.Full>(watch);
@@ -150,6 +154,7 @@ public sealed class RegistrationTests(RestServer server) : IClassFixture<RestSer
 
         Assert.Equal(InstanceState.Draining, (await ChangeAsync(watch)).State);
         Assert.Equal("here", await http.GetStringAsync("/", Patience));
+        drain.End();
         Assert.Single((await NextAsync<ServiceWatchEvent.Changed>(watch)).Removed);
         await stopping;
     }

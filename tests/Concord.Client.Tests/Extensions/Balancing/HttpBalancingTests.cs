@@ -7,6 +7,7 @@ using Concord.Tests.Client.Balancing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http.Resilience;
+using Microsoft.Extensions.Time.Testing;
 using Polly;
 
 namespace Concord.Tests.Extensions.Balancing;
@@ -174,9 +175,27 @@ public sealed class HttpBalancingTests : IAsyncLifetime
     [Fact]
     public async Task A_hedge_goes_to_another_instance_while_the_first_one_hangs()
     {
-        var never = new TaskCompletionSource();
-        _backends[0].Does = context => never.Task.WaitAsync(context.RequestAborted);
-        var client = Client(Hedges);
+        // Time passes only while the first instance hangs, so a slow answer of another one causes no hedge.
+        var (never, time) = (new TaskCompletionSource(), new FakeTimeProvider());
+        _backends[0].Does = async context =>
+        {
+            var before = _backends.Sum(one => one.Calls);
+            await Wait.UntilAsync(
+                () =>
+                {
+                    var isHedged = _backends.Sum(one => one.Calls) > before;
+                    time.Advance(TimeSpan.FromMilliseconds(isHedged ? 0 : 1));
+                    return isHedged;
+                },
+                "another instance has the call"
+            );
+            await never.Task.WaitAsync(context.RequestAborted);
+        };
+        var client = Client(builder =>
+        {
+            builder.Services.AddSingleton<TimeProvider>(time);
+            Hedges(builder);
+        });
         for (var i = 0; i < 6; i++)
         {
             Assert.DoesNotContain(

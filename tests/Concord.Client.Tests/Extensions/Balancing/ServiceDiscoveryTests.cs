@@ -13,12 +13,19 @@ namespace Concord.Tests.Extensions.Balancing;
 public sealed class ServiceDiscoveryTests : IAsyncDisposable
 {
     private readonly FakeRegistry _registry = new();
+    private readonly HeldDelay _firstAnswer = new();
     private readonly ServiceDirectory _directory;
     private readonly ServiceProvider _services;
 
     public ServiceDiscoveryTests()
     {
-        _directory = _registry.Directory(new() { CacheDirectory = null, FirstAnswer = TimeSpan.FromSeconds(1) });
+        _directory = _registry.Directory(
+            new() { CacheDirectory = null, FirstAnswer = HeldDelay.Duration },
+            TestClients.Options() with
+            {
+                TimeProvider = _firstAnswer,
+            }
+        );
         var services = new ServiceCollection();
         services.AddSingleton(_directory);
         services.AddSingleton<IConfiguration>(new ConfigurationBuilder().Build());
@@ -78,6 +85,7 @@ public sealed class ServiceDiscoveryTests : IAsyncDisposable
         Assert.Single((await Resolver.GetEndpointsAsync("http://orders", Patience)).Endpoints);
 
         // The service is unknown and no server can be reached. So the next provider gets the name.
+        _firstAnswer.End();
         Assert.Equal(
             "somewhere",
             Assert
