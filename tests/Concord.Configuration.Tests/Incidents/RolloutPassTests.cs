@@ -5,7 +5,6 @@ using Concord.Configuration.Rollouts;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
-using Concord.Store;
 using Concord.Tests.Configs;
 using Concord.Tests.Retention;
 

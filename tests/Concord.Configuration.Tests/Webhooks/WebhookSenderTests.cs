@@ -3,7 +3,6 @@ using Concord.Configuration.Encryption;
 using Concord.Configuration.Secrets;
 using Concord.Configuration.Webhooks;
 using Concord.Mvcc;
-using Concord.Store;
 using Concord.Tests.Configs;
 using Microsoft.Extensions.Logging.Abstractions;
 
