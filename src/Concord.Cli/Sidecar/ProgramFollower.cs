@@ -91,7 +91,7 @@ internal sealed class ProgramFollower : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _subscription.DisposeAsync();
 
-    /// <summary>Starts with the newest settings. If they are rejected or unavailable, it takes the saved ones.</summary>
+    /// <summary>Starts with the newest settings, or with the saved ones if that fails.</summary>
     private async Task StartAsync(CancellationToken stop)
     {
         await _context.WaitForSettingsAsync(_subscription, stop);

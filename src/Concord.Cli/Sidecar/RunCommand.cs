@@ -27,7 +27,7 @@ internal sealed class RunCommand : SidecarCommand
     );
     private readonly Option<TimeSpan?> _watchTime = TimeOption.Create(
         "--watch-time",
-        "After a restart, so does a failure within this further time, or during the rollout. 0 turns it off. Default: 1m",
+        "After a restart, a failure within this further time or during the rollout also rejects. Default: 1m",
         canBeZero: true
     );
     private readonly Option<TimeSpan?> _stopTime = TimeOption.Create(

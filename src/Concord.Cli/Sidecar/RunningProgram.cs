@@ -37,7 +37,7 @@ internal sealed class RunningProgram : IAsyncDisposable
 
     public Task<int> Exit { get; }
 
-    /// <summary>Completes when the address of the instance accepts connections, and at once without an instance.</summary>
+    /// <summary>Completes when the instance accepts connections, and at once without an instance.</summary>
     public Task Listens { get; }
 
     /// <summary>False for success, and if somebody has ended the process with TERM, INT or a relayed signal.</summary>

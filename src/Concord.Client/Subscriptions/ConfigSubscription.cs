@@ -116,7 +116,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// </summary>
     public event Action<ConfigSubscription>? RestartRequested;
 
-    /// <summary>The leader's answer to a queued program: true if it may restart, false if it must go on waiting.</summary>
+    /// <summary>The leader's answer to a queued program: true if it may restart, false if it must wait.</summary>
     internal event Action<bool>? Paced;
 
     internal int Number { get; }
@@ -235,7 +235,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
         _stream.Wake();
     }
 
-    /// <summary>Reports for <see cref="ConfigSubscriptionOptions.ProgramRestarts"/>. A repetition sends nothing.</summary>
+    /// <summary>Reports for <see cref="ConfigSubscriptionOptions.ProgramRestarts"/>, unless nothing is new.</summary>
     /// <param name="snapshot">The last one that the program has tried.</param>
     internal void ReportProgram(SettingsSnapshot snapshot, string? rejection, RestartMode mode)
     {

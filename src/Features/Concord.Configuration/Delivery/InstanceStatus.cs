@@ -56,7 +56,7 @@ public sealed record InstanceStatus(
 
     public RestartMode RestartMode { get; init; }
 
-    /// <summary>The rollout whose release it was refused, or 0. Only the member that has refused it knows that.</summary>
+    /// <summary>The rollout whose release it was refused, or 0. Only the refusing member knows that.</summary>
     internal long LockedOutBy { get; init; }
 
     /// <inheritdoc cref="ViewSubscription.Usage"/>

@@ -25,7 +25,7 @@ public sealed record InstanceIdentity(string Id, string Host, int ProcessId, str
         init => field = Cut(value);
     } = "";
 
-    /// <summary>Set for a program under <c>concord run --restart</c>, which each change of its settings restarts.</summary>
+    /// <summary>Set for a program under <c>concord run --restart</c>, which each change restarts.</summary>
     public ProgramRestarts ProgramRestarts { get; init; }
 
     /// <summary>The description is kept while the instance is listed, so its length is limited.</summary>

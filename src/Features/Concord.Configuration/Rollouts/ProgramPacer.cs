@@ -28,7 +28,7 @@ internal sealed class ProgramPacer
     /// <summary>A program that has vanished counts as down for this long. Its successor then counts itself.</summary>
     public const long VanishedMs = 30_000;
 
-    /// <summary>After this time without a permit, an environment stops waiting for its programs that are down.</summary>
+    /// <summary>After this time without a permit, a queue stops waiting for its programs that are down.</summary>
     public const long StallMs = 300_000;
 
     private readonly Dictionary<string, RestartQueue> _queues = [];
