@@ -48,8 +48,8 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
     }
 
     /// <summary>
-    /// Some of the plan's applications exist, but none of its foreign names. So the same export may have been migrated
-    /// without names, as version 0.3 did.
+    /// Some of the plan's applications exist, but no foreign name refers to any of them. So the same export may have
+    /// been migrated without names, as version 0.3 did.
     /// </summary>
     public bool MayBeMerged(MigrationPlan plan)
     {
@@ -59,8 +59,8 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
         }
 
         var applications = plan.Documents.Select(static one => one.Path.Application).ToHashSet();
-        var listed = new ForeignIndex(ToState().NameLists().Values.SelectMany(static names => names));
+        var named = ToState().NameLists().Values.SelectMany(static names => names).SelectMany(static one => one.Parts);
         return documents.Keys.Any(path => applications.Contains(path.Application))
-            && plan.Names.All(one => listed.Find(one.System, one.Name) is null);
+            && !named.Any(part => applications.Contains(part.Path.Application));
     }
 }

@@ -56,11 +56,6 @@ public sealed class KnownFieldsTests
                 .FindUnknown(new PublishRequest { Targets = { new Target { OrOlder = true } } })
         );
 
-    private static KnownFields Without(MessageDescriptor message, string field)
-    {
-        var file = FileDescriptorProto.Parser.ParseFrom(message.File.SerializedData);
-        var fields = file.MessageType.Single(one => one.Name == message.Name).Field;
-        fields.Remove(fields.Single(one => one.Name == field));
-        return new([file]);
-    }
+    private static KnownFields Without(MessageDescriptor message, string field) =>
+        new([FakeReflection.Without(message, field)]);
 }

@@ -17,6 +17,20 @@ public sealed class PublishTests : CliTests
         };
 
     [Fact]
+    public async Task An_option_that_an_older_member_would_ignore_is_refused()
+    {
+        Server.Configs.On<PublishRequest>(_ => Answer());
+        Server.Reflection.Lacks(PublishRequest.Descriptor, "own_only");
+
+        var refused = await RunAsync("config", "publish", "orders/prod", "-m", "New prices", "--own");
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("would ignore 'own_only'", refused.Error, StringComparison.Ordinal);
+        Assert.Empty(Server.Configs.Requests.OfType<PublishRequest>());
+        Assert.Equal(0, (await RunAsync("config", "publish", "orders/prod", "-m", "New prices")).ExitCode);
+    }
+
+    [Fact]
     public async Task Publish_prints_exactly_what_changed()
     {
         Server.Configs.On<PublishRequest>(_ => Answer());

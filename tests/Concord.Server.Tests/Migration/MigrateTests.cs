@@ -64,6 +64,20 @@ public sealed class MigrateTests : SecretServers
     }
 
     [Fact]
+    public async Task A_second_export_is_not_taken_for_a_merged_migration()
+    {
+        Directory.CreateDirectory(Path.Combine(Files.Path, "first/billing/PRO"));
+        Directory.CreateDirectory(Path.Combine(Files.Path, "second/billing/PRO"));
+        Files.Write("first/billing/PRO/application.properties", "Tax.Rate = 19\n");
+        Files.Write("second/billing/PRO/db.properties", "db.host = db-1\n");
+        await using var server = await StartAsync();
+        await RunAsync(server, "migrate --from apollo ~/first");
+        await RunAsync(server, "config publish --all -m moved");
+
+        await RunAsync(server, "migrate --from apollo ~/second", (int)ExitCode.Conflict);
+    }
+
+    [Fact]
     public async Task Existing_content_or_a_bad_file_prevents_all_drafts()
     {
         await using var server = await StartAsync();

@@ -35,6 +35,8 @@ public sealed class FakeConcord : IAsyncDisposable
 
     internal FakeGossip Gossip => _app.Services.GetRequiredService<FakeGossip>();
 
+    internal FakeReflection Reflection => _app.Services.GetRequiredService<FakeReflection>();
+
     public string Endpoint => _app.Urls.Single();
 
     public static async Task<FakeConcord> StartAsync()
@@ -54,6 +56,7 @@ public sealed class FakeConcord : IAsyncDisposable
             .AddSingleton<FakeCluster>()
             .AddSingleton<FakeAdministration>()
             .AddSingleton<FakeGossip>()
+            .AddSingleton<FakeReflection>()
             .AddSingleton<FakeRegistryService>();
         var app = builder.Build();
         app.MapGrpcService<FakeConfigs>();
@@ -64,6 +67,7 @@ public sealed class FakeConcord : IAsyncDisposable
         app.MapGrpcService<FakeCluster>();
         app.MapGrpcService<FakeAdministration>();
         app.MapGrpcService<FakeGossip>();
+        app.MapGrpcService<FakeReflection>();
         app.MapGrpcService<FakeRegistryService>();
         await app.StartAsync();
         return new(app);
