@@ -61,7 +61,7 @@ internal sealed record ClusterVersions(
 
         var downgrade = $"{DataNeeds ?? "An earlier version"} can still open the data.";
         return WaitsFor.Count == 0
-            ? $"not final until the next audit entry, such as a release or a sign-in. {downgrade}"
+            ? $"not final until the next audit entry, such as that of a release. {downgrade}"
             : $"not final. {downgrade} The new features of {UpgradesTo} wait for {string.Join(", ", WaitsFor)} "
                 + "(older, unreachable or started with --defer-new-features).";
     }

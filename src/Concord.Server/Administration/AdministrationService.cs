@@ -20,6 +20,7 @@ internal sealed class AdministrationService(
     MemberEditor editor,
     BackupLimit backups,
     RescueAudit audit,
+    ServerOptions options,
     BackupSchedule? schedule = null
 ) : Protocol.V1.Cluster.ClusterBase
 {
@@ -42,12 +43,14 @@ internal sealed class AdministrationService(
 
     public override Task<GetVersionsResponse> GetVersions(GetVersionsRequest request, ServerCallContext context)
     {
+        // A member that defers speaks an old protocol with everybody, so it cannot tell what the others know.
+        var waitsFor = store.MembersWithout(FeatureLevels.Newest);
         var answer = new GetVersionsResponse
         {
             Version = ServerVersion.Product,
             DataNeeds = store.View.Audit.Level?.Release() ?? "",
             UpgradesTo = FeatureLevels.Newest.Release(),
-            WaitsFor = { store.MembersWithout(FeatureLevels.Newest) },
+            WaitsFor = { options.DefersNewFeatures && waitsFor.Count > 0 ? [options.Name] : waitsFor },
         };
         foreach (var member in cluster.Members)
         {

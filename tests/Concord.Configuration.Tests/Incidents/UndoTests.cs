@@ -245,6 +245,21 @@ public sealed class UndoTests : HistoryTest
         await ConfigErrors.Of(() => Centre.SwitchAsync(Prod, "new", true), ConfigErrorCode.ReviewRequired, "");
     }
 
+    [Fact]
+    public async Task A_new_name_is_also_named_in_a_refusal_and_with_its_effect_on_importers()
+    {
+        await Centre.ReleaseAsync("shared/default", "db=localhost\n");
+        await Centre.ReleaseAsync(Prod, "db=internal\n");
+        await Centre.PutAsync("shop/default/imports", ConfigFormat.Text, "shared\n");
+        await Centre.PublishAsync("shop/default");
+
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() => Centre.SwitchAsync("shop/prdo", "pay", false));
+        var outcome = await Centre.SwitchAsync("shop/uat", "pay", true);
+
+        Assert.Contains("Did you mean 'prod'?", refusal.Error.Message, StringComparison.Ordinal);
+        Assert.EndsWith("start with the imported settings alone.", outcome.NameWarning, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("shop/prdo", false, "'prdo' is a new environment of 'shop', beside dev, prod. Did you mean 'prod'?")]
     [InlineData("shop/staging", true, "'staging' is a new environment of 'shop', beside dev, prod.")]

@@ -36,6 +36,7 @@ public sealed class AuditClusterTests
         await using var cluster = await StartAsync(name => isOld && name == "n2");
         await AddRoleAsync(cluster, 0, "at-new");
         await AddRoleAsync(cluster, 2, "at-old");
+        Assert.Contains("wait for n2 (", await StatusAsync(cluster, 2), StringComparison.Ordinal);
 
         // After its restart, this member has never seen the stopped one.
         await cluster.StopAsync(2);
@@ -122,8 +123,8 @@ public sealed class AuditClusterTests
         Assert.Null(AuditVerifier.Verify(restored.Server.Replica.View.Audit.Entries()).Problem);
     }
 
-    private static async Task<string> StatusAsync(TestCluster cluster) =>
-        (await new CliStart { Endpoint = cluster.ClientUrl(0) }.RunAsync("status")).Out;
+    private static async Task<string> StatusAsync(TestCluster cluster, int member = 0) =>
+        (await new CliStart { Endpoint = cluster.ClientUrl(member) }.RunAsync("status")).Out;
 
     private static Task<TestCluster> StartAsync(Func<string, bool> isOld) =>
         TestCluster.StartAsync(3, o => o with { DefersNewFeatures = isOld(o.Name) });

@@ -55,7 +55,17 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         }
 
         var warning = await FlagEnvironment.WarningAsync(releases, path, cancellation);
-        var outcome = await PublishOrAbortAsync(path, request, cancellation);
+        FlagOutcome outcome;
+        try
+        {
+            outcome = await PublishOrAbortAsync(path, request, cancellation);
+        }
+        catch (ConfigException e) when (warning is not null)
+        {
+            // The misspelt name is the likely cause of a missing flag, and no reason to request a review.
+            throw new ConfigException(e.Error with { Message = $"{e.Error.Message} {warning}" }, e);
+        }
+
         if (warning is not null && outcome.Release is { } release)
         {
             outcome = outcome with { Release = release with { Warnings = [warning, .. release.Warnings] } };

@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 
@@ -65,12 +66,16 @@ internal static class FlagEnvironment
             return null;
         }
 
-        return Describe(
+        var text = Describe(
             state,
             $"'{path.Environment}' is a new environment of '{application}'",
             path.Environment,
             known.Where(one => one != ConfigNames.DefaultEnvironment && state.Rights.MayReadSome(application, one))
         );
+        var settings = new ViewKey(application, path.Environment, [ConfigNames.DefaultName], Labels.Empty);
+        return ViewLayers.Of(state, settings).WithholdsImports()
+            ? $"{text} Once it is published, services that ask for it start with the imported settings alone."
+            : text;
     }
 
     /// <summary>Empty if the application does not exist.</summary>

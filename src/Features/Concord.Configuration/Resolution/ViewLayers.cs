@@ -111,6 +111,9 @@ public sealed class ViewLayers
     internal bool IsServedByImports(string name) =>
         name == ConfigNames.DefaultName && _imports.Count > 0 && !_hasOwnHeads && !_isUnknownEnvironment;
 
+    /// <summary>The imports would serve the view, but its environment is not published.</summary>
+    internal bool WithholdsImports() => _isUnknownEnvironment;
+
     private bool IsUnknownEnvironment(ConfigState state) =>
         !_scopes.Any(one =>
             one.Environment != ConfigNames.DefaultEnvironment && state.IsPublished(one.Application, one.Environment)
