@@ -52,6 +52,9 @@ public sealed partial class ConcordClient
     /// <summary>Compares, promotes, clones, deletes and restores environments.</summary>
     public EnvironmentsClient Environments => field ??= new EnvironmentsClient(Invoker);
 
+    /// <summary>Shares applications with their importers.</summary>
+    public SharingClient Sharing => field ??= new SharingClient(Invoker);
+
     /// <summary>Exports, drafts and applies the configurations of many applications.</summary>
     public BulkClient Bulk => field ??= new BulkClient(Invoker);
 

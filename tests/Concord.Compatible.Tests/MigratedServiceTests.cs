@@ -21,6 +21,30 @@ public sealed class MigratedServiceTests
         (await host.SendAsync("spring", "GET /new/docker")).Is(200, """{"db.host":"docker"}""");
     }
 
+    [Fact]
+    public async Task A_share_opens_the_shared_files_of_one_profile()
+    {
+        await using var host = await AdapterHost.StartAsync(secure: true, configure: Scenarios.WithSecrets);
+        await MigrateAsync(
+            host,
+            "spring",
+            ("application.yml", "a: any\n---\nspring.config.activate.on-profile: prod\nb: section"),
+            ("application-prod.yml", "c: prod"),
+            ("application-dev.yml", "c: dev"),
+            ("orders.yml", "d: own")
+        );
+        await host.AllowAsync("read");
+        (await GetAsync("/orders/prod")).Is(403);
+
+        await host.CliAsync("config", "share", "shared", "--with", "orders");
+
+        (await GetAsync("/orders/prod")).Is(200, "\"a\":\"any\"").Is(200, "section").Is(200, "\"c\":\"prod\"");
+        (await GetAsync("/orders/dev")).Is(403);
+        (await GetAsync("/other/prod")).Is(403);
+
+        Task<Reply> GetAsync(string path) => host.SendAsync("spring", $"GET {path}", user: "alice:alice");
+    }
+
     [Theory]
     [InlineData("订单api")]
     [InlineData("api_with_a_name_that_is_longer_than_the_sixty_three_allowed_characters")]

@@ -72,6 +72,7 @@ internal sealed partial class NamedViews(
             var answer = name.Read(reading);
             var followed = reading
                 .Views.Where(static one => one.View.Layers is { IsComplete: true, Layers.Count: > 0 })
+                .Where(one => !reading.IsShared(one.Query))
                 .ToList();
             followed = followed.Count <= FollowedViewsMax ? followed : [];
             if (isDelivered)
@@ -136,7 +137,7 @@ internal sealed partial class NamedViews(
             await Task.Delay(RightsCheckInterval, store.Time, cancellation);
         } while (State() == before);
 
-        (long, long) State() => (store.View().Auth.Changes, Volatile.Read(ref _changedAt));
+        (RightsVersion, long) State() => (RightsVersion.Of(store.View()), Volatile.Read(ref _changedAt));
     }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>

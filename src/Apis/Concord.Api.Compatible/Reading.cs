@@ -1,4 +1,5 @@
 using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
@@ -31,6 +32,11 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
 {
     private readonly List<(ConfigQuery Query, ResolvedView View)> _views = [];
 
+    private readonly HashSet<ConfigQuery> _shared = [];
+
+    /// <summary>The environments that the client runs in. It reads what they import as separate documents.</summary>
+    public IReadOnlyList<Scope> Importers { get; set; } = [];
+
     public ConfigSnapshot Published => published;
 
     public ForeignIndex Names => field ??= published.ForeignNames;
@@ -59,9 +65,22 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
             throw AdapterErrors.NotFound($"There is no release {query.Key.Release}.", "See 'concord config history'.");
         }
 
-        _views.Add((query, visible.Get(visible.Select(query))));
-        return _views[^1].View;
+        var selection = visible.Select(query);
+        visible.Require(Needed(selection.Layers.Access, query));
+        var view = published.Get(selection);
+        visible.Require(Needed(view.Access, query));
+        if (!visible.Allows(view.Access))
+        {
+            _shared.Add(query);
+            HasHiddenParts = true;
+        }
+
+        _views.Add((query, view));
+        return view;
     }
+
+    /// <summary>True if the caller got the view as a part of the importer's. It may not follow it by itself.</summary>
+    public bool IsShared(ConfigQuery query) => _shared.Contains(query);
 
     /// <summary>
     /// Clients read the documents of a migrated application by their names, and stack them. So any other name of it
@@ -150,6 +169,27 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
         }
     }
 
+    /// <summary>The rights for a view or a document, as a part of an importer's view if necessary.</summary>
+    private ViewAccess Needed(ViewAccess access, ConfigQuery query)
+    {
+        if (Importers.Count == 0 || visible.Allows(access))
+        {
+            return access;
+        }
+
+        var asParts =
+            from importer in Importers
+            let key = new ViewKey(
+                importer.Application,
+                importer.Environment,
+                [ConfigNames.DefaultName],
+                query.Key.Labels,
+                query.Key.Release
+            )
+            select access.Within(published.Select(query with { Key = key }).Layers);
+        return asParts.FirstOrDefault(visible.Allows) ?? access;
+    }
+
     private Answer? Part(ForeignDocument name, ForeignPart part, Asker asker)
     {
         var view = ViewOf(part, asker);
@@ -162,7 +202,7 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
         );
         if (access is not null)
         {
-            visible.Require(access);
+            visible.Require(Needed(access, QueryOf(part, asker)));
         }
 
         return text;
@@ -171,18 +211,18 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
     /// <summary>
     /// The view decides between the stable release and that of a rollout, and its instance is listed.
     /// </summary>
-    private ResolvedView ViewOf(ForeignPart part, Asker asker)
+    private ResolvedView ViewOf(ForeignPart part, Asker asker) => View(QueryOf(part, asker));
+
+    private static ConfigQuery QueryOf(ForeignPart part, Asker asker)
     {
         var path = part.Path;
         var environment = path.Environment == ConfigNames.DefaultEnvironment ? asker.Environment : path.Environment;
         var labels = path.Audience.IsEmpty
             ? asker.Labels
             : Labels.From(path.Audience.Items.UnionBy(asker.Labels.Items, static one => one.Key), "labels");
-        return View(
-            new(new(path.Application, environment, [path.Name], labels, asker.Release), asker.Instance)
-            {
-                IsTyped = true,
-            }
-        );
+        return new(new(path.Application, environment, [path.Name], labels, asker.Release), asker.Instance)
+        {
+            IsTyped = true,
+        };
     }
 }

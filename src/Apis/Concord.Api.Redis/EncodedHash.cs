@@ -63,7 +63,7 @@ internal sealed class EncodedHash
         }
     }
 
-    /// <summary>The rights that a client needs. The view itself is not kept, because it is far larger.</summary>
+    /// <summary>The rights for its first key. The view itself is not kept, because it is far larger.</summary>
     public ViewAccess Access { get; }
 
     /// <summary>Equal versions have equal fields and values.</summary>

@@ -11,7 +11,7 @@ namespace Concord.Api.Redis;
 /// The encoded hashes of the keys that clients have read, and the keys that they found missing. A read looks its key up
 /// and checks the version of the entry. Thread-safe.
 /// </summary>
-/// <param name="reader">Has the rights of the server. Callers check <see cref="EncodedHash.Access"/>.</param>
+/// <param name="reader">Has the rights of the server. Callers check <see cref="HashEntry.Access"/>.</param>
 internal sealed class HashCatalog(ConfigReader reader, HashNames names, ServerOptions options)
 {
     /// <summary>An entry in the tables, without its texts.</summary>
@@ -26,49 +26,50 @@ internal sealed class HashCatalog(ConfigReader reader, HashNames names, ServerOp
     private volatile Tables _tables = new();
 
     /// <summary>A cache hit, which needs no permit.</summary>
-    /// <param name="hash">Null if the key does not exist in this state.</param>
+    /// <param name="found">Null if the key does not exist in this state.</param>
     /// <returns>False if the caller must use <see cref="Get"/>.</returns>
-    public bool TryGet(KeySpaceView state, ReadOnlySpan<byte> key, out EncodedHash? hash)
+    public bool TryGet(KeySpaceView state, ReadOnlySpan<byte> key, out HashEntry? found)
     {
         var isHit =
             _tables.Keys.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var entry)
             && entry.Version.IsCurrent(state);
-        hash = isHit ? entry!.Hash : null;
+        found = isHit ? entry!.Found : null;
         return isHit;
     }
 
     /// <summary>True if the key is known to be the same in both states.</summary>
     public bool IsUnchanged(ReadOnlySpan<byte> key, KeySpaceView before, KeySpaceView after) =>
         before.Revision == after.Revision
-        || (TryGet(before, key, out var old) && TryGet(after, key, out var now) && old == now);
+        || (TryGet(before, key, out var old) && TryGet(after, key, out var now) && old?.Hash == now?.Hash);
 
     /// <summary>The hash of a key; null if there is none. The caller holds a permit.</summary>
-    public EncodedHash? Get(KeySpaceView state, ReadOnlySpan<byte> key, WorkDeadline deadline)
+    public HashEntry? Get(KeySpaceView state, ReadOnlySpan<byte> key, WorkDeadline deadline)
     {
         deadline.Check();
-        if (TryGet(state, key, out var hash) || names.Parse(key) is not { } name)
+        if (TryGet(state, key, out var found) || names.Parse(key) is not { } name)
         {
-            return hash;
+            return found;
         }
 
         var snapshot = reader.At(state, deadline);
         var selection = snapshot.Select(new(name));
         var (tables, fingerprint) = (_tables, selection.Fingerprint);
         var bytes = EntryBytes + key.Length + selection.Version.HeldBytes;
-        if (!tables.TryShare(fingerprint, out hash) && ViewOf(snapshot, selection) is { } view)
+        if (!tables.TryShare(fingerprint, out var hash) && ViewOf(snapshot, selection) is { } view)
         {
             hash = new(view, options.RedisSeparator);
             tables.Hashes[fingerprint] = new(hash);
             bytes += hash.Bytes + (sizeof(char) * fingerprint.Length);
         }
 
-        tables.Keys[key.ToArray()] = new(hash, selection.Version);
+        found = hash is null ? null : new(hash, hash.Access.Within(selection.Layers));
+        tables.Keys[key.ToArray()] = new(found, selection.Version);
         if (tables.Count(bytes) > BytesMax)
         {
             _tables = new();
         }
 
-        return hash;
+        return found;
     }
 
     /// <summary>
@@ -78,7 +79,7 @@ internal sealed class HashCatalog(ConfigReader reader, HashNames names, ServerOp
     internal static ResolvedView? ViewOf(ConfigSnapshot snapshot, ViewSelection selection) =>
         selection.HasOwnLayers && snapshot.Get(selection) is { Settings.Count: > 0 } view ? view : null;
 
-    private sealed record Entry(EncodedHash? Hash, SourceVersion Version);
+    private sealed record Entry(HashEntry? Found, SourceVersion Version);
 
     private sealed class Tables
     {

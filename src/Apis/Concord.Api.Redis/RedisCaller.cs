@@ -25,6 +25,8 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
     /// <summary>It stands for the checked users and roles, which must not stay in memory for an idle client.</summary>
     private long? _authChanges;
     private StoreError _error;
+    private long _revision;
+    private long _sharesRevision;
 
     public string Address => address;
 
@@ -67,14 +69,15 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
     }
 
     /// <summary>Whether the user may read all configurations of a hash.</summary>
-    public bool MayRead(AuthState state, EncodedHash hash)
+    public bool MayRead(KeySpaceView state, HashEntry hash)
     {
-        if (!state.IsEnabled)
+        if (!state.Auth.IsEnabled)
         {
             return true;
         }
 
-        Look(state);
+        Look(state.Auth);
+        LookAtShares(state);
         if (_allowed.Contains(hash.Number))
         {
             return true;
@@ -95,15 +98,34 @@ internal sealed class RedisCaller(CallerAuthenticator authenticator, string addr
     }
 
     /// <summary>Whether the user may learn that there is no such key.</summary>
-    public bool MayMiss(AuthState state, string application, string environment) =>
+    public bool MayMiss(KeySpaceView state, string application, string environment) =>
         RightsIn(state) is { } rights
         && (
             rights.MayReadSome(application, ConfigNames.DefaultEnvironment)
             || rights.MayReadSome(application, environment)
         );
 
-    private ConfigRights? RightsIn(AuthState state) =>
-        state.Identify(_caller, out var rights) == StoreError.None ? new(rights!, _caller?.User ?? "") : null;
+    private ConfigRights? RightsIn(KeySpaceView state) =>
+        state.Auth.Identify(_caller, out var rights) == StoreError.None
+            ? new(rights!, _caller?.User ?? "", state)
+            : null;
+
+    /// <summary>Most reads find the same revision of the store as the one before, and look nothing up.</summary>
+    private void LookAtShares(KeySpaceView state)
+    {
+        if (state.Revision == _revision)
+        {
+            return;
+        }
+
+        var shares = RightsVersion.Of(state).SharesRevision;
+        if (shares != _sharesRevision)
+        {
+            _allowed.Clear();
+        }
+
+        (_revision, _sharesRevision) = (state.Revision, shares);
+    }
 
     private void Look(AuthState state)
     {

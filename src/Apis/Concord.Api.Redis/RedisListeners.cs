@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Concord.Admission;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
-using Concord.Mvcc.Auth;
 using Concord.Store;
 
 namespace Concord.Api.Redis;
@@ -48,11 +47,11 @@ internal sealed class RedisListeners(AdmissionControl admission)
     /// Users or rights have changed. Clients whose user is gone have to sign in again, and all clients drop their
     /// copies, since they may not be allowed to read them any more.
     /// </summary>
-    public void Evaluate(AuthState auth)
+    public void Evaluate(KeySpaceView state)
     {
         foreach (var (session, _) in _sessions)
         {
-            if (IsWelcome(session, auth, out _))
+            if (IsWelcome(session, state, out _))
             {
                 session.ForgetCopies();
             }
@@ -70,7 +69,7 @@ internal sealed class RedisListeners(AdmissionControl admission)
         {
             try
             {
-                if (IsWelcome(session, session.Port.View().Auth, out var rights))
+                if (IsWelcome(session, session.Port.View(), out var rights))
                 {
                     Tell(session, changes, rights);
                 }
@@ -120,10 +119,10 @@ internal sealed class RedisListeners(AdmissionControl admission)
         }
     }
 
-    private static bool IsWelcome(RedisSession session, AuthState auth, out ConfigRights rights)
+    private static bool IsWelcome(RedisSession session, KeySpaceView state, out ConfigRights rights)
     {
-        var isKnown = auth.Identify(session.Caller, out var found) == StoreError.None;
-        rights = isKnown ? new(found!, session.Caller?.User ?? "") : ConfigRights.Everything;
+        var isKnown = state.Auth.Identify(session.Caller, out var found) == StoreError.None;
+        rights = isKnown ? new(found!, session.Caller?.User ?? "", state) : ConfigRights.Everything;
         if (!isKnown)
         {
             session.Outbox.End();

@@ -1,7 +1,6 @@
 using Concord.AccessControl;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Storage;
-using Concord.Mvcc.Auth;
 using Concord.Store;
 
 namespace Concord.Api.Redis;
@@ -19,12 +18,14 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
     private readonly TaskCompletionSource _follows = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private long _revision;
-    private volatile AuthState? _auth;
+
+    /// <summary>The <see cref="RightsVersion"/> of the last check. It is boxed, so that it is read at once.</summary>
+    private volatile object? _rights;
 
     /// <summary>Whether clients are served, and were notified of all releases and changes of rights so far.</summary>
     internal bool IsUpToDate =>
         redisPort.IsReady
-        && ReferenceEquals(_auth, store.View().Auth)
+        && RightsVersion.Of(store.View()).Equals(_rights)
         && store.State().AllHeads().All(head => head.Revision <= Volatile.Read(ref _revision));
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
@@ -32,7 +33,7 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
         var changes = store.Follower(redisPort.Time, redisPort.Log.FollowFailed);
         return Task.WhenAll(
             redisPort.Reader.Feed.FollowAsync(TakeAsync, redisPort.Log.FollowFailed, stoppingToken),
-            changes.FollowAuthAsync(CheckUsers, stoppingToken),
+            store.FollowRightsAsync(changes, CheckUsers, stoppingToken),
             changes.RunAsync(CatchUpAsync, stoppingToken)
         );
     }
@@ -54,9 +55,9 @@ internal sealed class RedisNotifier(ConfigStore store, RedisPort redisPort, NewM
 
     private void CheckUsers()
     {
-        var auth = store.View().Auth;
-        redisPort.Listeners.Evaluate(auth);
-        _auth = auth;
+        var state = store.View();
+        redisPort.Listeners.Evaluate(state);
+        _rights = RightsVersion.Of(state);
     }
 
     private async Task CatchUpAsync(CancellationToken cancellation)

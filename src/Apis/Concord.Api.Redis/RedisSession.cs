@@ -3,6 +3,7 @@ using System.Text;
 using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Resp;
@@ -260,7 +261,8 @@ internal sealed class RedisSession(
             Tracking.Caching = null;
         }
 
-        bool IsUnchanged() => watched.All(key => TryGet(View, key.Key, out var hash) && VersionOf(hash) == key.Value);
+        bool IsUnchanged() =>
+            watched.All(key => TryGet(View, key.Key, out var found) && VersionOf(found?.Hash) == key.Value);
     }
 
     /// <summary>Looks a key up if the client may read it.</summary>
@@ -292,7 +294,8 @@ internal sealed class RedisSession(
             reply.Error(
                 $"NOPERM The user '{caller.Current?.User}' may not read '{Encoding.UTF8.GetString(key)}'. "
                     + $"It needs a role with this permission ('concord role grant-config ROLE read APP/ENV'), "
-                    + $"also for what the application imports. Secrets need 'read-secrets'."
+                    + $"also for what the application imports, unless that is shared "
+                    + $"('concord config share APP --with IMPORTER'). Secrets need 'read-secrets'."
             );
         }
 
@@ -547,14 +550,14 @@ internal sealed class RedisSession(
     }
 
     /// <summary>False if the command must run again with a permit.</summary>
-    private bool TryGet(KeySpaceView view, ReadOnlySpan<byte> key, out EncodedHash? hash)
+    private bool TryGet(KeySpaceView view, ReadOnlySpan<byte> key, out HashEntry? found)
     {
         if (_permit is null)
         {
-            return redisPort.Hashes.TryGet(view, key, out hash) || TryUsePermit();
+            return redisPort.Hashes.TryGet(view, key, out found) || TryUsePermit();
         }
 
-        hash = redisPort.Hashes.Get(view, key, _permit.Deadline);
+        found = redisPort.Hashes.Get(view, key, _permit.Deadline);
         return true;
     }
 
@@ -584,7 +587,8 @@ internal sealed class RedisSession(
             return;
         }
 
-        var isSame = ReferenceEquals(pinned.Auth, present.Auth) && SourceVersion.OfAll(pinned).IsCurrent(present);
+        var isSame =
+            RightsVersion.Of(pinned) == RightsVersion.Of(present) && SourceVersion.OfAll(pinned).IsCurrent(present);
         _pinned = isSame ? present : null;
         if (!isSame)
         {
@@ -607,12 +611,10 @@ internal sealed class RedisSession(
     private bool TryLook(ReadOnlySpan<byte> key, out EncodedHash? hash)
     {
         var view = View;
-        if (!TryGet(view, key, out hash))
-        {
-            return false;
-        }
-
-        return !view.Auth.IsEnabled || (hash is not null ? caller.MayRead(view.Auth, hash) : MayMiss(view.Auth, key));
+        var isKnown = TryGet(view, key, out var found);
+        hash = found?.Hash;
+        return isKnown
+            && (!view.Auth.IsEnabled || (found is not null ? caller.MayRead(view, found) : MayMiss(view, key)));
     }
 
     /// <summary>Looks a key up whose copy will be tracked.</summary>
@@ -646,7 +648,7 @@ internal sealed class RedisSession(
         }
     }
 
-    private bool MayMiss(AuthState state, ReadOnlySpan<byte> key) =>
+    private bool MayMiss(KeySpaceView state, ReadOnlySpan<byte> key) =>
         redisPort.Names.Parse(key) is not { } name || caller.MayMiss(state, name.Application, name.Environment);
 
     private static void Queue(Transaction transaction, RedisCommand command, Arguments arguments, ReplyWriter reply)

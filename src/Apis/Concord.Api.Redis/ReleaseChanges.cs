@@ -24,8 +24,8 @@ internal sealed class ReleaseChanges
     private readonly HashNames _names;
     private readonly Dictionary<ViewKey, KeyChange?> _byKey = [];
 
-    /// <summary>Any number of environments may have the same defaults.</summary>
-    private readonly Dictionary<(string? Before, string After), KeyChange?> _byFingerprints = [];
+    /// <summary>Any number of environments may have the same defaults. Their rights differ.</summary>
+    private readonly Dictionary<(string? Before, string After), (string? Old, string? Now)> _byFingerprints = [];
 
     public ReleaseChanges(ConfigChange change, RedisPort port) =>
         (_change, _snapshot, _names) = (change, port.Reader.At(port.View(), Deadline), port.Names);
@@ -94,14 +94,15 @@ internal sealed class ReleaseChanges
         }
 
         var fingerprints = (before?.Fingerprint, after.Fingerprint);
-        if (!_byFingerprints.TryGetValue(fingerprints, out var change))
+        if (!_byFingerprints.TryGetValue(fingerprints, out var versions))
         {
-            var (old, now) = (VersionOf(before), VersionOf(after));
-            change = old == now ? null : new(now is not null, after.Layers.Access.And(before?.Layers.Access));
-            _byFingerprints.Add(fingerprints, change);
+            versions = (VersionOf(before), VersionOf(after));
+            _byFingerprints.Add(fingerprints, versions);
         }
 
-        return change;
+        return versions.Old == versions.Now
+            ? null
+            : new(versions.Now is not null, after.Layers.Access.And(before?.Layers.Access));
     }
 
     /// <summary>Null if the key does not exist.</summary>

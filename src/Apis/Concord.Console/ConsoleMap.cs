@@ -44,6 +44,7 @@ public static class ConsoleMap
         ApplicationsPage.Map(pages);
         ComparisonPage.Map(pages);
         ScopePage.Map(pages);
+        SharingPage.Map(pages);
         DraftsPage.Map(pages);
         ValuesPage.Map(pages);
         DocumentsPage.Map(pages);

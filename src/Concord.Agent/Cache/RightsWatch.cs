@@ -9,14 +9,15 @@ using Etcd = Concord.Protocol.Etcd;
 namespace Concord.Agent.Cache;
 
 /// <summary>
-/// Deletes the remembered answers when the agent's user loses a permission. A refusal has the same effect, but it comes
-/// only if a process asks. Otherwise the agent would hand out such an answer in the next outage, even months later.
+/// Deletes the remembered answers when the agent's user loses a permission or a share. A refusal has the same effect,
+/// but it comes only if a process asks. Otherwise the agent would hand out such an answer in the next outage, even
+/// months later.
 /// </summary>
 internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeProvider time) : BackgroundService
 {
     private const string Kind = "Rights";
 
-    /// <summary>One check costs two calls, and one more for each role.</summary>
+    /// <summary>One check costs three calls, and one more for each role.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private static readonly Etcd.Permission Everything = new()
@@ -99,7 +100,22 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
                 permissions.AddRange(role.Perm);
             }
 
-            return permissions;
+            return [.. permissions, .. await SharesAsync(stop)];
+        }
+    }
+
+    /// <summary>A share is a permission too, so each one is listed as one on a key that stands for it.</summary>
+    private async Task<IEnumerable<Etcd.Permission>> SharesAsync(CancellationToken stop)
+    {
+        try
+        {
+            return from share in await client.Sharing.ListAsync(cancellationToken: stop)
+                select new Etcd.Permission { Key = ByteString.CopyFromUtf8($"share {share.Application} {share.With}") };
+        }
+        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
+        {
+            // A cluster with such a member has no shares.
+            return [];
         }
     }
 

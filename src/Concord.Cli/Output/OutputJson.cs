@@ -58,6 +58,8 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(Environments.EnvironmentKeysJson))]
 [JsonSerializable(typeof(Files.ValidationJson))]
 [JsonSerializable(typeof(Files.ExportedDirectory))]
+[JsonSerializable(typeof(ShareList))]
+[JsonSerializable(typeof(ShareResult))]
 [JsonSerializable(typeof(InstanceList))]
 [JsonSerializable(typeof(ConfigurationDraft))]
 [JsonSerializable(typeof(ConfigurationDiff))]

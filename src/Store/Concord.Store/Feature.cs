@@ -49,6 +49,7 @@ public sealed class Feature
     public static readonly Feature TranslatedSchemas = new(Fourth, "This '$schema'");
 
     public static readonly Feature PacedRestarts = new(Fifth, "Paced restarts");
+    public static readonly Feature Sharing = new(Fifth, "Sharing");
 
     private Feature(FeatureLevel level, string subject)
     {

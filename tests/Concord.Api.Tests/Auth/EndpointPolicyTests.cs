@@ -69,6 +69,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         "concord.v1.History",
         "concord.v1.Overview",
         "concord.v1.ConfigEnvironments",
+        "concord.v1.Sharing",
         "concord.v1.BulkConfigs",
         "concord.v1.Schemas",
         "concord.v1.Rollouts",

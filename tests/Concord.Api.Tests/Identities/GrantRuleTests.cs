@@ -67,7 +67,7 @@ public sealed class GrantRuleTests
         ]);
         Assert.Equal(StoreError.None, space.Apply(new AuthCommand(batch)).Error);
         space.Publish().Auth.Identify(new("ann", long.MaxValue), out var access);
-        var (rights, names) = (new ConfigRights(access!, "ann"), target.Split('/'));
+        var (rights, names) = (new ConfigRights(access!, "ann", space.View), target.Split('/'));
         return string.Join(
             ' ',
             ConfigurationRight.All.Where(right => rights.Has(right, names[0], names[1])).Select(right => right.Name)

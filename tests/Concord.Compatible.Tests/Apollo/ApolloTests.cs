@@ -29,6 +29,26 @@ public sealed class ApolloTests
     }
 
     [Fact]
+    public async Task A_share_opens_a_public_namespace_in_the_environment_of_its_importer()
+    {
+        await using var host = await AdapterHost.StartAsync(secure: true);
+        await host.AllowAsync("read");
+        await host.PublishAsync("team/prod/team.db", """{"host":"public"}""");
+        await host.PublishAsync("team/dev/team.db", """{"host":"other"}""");
+        await host.PublishAsync("orders/default", """{"a":1}""");
+        await host.PublishAsync("orders/default/imports", """["team/team.db"]""");
+        (await GetAsync($"{Configs}team.db")).Is(403);
+
+        await host.CliAsync("config", "share", "team", "--with", "orders");
+
+        (await GetAsync($"{Configs}team.db")).Is(200, """{"host":"public"}""");
+        (await GetAsync("/env/dev/configs/orders/default/team.db")).Is(403);
+        (await GetAsync("/env/prod/configs/team/default/team.db")).Is(403);
+
+        Task<Reply> GetAsync(string path) => host.SendAsync("apollo", $"GET {path}", user: "alice:alice");
+    }
+
+    [Fact]
     public async Task Namespaces_are_separate_and_a_public_one_is_an_import()
     {
         await using var host = await AdapterHost.StartAsync();

@@ -1,3 +1,4 @@
+using Concord.Client.Configs;
 using Concord.Protocol.Etcd;
 
 namespace Concord.Tests.Contract;
@@ -57,6 +58,67 @@ public abstract class AuthorizedReaderContract : ReaderContract
         await Server.GrantAsync(Permission.Types.Type.Readwrite, grant.Key);
         Assert.Equal("a=2", await ReadAsync("alice"));
     }
+
+    [Fact]
+    public async Task A_share_opens_the_imported_layers_until_it_ends()
+    {
+        await PublishAsync("shared/default", "s=1");
+        await PublishAsync("shared/prod", "t=2");
+        await PublishAsync("orders/default", "a=1");
+        await ImportInProdAsync();
+        await GrantAsync("orders");
+        await Root.Sharing.ShareAsync("shared", "cart-*", "ann");
+        Assert.Equal(Denied, await ReadAsync("alice"));
+
+        await Root.Sharing.ShareAsync("shared", "ord*", "ann");
+
+        Assert.Equal("a=1 s=1 t=2", await ReadAsync("alice"));
+        await using var views = FollowAsync("alice").GetAsyncEnumerator(Cancellation);
+        Assert.Equal("a=1 s=1 t=2", await NextAsync(views));
+        await PublishAsync("shared/prod", "t=3");
+        Assert.Equal("a=1 s=1 t=3", await NextAsync(views));
+
+        await Root.Sharing.UnshareAsync("shared", "ord*", "ann");
+
+        Assert.Equal((Denied, Denied), (await NextAsync(views), await ReadAsync("alice")));
+    }
+
+    [Fact]
+    public async Task A_share_gives_an_environment_only_to_its_own_readers()
+    {
+        await PublishAsync("shared/default", "s=1");
+        await PublishAsync("shared/prod", "s=2");
+        await PublishAsync("orders/default", "a=1");
+        await ImportInProdAsync();
+        await Root.Sharing.ShareAsync("shared", "orders", "ann");
+        await GrantAsync("orders/default");
+        await GrantAsync("orders/dev");
+        Assert.Equal(("a=1 s=2", Denied), (await ReadAsync(), await ReadAsync("alice")));
+
+        await GrantAsync("orders/prod");
+
+        Assert.Equal("a=1 s=2", await ReadAsync("alice"));
+    }
+
+    [Fact]
+    public async Task A_shared_secret_needs_the_right_for_the_secrets_of_the_importer()
+    {
+        await PublishSecretAsync("2", "shared");
+        await PublishAsync("shared/default", "s=1");
+        await PublishAsync("orders/default", "b=1");
+        await ImportInProdAsync();
+        await GrantAsync("orders");
+        await Root.Sharing.ShareAsync("shared", "orders", "ann");
+        Assert.Equal(Denied, await ReadAsync("alice"));
+
+        var grant = new Protocol.V1.ConfigurationGrant(Protocol.V1.ConfigurationRight.ReadSecrets, "orders", "prod");
+        await Server.GrantAsync(Permission.Types.Type.Readwrite, grant.Key);
+
+        Assert.Equal("a=2 b=1 s=1", await ReadAsync("alice"));
+    }
+
+    /// <summary>The environment exists then, but has no layer that would need a right.</summary>
+    private Task ImportInProdAsync() => PublishAsync("orders/prod/imports", "shared", DocumentFormat.Text);
 
     private Task GrantAsync(string application) =>
         Server.GrantAsync(

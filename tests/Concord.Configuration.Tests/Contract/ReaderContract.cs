@@ -152,14 +152,14 @@ public abstract class ReaderContract : IAsyncLifetime
         return views.Current;
     }
 
-    protected async Task PublishSecretAsync(string value)
+    protected async Task PublishSecretAsync(string value, string application = "orders")
     {
         await Root.Configs.PutDraftAsync(
-            new("orders", "prod"),
+            new(application, "prod"),
             new(DocumentFormat.Properties, $"a={value}") { SecretKeys = ["a"] },
             "ann"
         );
-        await Root.Configs.PublishAsync([new("orders", "prod")], new() { Author = "ann", Message = "test" });
+        await Root.Configs.PublishAsync([new(application, "prod")], new() { Author = "ann", Message = "test" });
     }
 
     protected Task ImportSharedAsync() => PublishAsync("orders/default/imports", "shared", DocumentFormat.Text);

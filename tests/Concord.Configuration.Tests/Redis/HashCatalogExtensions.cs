@@ -8,5 +8,5 @@ internal static class HashCatalogExtensions
 {
     /// <summary>The hash of a key, made if necessary. Null if there is none.</summary>
     public static EncodedHash? Find(this HashCatalog hashes, KeySpaceView view, ReadOnlySpan<byte> key) =>
-        hashes.Get(view, key, WorkDeadline.None);
+        hashes.Get(view, key, WorkDeadline.None)?.Hash;
 }

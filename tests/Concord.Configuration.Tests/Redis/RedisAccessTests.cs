@@ -219,9 +219,9 @@ public sealed class RedisAccessTests
         WeakReference Read()
         {
             var view = redisPort.View();
-            var hash = redisPort.Hashes.Find(view, "orders/prod"u8)!;
-            Assert.True(caller.MayRead(view.Auth, hash));
-            return new(hash);
+            var found = redisPort.Hashes.Get(view, "orders/prod"u8, Admission.WorkDeadline.None)!;
+            Assert.True(caller.MayRead(view, found));
+            return new(found.Hash);
         }
     }
 

@@ -69,7 +69,7 @@ public sealed partial class LayerTests
         "Concord.Configuration",
         "Concord.Configuration",
         "Model Encryption Storage Resolution FeatureFlags Drafts Webhooks Approvals Releases Reviews Undo "
-            + "Environments Bulk Delivery Secrets Retention Rollouts Overview"
+            + "Environments Bulk Delivery Sharing Secrets Retention Rollouts Overview"
     )]
     [InlineData(
         "Concord.Server",

@@ -28,6 +28,7 @@ internal sealed record ApolloNamespace(string AppId, string?[] Clusters, string 
 
     public ApolloContent? Read(Reading reading)
     {
+        reading.Importers = [new(Key.Application, Key.Environment)];
         var (own, shared) = ApolloNames.Find(reading.Names, Key.Environment, AppId, Clusters, Name);
         var named = ((ForeignDocument?[])[shared, own]).OfType<ForeignDocument>().ToList();
         var find =

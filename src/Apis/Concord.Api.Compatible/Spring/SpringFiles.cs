@@ -32,6 +32,12 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
                 .Select(Migration.Model.Names.Environment),
             ConfigNames.DefaultEnvironment,
         ];
+        reading.Importers =
+        [
+            .. from application in request.Applications.Select(ForeignNames.Application)
+            from environment in environments
+            select new Configuration.Model.Scope(application, environment),
+        ];
         return !areOwn && SpringSources.SpaceOf(reading.Names, request.Applications, environments) is { } found
             ? new(reading, request, found)
             : null;

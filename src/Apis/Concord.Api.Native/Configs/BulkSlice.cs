@@ -13,6 +13,7 @@ internal static class BulkSlice
     public static void AddBulk(this IServiceCollection services) =>
         services
             .AddNative<EnvironmentsService>()
+            .AddNative<SharingService>()
             .AddNative<BulkConfigsService>()
             .AddGrpc()
             .AddServiceOptions<BulkConfigsService>(static options =>
@@ -23,6 +24,7 @@ internal static class BulkSlice
     public static void MapBulk(this LazyRoutes routes)
     {
         routes.AddService<EnvironmentsService>("ConfigEnvironments");
+        routes.AddService<SharingService>("Sharing");
         routes.AddService<BulkConfigsService>("BulkConfigs", MapWithLargeBodies);
     }
 

@@ -121,6 +121,8 @@ internal static class MethodTable
             ["SecretKeys/GetStatus"] = Root | Read,
             ["SecretKeys/Rotate"] = Root,
             ["SecretKeys/ProtectHistory"] = ConfigEdit,
+            ["Sharing/ListShares"] = ConfigRead,
+            ["Sharing/SetShare"] = ConfigEdit,
             ["Stores/AddMirror"] = Root,
             ["Stores/RemoveMirror"] = Root,
             ["Stores/ListMirrors"] = Root | Read,

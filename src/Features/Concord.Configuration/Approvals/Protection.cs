@@ -2,7 +2,6 @@ using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Mvcc;
 using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Approvals;
@@ -78,10 +77,7 @@ internal sealed record Protection(PublishPolicy Policy, Scope Scope, IReadOnlyLi
     {
         var (auth, name) = (state.Store.Auth, NameFor(state.Rights));
         var user = auth.IsEnabled ? auth.User(actor.User) : null;
-        var rights =
-            auth.Identify(new(actor.User, auth.Revision), out var granted) == StoreError.None
-                ? new ConfigRights(granted!, actor.User)
-                : null;
+        var rights = ConfigRights.Of(state.Store, actor.User);
         if (rights is null || !Grants(rights, ConfigurationRight.Approve))
         {
             return Denied(

@@ -47,6 +47,8 @@ public sealed class ConfigSnapshot
     /// <exception cref="ConfigException">The caller lacks one of these rights.</exception>
     public void Require(ViewAccess access) => access.Require(_state.Rights);
 
+    public bool Allows(ViewAccess access) => access.IsGrantedTo(_state.Rights);
+
     /// <summary>The last change of any document in the scopes of a view that its own revision may leave out.</summary>
     public long RevisionForAnyLabels(ResolvedView view) =>
         view

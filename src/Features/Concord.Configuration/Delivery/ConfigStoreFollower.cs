@@ -23,7 +23,7 @@ public sealed class ConfigStoreFollower(ConfigStore store, ConfigHub hub, ILogge
         var changes = store.Follower(TimeProvider.System, _log.FollowFailed);
 
         // Followers that lose the right to read their view learn it at once, not only with its next change.
-        var checking = changes.FollowAuthAsync(hub.Reauthorize, stoppingToken);
+        var checking = store.FollowRightsAsync(changes, hub.Reauthorize, stoppingToken);
         await new ConfigFeed(store).FollowAsync(BeginRefresh, _log.FollowFailed, stoppingToken);
         hub.Stop();
         hub.Dispose();

@@ -94,7 +94,9 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
             ValueOrigin Origin(string key, string value)
             {
                 var release = changes.GetValueOrDefault(key, layer.Head.Release);
-                return new(layer, value, release, authorOf(release));
+
+                // A share gives the values of a layer, but not its history.
+                return new(layer, value, release, state.Rights.MayRead(layer.Head.Path) ? authorOf(release) : "");
             }
         }
 

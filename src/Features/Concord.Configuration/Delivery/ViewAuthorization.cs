@@ -11,8 +11,8 @@ namespace Concord.Configuration.Delivery;
 /// </summary>
 public sealed class ViewAuthorization(ConfigStore store)
 {
-    /// <summary>It stands for the checked users and roles, which must not stay in memory for a slow client.</summary>
-    private long? _authChanges;
+    /// <summary>It stands for the checked rights, which must not stay in memory for a slow client.</summary>
+    private RightsVersion? _rights;
 
     /// <summary>It stands for the view, which must not stay in memory for a slow client.</summary>
     private object? _view;
@@ -25,7 +25,8 @@ public sealed class ViewAuthorization(ConfigStore store)
     public ConfigError? Refusal(ResolvedView view)
     {
         var state = store.View();
-        if (state.Auth.Changes == _authChanges && ReferenceEquals(_view, view.Token))
+        var rights = RightsVersion.Of(state);
+        if (rights == _rights && ReferenceEquals(_view, view.Token))
         {
             return null;
         }
@@ -39,7 +40,7 @@ public sealed class ViewAuthorization(ConfigStore store)
             return refusal.Error;
         }
 
-        (_authChanges, _view) = (state.Auth.Changes, view.Token);
+        (_rights, _view) = (rights, view.Token);
         return null;
     }
 }

@@ -215,14 +215,17 @@ internal static partial class DraftReferences
         }
 
         // The notes must not tell anything about configurations that the writer may not read.
-        return environments.Select(environment =>
-            ResolvedView.Of(
+        return from environment in environments
+            let key = Stack(environment).With(path.Selector)
+            select ResolvedView.Of(
                 after,
-                Stack(environment).With(path.Selector),
-                one => drafted.Contains(one) || state.Rights.MayRead(one),
+                key,
+                one =>
+                    drafted.Contains(one)
+                    || state.Rights.MayRead(one)
+                    || ViewLayers.Find(state, key)?.IsShared(state.Rights, one) == true,
                 withoutHidden: true
-            )
-        );
+            );
 
         ViewKey Stack(string environment)
         {

@@ -49,7 +49,7 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
         );
 
     /// <summary>What an error may show. The other members ignore the actor's permissions.</summary>
-    public PublisherVisibility Visibility { get; } = new(before.Rights, change.Documents);
+    public PublisherVisibility Visibility { get; } = new(before, change.Documents);
 
     /// <summary>
     /// The environments whose views may change, importers included. An application's defaults are listed only if it has

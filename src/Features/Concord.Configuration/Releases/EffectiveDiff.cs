@@ -25,7 +25,7 @@ public sealed record ViewEffect(ViewKey Key, ViewLayers Before, ViewLayers After
     public bool IsVisibleTo(PublisherVisibility visibility) =>
         visibility.Rights.MayReadSome(Key.Application, Key.Environment)
         && Before.Access.IsGrantedTo(visibility.Rights)
-        && After.Layers.All(layer => visibility.MaySee(layer.Head.Path));
+        && visibility.MaySeeAll(Key, After);
 
     private static (string Key, string?, string?, ScalarKind?, ScalarKind?) Values(KeyDifference one) =>
         (one.Key, one.Old, one.New, one.OldType, one.NewType);

@@ -78,7 +78,7 @@ public sealed class HiddenReferenceValidator : IChangeValidator
 
     private static void CheckView(ChangeContext context, ViewKey key)
     {
-        var (before, after, visibility) = (context.Before, context.After, context.Visibility);
+        var (before, after, visibility) = (context.Before, context.After, context.Visibility.In(key));
         var paths = ViewLayers.Of(after, key).Layers.Select(static layer => layer.Head.Path).ToList();
         if (paths.TrueForAll(visibility.MaySee) || paths.TrueForAll(visibility.IsForeign))
         {

@@ -33,7 +33,7 @@ public sealed class SchemaValidator : IChangeValidator
                     var view = context.ViewAfter(key);
                     if (NewViolations(context, check, view) is [_, ..] violations)
                     {
-                        RefuseOrWarn(context, view.Key, Refusal(context.Visibility, view, violations));
+                        RefuseOrWarn(context, view.Key, Refusal(context.Visibility.In(view.Key), view, violations));
                     }
                 }
             }

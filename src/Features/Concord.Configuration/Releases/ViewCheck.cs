@@ -243,10 +243,15 @@ internal sealed class ViewCheck(
     }
 
     private ResolvedView WithoutHiddenTargets(ResolvedView view) =>
-        visibility.MaySeeAll(view) ? view : view.Hiding(visibility.MaySee, visibility.IsForeign);
+        visibility.In(view.Key) is var within && within.MaySeeAll(view)
+            ? view
+            : view.Hiding(within.MaySee, within.IsForeign);
 
-    private ResolvedView WithoutHiddenTargets(ConfigState state, ViewKey key) =>
-        ResolvedView.Of(state, key, visibility.MaySee, visibility.IsForeign);
+    private ResolvedView WithoutHiddenTargets(ConfigState state, ViewKey key)
+    {
+        var within = visibility.In(key);
+        return ResolvedView.Of(state, key, within.MaySee, within.IsForeign);
+    }
 
     private DocumentChange? ChangeOf(ConfigPath path) => changes.FirstOrDefault(change => change.Path.Equals(path));
 
@@ -301,7 +306,8 @@ internal sealed class ViewCheck(
             );
     }
 
-    private ResolvedView Seen(ResolvedView view) => visibility.MaySeeAll(view) ? view : view.Hiding(visibility.MaySee);
+    private ResolvedView Seen(ResolvedView view) =>
+        visibility.MaySeeAll(view) ? view : view.Hiding(visibility.In(view.Key).MaySee);
 
     private static HashSet<(string Key, string Reason)> ProblemsOf(ResolvedView view) =>
         [.. view.Problems.Select(static problem => problem.Identity)];
@@ -340,7 +346,7 @@ internal sealed class ViewCheck(
         }
 
         var texts = seen.Settings.ToDictionary(static setting => setting.Key, static setting => setting.Raw.Text);
-        var (unseen, broken) = (FailedBefore(visibility.MaySee), FailedBefore(null));
+        var (unseen, broken) = (FailedBefore(visibility.In(seen.Key).MaySee), FailedBefore(null));
         var rewritten = problems
             .GroupBy(problem => seen.Layers.Layers[problem.Layer].Head.Path, static problem => problem.Key)
             .SelectMany(inOne => ChangeOf(inOne.Key) is { } change ? WithNewText(change, inOne, texts) : [])
@@ -386,7 +392,7 @@ internal sealed class ViewCheck(
     }
 
     private bool MaySee(ResolvedView view, ViewProblem problem) =>
-        problem.Layer >= 0 && visibility.MaySee(view.Layers.Layers[problem.Layer].Head.Path);
+        problem.Layer >= 0 && visibility.In(view.Key).MaySee(view.Layers.Layers[problem.Layer].Head.Path);
 
     private IEnumerable<string> Removed() =>
         changes

@@ -39,11 +39,14 @@ public sealed class ViewLayers
     /// <summary>The application has its own settings, but neither it nor an import has this environment.</summary>
     private bool _isUnknownEnvironment;
 
+    /// <summary>Null without imports.</summary>
+    private Importer? _importer;
+
     private ViewLayers(ViewKey key) => _key = key;
 
     public IReadOnlyList<Layer> Layers => _layers;
 
-    public ViewAccess Access => field ??= new(_layers.Select(static layer => layer.Head.Path));
+    public ViewAccess Access => field ??= new(_layers.Select(static layer => layer.Head.Path), _importer);
 
     /// <summary>Each configuration that the key names is published, at least as an overlay.</summary>
     public bool IsComplete { get; private set; } = true;
@@ -107,6 +110,12 @@ public sealed class ViewLayers
         }
     }
 
+    /// <summary>True if a share gives the caller this layer. What is only planned opens nothing.</summary>
+    internal bool IsShared(ConfigRights rights, ConfigPath path) =>
+        ImportsRelease > 0
+        && _layers.Exists(layer => layer.Head.Path == path && layer.Head.Release > 0)
+        && Access.IsShared(rights, path);
+
     /// <summary>A service that has only shared settings needs no empty document of its own.</summary>
     internal bool IsServedByImports(string name) =>
         name == ConfigNames.DefaultName && _imports.Count > 0 && !_hasOwnHeads && !_isUnknownEnvironment;
@@ -156,7 +165,19 @@ public sealed class ViewLayers
                 );
             }
         }
+
+        _importer = _imports.Count == 0 ? null : new(_key.Application, _key.Environment, SameEnvironment(state));
     }
+
+    /// <summary>The other name of the environment, if both mean the same for the application and its imports.</summary>
+    private string? SameEnvironment(ConfigState state) =>
+        EnvironmentNames.Twin(_key.Environment) is { } twin
+        && !_imports
+            .Select(static import => import.Application)
+            .Append(_key.Application)
+            .Any(one => state.Heads(one, twin).Count > 0 && state.Heads(one, _key.Environment).Count > 0)
+            ? twin
+            : null;
 
     private IReadOnlyList<Import> ReadImports(ConfigState state, PublishedHead head)
     {

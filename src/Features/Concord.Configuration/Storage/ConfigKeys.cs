@@ -18,6 +18,7 @@ namespace Concord.Configuration.Storage;
 /// /concord/config/counter                                  the number of the last release
 /// /concord/config/history-edited                           empty: written when versions are pruned or rewritten
 /// /concord/config/pins/RELEASE/HOLDER                      empty: the state after this release is not pruned
+/// /concord/config/shares                                   who gets imported layers without a grant (Shares)
 /// </code>
 /// </summary>
 internal static class ConfigKeys

@@ -15,18 +15,42 @@ namespace Concord.Configuration.Storage;
 /// draft, read permission shows the draft, and write permission allows editing. Patterns and all further rights come
 /// from <see cref="StoredGrants"/>.
 /// </summary>
-/// <param name="user">The name for refusals.</param>
-public sealed class ConfigRights(AccessRights rights, string user)
+public sealed class ConfigRights
 {
     private static readonly string[] Folders = [ConfigurationRight.Published, ConfigurationRight.Drafts];
 
-    public static ConfigRights Everything { get; } = new(AccessRights.Everything, "");
+    private readonly AccessRights _rights;
+    private readonly string _user;
+    private readonly Shares _shares;
 
-    public bool IsSignedIn => user.Length > 0;
+    /// <param name="user">The name for refusals.</param>
+    /// <param name="store">The state that the permissions are from. It is not kept.</param>
+    public ConfigRights(AccessRights rights, string user, KeySpaceView store)
+        : this(rights, user, Shares.InForce(store)) { }
 
-    public bool IsRoot => rights.IsRoot;
+    /// <summary>Without the shares.</summary>
+    internal ConfigRights(AccessRights rights, string user)
+        : this(rights, user, new Shares([])) { }
 
-    private IEnumerable<ConfigurationGrant> Grants => rights.Roles.SelectMany(StoredGrants.Of);
+    private ConfigRights(AccessRights rights, string user, Shares shares) =>
+        (_rights, _user, _shares) = (rights, user, shares);
+
+    public static ConfigRights Everything { get; } = new(AccessRights.Everything, "", new Shares([]));
+
+    public bool IsSignedIn => _user.Length > 0;
+
+    public bool IsRoot => _rights.IsRoot;
+
+    private IEnumerable<ConfigurationGrant> Grants => _rights.Roles.SelectMany(StoredGrants.Of);
+
+    /// <summary>The rights of any user. Null if there is no such user.</summary>
+    public static ConfigRights? Of(KeySpaceView store, string user) =>
+        store.Auth.Identify(new(user, store.Auth.Revision), out var rights) == StoreError.None
+            ? new(rights!, user, store)
+            : null;
+
+    /// <summary>True if an owner has shared an application with this importer. It is the same for all users.</summary>
+    public bool IsShared(string application, string importer) => _shares.Open(application, importer);
 
     public bool MayRead(ConfigPath path) => Allows(Access.Read, Head(path));
 
@@ -46,7 +70,7 @@ public sealed class ConfigRights(AccessRights rights, string user)
         || (
             new ConfigurationGrant(right, application, environment) is { IsKeyRanges: true } plain
             && Deciding(plain) is var (access, range)
-            && rights.Allows(access, range)
+            && _rights.Allows(access, range)
         );
 
     public void Require(ConfigurationRight right, string application, string environment)
@@ -89,7 +113,7 @@ public sealed class ConfigRights(AccessRights rights, string user)
     public IReadOnlyList<RequiredRight> AsGranted(IReadOnlyList<RequiredRight> required) =>
         [
             .. required.Select(one =>
-                !rights.Allows(one.Access, one.Range) && GrantOf(one.Access, one.Range) is { } grant
+                !_rights.Allows(one.Access, one.Range) && GrantOf(one.Access, one.Range) is { } grant
                     ? Holding(grant)
                     : one
             ),
@@ -208,10 +232,16 @@ public sealed class ConfigRights(AccessRights rights, string user)
 
     /// <summary>
     /// Requires the right to read what a new import names, because the publisher can then use it and see it in errors.
-    /// The refusal is the same whether such a configuration exists or not.
+    /// The refusal is the same whether such a configuration exists or not. A share allows importing the default
+    /// configuration. The others stay closed until somebody who may read them imports them.
     /// </summary>
     public void RequireImport(ConfigPath imports, Import import, IEnumerable<PublishedHead> found)
     {
+        if (import.Name == ConfigNames.DefaultName && IsShared(import.Application, imports.Application))
+        {
+            return;
+        }
+
         var named = new ConfigPath(import.Application, imports.Environment, import.Name, Labels.Empty);
         if (
             !(MayRead(named) || MayRead(named with { Environment = ConfigNames.DefaultEnvironment }))
@@ -225,6 +255,12 @@ public sealed class ConfigRights(AccessRights rights, string user)
                     "targets",
                     $"Publishing an import needs read permission on what it names, for its defaults and "
                         + $"every environment ('concord role grant-config ROLE read {import.Application}')."
+                        + (
+                            import.Name == ConfigNames.DefaultName
+                                ? $" Or an owner shares it: "
+                                    + $"'concord config share {import.Application} --with {imports.Application}'."
+                                : ""
+                        )
                 )
             );
         }
@@ -253,10 +289,22 @@ public sealed class ConfigRights(AccessRights rights, string user)
         );
     }
 
-    private bool Allows(Access access, KeyRange key) => rights.Allows(access, key) || GrantOf(access, key) is not null;
+    /// <summary>The same permissions with other shares, for a preview.</summary>
+    internal ConfigRights With(Shares shares) => new(_rights, _user, shares);
+
+    /// <param name="right">The right to read, or to read secrets.</param>
+    internal ConfigError ReadRefusal(ConfigPath path, ConfigurationRight right) =>
+        Denied(
+            right == ConfigurationRight.Read ? "read" : "read the secrets of",
+            path.Text,
+            (path.Application, path.Environment),
+            right
+        ).Error;
+
+    private bool Allows(Access access, KeyRange key) => _rights.Allows(access, key) || GrantOf(access, key) is not null;
 
     private bool AllowsSome(Access access, KeyRange prefix) =>
-        rights.AllowsSome(access, prefix) || GrantOf(access, prefix, isPartEnough: true) is not null;
+        _rights.AllowsSome(access, prefix) || GrantOf(access, prefix, isPartEnough: true) is not null;
 
     private ConfigurationGrant? GrantOf(ConfigurationRight right, string application, string environment) =>
         Grants.FirstOrDefault(grant => grant.Gives(right, application, environment));
@@ -311,13 +359,13 @@ public sealed class ConfigRights(AccessRights rights, string user)
         && MayEdit(new(application, environment, ConfigNames.DefaultName, Labels.Empty))
             ? Refusal.Of(
                 ConfigErrorCode.PermissionDenied,
-                $"Request review: user {user} may edit but may not publish {what}.",
+                $"Request review: user {_user} may edit but may not publish {what}.",
                 $"Use 'concord review request {application}/{environment} -m TEXT'."
             )
             : new(
                 new ConfigError(
                     ConfigErrorCode.PermissionDenied,
-                    $"Permission denied: user {user} may not {verb} {what}.",
+                    $"Permission denied: user {_user} may not {verb} {what}.",
                     "",
                     $"Ask for a role with this permission: 'concord role grant-config ROLE {right.Name} "
                         + $"{scope.Application}{(scope.Environment is null ? "" : $"/{scope.Environment}")}' grants it."

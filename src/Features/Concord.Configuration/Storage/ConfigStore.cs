@@ -54,7 +54,35 @@ public sealed class ConfigStore : CallerStore
     public ConfigRights Rights(KeySpaceView view) =>
         Identify(view, out var rights) is not StoreError.None and var error ? throw ConfigRights.Refused(error)
         : rights is null ? ConfigRights.Everything
-        : new(rights, User);
+        : new(rights, User, view);
+
+    /// <summary>Calls <paramref name="check"/> now, and after each change of users, permissions or shares.</summary>
+    public Task FollowRightsAsync(StoreFollower follower, Action check, CancellationToken stopping)
+    {
+        var (gate, seen) = (new Lock(), Shares.RevisionIn(View()));
+        return Task.WhenAll(
+            follower.FollowAuthAsync(Check, stopping),
+            follower.FollowAsync([new(KeyRange.Single(Shares.Key))], _ => CheckShares(), stopping)
+        );
+
+        // The start of a watch is a notice too, and a needless check makes Redis clients drop their copies.
+        void CheckShares()
+        {
+            if (Shares.RevisionIn(View()) is var revision && revision != seen)
+            {
+                Check();
+                seen = revision;
+            }
+        }
+
+        void Check()
+        {
+            lock (gate)
+            {
+                check();
+            }
+        }
+    }
 
     /// <inheritdoc cref="RequestContext.Retain{T}"/>
     public IEnumerable<T> Retain<T>(IEnumerable<T> items, Func<T, long> bytesOf, long earlier = 0) =>

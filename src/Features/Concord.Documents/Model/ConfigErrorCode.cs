@@ -35,6 +35,7 @@ public enum ConfigErrorCode
     UnknownReview,
     UnknownSubscriber,
     UnknownWebhook,
+    UnknownShare,
 
     /// <summary>The store holds something that this server cannot read.</summary>
     Unreadable,
@@ -94,6 +95,7 @@ public static class ConfigErrorCodes
             ConfigErrorCode.UnknownReview => ("unknown_review", ErrorKind.NotFound),
             ConfigErrorCode.UnknownSubscriber => ("unknown_subscriber", ErrorKind.NotFound),
             ConfigErrorCode.UnknownWebhook => ("unknown_webhook", ErrorKind.NotFound),
+            ConfigErrorCode.UnknownShare => ("unknown_share", ErrorKind.NotFound),
             ConfigErrorCode.Unreadable => ("unreadable", ErrorKind.Internal),
             ConfigErrorCode.Unauthenticated => ("unauthenticated", ErrorKind.Unauthenticated),
             ConfigErrorCode.PermissionDenied => ("permission_denied", ErrorKind.PermissionDenied),

@@ -186,6 +186,13 @@ internal static class WaysInData
             Release = 1,
             Pinned = true,
         }),
+        ["concord.v1.Sharing/ListShares"] = ("grep", static _ => new ListSharesRequest()),
+        ["concord.v1.Sharing/SetShare"] = ("", static _ => new SetShareRequest
+        {
+            Application = "shop",
+            With = "cart",
+            Shared = true,
+        }),
         ["concord.v1.History/ListPins"] = ("grep", static _ => new ListPinsRequest()),
         ["concord.v1.Rollouts/StartRollout"] = ("p", static _ => new StartRolloutRequest
         {
