@@ -22,6 +22,19 @@ public sealed class ChangeUnitsTests
                 .Select(static one => one.Key)
         );
 
+    [Theory]
+    [InlineData("a=5\nb=y\n", "a: 5\nb: y\n", true)]
+    [InlineData("a=true\nb=y\n", "a: 'true'\nb: y\n", true)]
+    [InlineData("a=5\nb=y\n", "a: '5'\nb: y\n", false)]
+    [InlineData("a=true\nb=y\n", "a: true\nb: y\n", false)]
+    public void A_key_is_a_unit_if_a_new_format_changes_its_type(string properties, string yaml, bool isChanged)
+    {
+        var units = ChangeUnits.Of(Orders, new(ConfigFormat.Properties, properties), new(ConfigFormat.Yaml, yaml));
+
+        Assert.Equal(isChanged, units.Contains("a"));
+        Assert.False(units.Contains("b"));
+    }
+
     [Fact]
     public void A_new_format_is_a_unit_of_its_own()
     {

@@ -52,6 +52,19 @@ public sealed class DubboTests(SecuredCluster cluster) : SecuredClusterTests(clu
             );
     }
 
+    [Fact]
+    public async Task A_program_removes_only_its_own_applications_from_a_mapping()
+    {
+        const string Mapping = "/nacos/v1/cs/configs?group=mapping&dataId=demo.Shared&accessToken=";
+        (await SendAsync($"POST {Mapping}{SecuredCluster.Root}&content=a1,foreign", user: null)).Is(200);
+
+        (await SendAsync($"POST {Mapping}{SecuredCluster.Alice}&content=a1", user: null)).Is(403, "foreign");
+        (await SendAsync($"DELETE {Mapping}{SecuredCluster.Alice}", user: null)).Is(403, "foreign");
+        (await SendAsync($"POST {Mapping}{SecuredCluster.Alice}&content=foreign", user: null)).Is(200);
+
+        Assert.Equal("foreign", (await SendAsync($"GET {Mapping}{SecuredCluster.Alice}", user: null)).Text);
+    }
+
     [Theory]
     [InlineData("dubbo", "demo.Clock:1.0::provider:a1", "{}", 0)]
     [InlineData("dubbo", "demo.Clock:::consumer:a1", "{}", 0)]

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Concord.Api.Native.Configs.Rest;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -37,6 +39,25 @@ public sealed class DraftTypeTests : IAsyncDisposable
         await _centre.PutAsync("shop/prod", ConfigFormat.Yaml, "own: 5\nports: [80]\n");
 
         Assert.Equal(type, TypeOf(await SetAsync(key, value), key));
+    }
+
+    [Theory]
+    [InlineData("new", "\"true\"", ScalarKind.Text)]
+    [InlineData("new", "true", ScalarKind.Boolean)]
+    [InlineData("on", "\"true\"", ScalarKind.Boolean)]
+    public async Task A_string_of_the_rest_api_becomes_a_boolean_only_in_place_of_one(
+        string key,
+        string json,
+        ScalarKind type
+    )
+    {
+        await _centre.PutAsync("shop/prod", ConfigFormat.Json, """{"on": false}""");
+        var body = new DraftEdit(new Dictionary<string, JsonElement> { [key] = JsonElement.Parse(json) });
+        var (texts, types) = body.Values();
+
+        var draft = await _centre.Drafts.EditAsync(Path("shop/prod"), texts, [], null, "ann", default, types: types);
+
+        Assert.Equal(type, TypeOf(draft, key));
     }
 
     [Fact]
