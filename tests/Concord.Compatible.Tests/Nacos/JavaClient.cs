@@ -33,8 +33,8 @@ internal sealed class JavaClient(Uri server) : IDisposable
         var client = new JavaClient(host.Url("nacos", member));
         await client.CallAsync("ServerCheckRequest", new { }, 0, "\"supportAbilityNegotiation\":true");
         client._stream = client._channel.CreateCallInvoker().AsyncDuplexStreamingCall(Duplex, null, default);
-        var setup = new { labels = new { app_zone = "eu" }, abilityTable = new { } };
-        await client._stream.RequestStream.WriteAsync(client.PayloadOf("ConnectionSetupRequest", setup));
+        const string Setup = """{"labels":{"app_zone":"eu"},"abilityTable":{}}""";
+        await client._stream.RequestStream.WriteAsync(client.PayloadOf("ConnectionSetupRequest", Setup));
         await client.UntilPushedAsync("supportPersistentInstanceByGrpc");
         return client;
     }
@@ -42,7 +42,7 @@ internal sealed class JavaClient(Uri server) : IDisposable
     /// <summary>Asserts the error code, and a part of the answer's type and body.</summary>
     public async Task<JsonElement> CallAsync(string type, object body, int code = 0, string part = "")
     {
-        var answer = await _channel.CreateCallInvoker().AsyncUnaryCall(Unary, null, default, PayloadOf(type, body));
+        var answer = await SendAsync(type, JsonSerializer.Serialize(body));
         var json = JsonElement.Parse(answer.Body.Json.Span);
         var text = $"{answer.Head.Type} {json}";
         Assert.True(
@@ -51,6 +51,9 @@ internal sealed class JavaClient(Uri server) : IDisposable
         );
         return json;
     }
+
+    public async Task<Payload> SendAsync(string type, string json) =>
+        await _channel.CreateCallInvoker().AsyncUnaryCall(Unary, null, default, PayloadOf(type, json));
 
     public async Task UntilPushedAsync(string part)
     {
@@ -67,10 +70,10 @@ internal sealed class JavaClient(Uri server) : IDisposable
         _channel.Dispose();
     }
 
-    private Payload PayloadOf(string type, object body) =>
+    private Payload PayloadOf(string type, string json) =>
         new()
         {
             Head = new() { Type = type, Headers = { ["accessToken"] = Token } },
-            Body = new() { Json = ByteString.CopyFromUtf8(JsonSerializer.Serialize(body)) },
+            Body = new() { Json = ByteString.CopyFromUtf8(json) },
         };
 }

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using static Concord.Tests.Etcd.EtcdServer;
 using V1 = Concord.Protocol.V1;
 
-namespace Concord.Tests.Auth.WaysIn;
+namespace Concord.Tests.Auth;
 
 /// <summary>Users with different permissions, stored data, and a request for each method.</summary>
 internal static class WaysInData
