@@ -1,6 +1,5 @@
 using Concord.Cli.Config;
 using Concord.Client.Configs;
-using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Planning;
