@@ -28,6 +28,9 @@ internal sealed class Invocation : IAsyncDisposable
 
     public CliHost Host { get; }
 
+    /// <summary>The warnings that are printed already.</summary>
+    public HashSet<string> Told { get; } = [];
+
     public Screen Screen { get; }
 
     public Screen ErrorScreen { get; }

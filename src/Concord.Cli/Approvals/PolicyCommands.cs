@@ -31,6 +31,7 @@ internal static class PolicyCommands
             new("APPROVERS"),
             new("ROLLOUT"),
             new("FLAG OFF"),
+            new("LOCK-OUTS"),
             new("FREEZES")
         );
         foreach (var policy in policies)
@@ -41,6 +42,7 @@ internal static class PolicyCommands
                 policy.Approvers.Count > 0 ? Visible.Of(string.Join(", ", policy.Approvers)) : "any",
                 policy.Strategy.Length > 0 ? policy.Strategy : "-",
                 policy.AllowsFlagOff ? "exempt" : "-",
+                policy.RefusesLockOuts ? "refused" : "-",
                 policy.Freezes.Count > 0 ? $"{string.Join(", ", policy.Freezes)} ({policy.TimeZone})" : "-"
             );
         }
@@ -85,6 +87,12 @@ internal static class PolicyCommands
             Description = "Turning a flag off needs no approval and no rollout, and ignores freezes",
         };
 
+        private readonly Option<bool?> _lockOuts = new("--refuse-lock-outs")
+        {
+            HelpName = "true|false",
+            Description = "Refuse releases after which instances or roles of services may not read their settings",
+        };
+
         public SetCommand()
             : base("set", "Create or change a policy. Settings that you leave out stay as they are.")
         {
@@ -95,6 +103,7 @@ internal static class PolicyCommands
             Add(_freezes);
             Add(_zone);
             Add(_flagOff);
+            Add(_lockOuts);
             Add(OutputOption.TableOrJson());
         }
 
@@ -115,6 +124,7 @@ internal static class PolicyCommands
                 Freezes = Items(call.Get(_freezes)),
                 TimeZone = call.Get(_zone),
                 AllowsFlagOff = call.Get(_flagOff),
+                RefusesLockOuts = call.Get(_lockOuts),
             };
             if (edit == new PolicyEdit())
             {

@@ -203,7 +203,13 @@ internal static class ReviewCommands
             Examples = [$"concord review {Name} 7{example}"];
             List<Option> options = action switch
             {
-                ReviewAction.Publish => [_at, _strategy, _plan],
+                ReviewAction.Publish =>
+                [
+                    _at,
+                    _strategy,
+                    _plan,
+                    Question.YesOption("Do not ask before services are locked out, or offer the strategy 'restart'"),
+                ],
                 ReviewAction.Approve => [_comment, _plan],
                 _ => [_comment],
             };
@@ -224,12 +230,29 @@ internal static class ReviewCommands
                 At = _at.Of(call),
                 Strategy = call.Get(_strategy) ?? "",
             };
+            if (_action == ReviewAction.Publish && Question.CanAsk(call))
+            {
+                options = await ConfirmAsync(call, options, stop);
+            }
+
             var action = options.At is null ? _action : ReviewAction.Schedule;
             return ReviewPrinter.Write(
                 call,
                 await call.Client.Approvals.ActOnReviewAsync(call.Get(_number)!.Value, action, options, stop),
                 isFull: false
             );
+        }
+
+        private async Task<ReviewOptions> ConfirmAsync(Invocation call, ReviewOptions options, CancellationToken stop)
+        {
+            var shown = await call.Client.Approvals.GetReviewAsync(call.Get(_number)!.Value, call.Author, stop);
+            await ImpactReport.ConfirmAsync(call, shown.Impact, stop);
+            return options.Strategy.Length > 0 || shown.Review.Strategy is not null
+                ? options
+                : options with
+                {
+                    Strategy = await ImpactReport.OfferRestartsAsync(call, shown.Impact, stop) ?? "",
+                };
         }
     }
 }

@@ -10,14 +10,10 @@ internal static class ReviewPrinter
     public static ExitCode Write(Invocation call, ReviewDetails details, bool isFull)
     {
         var (review, screen) = (details.Review, call.Screen);
-        foreach (var warning in details.Warnings)
-        {
-            call.ErrorScreen.Line(new Ink("warning: ", Palette.Warning), Visible.Of(warning));
-        }
-
         if (call.WantsJson)
         {
             call.WriteJson(details, OutputJson.Pretty.ReviewDetails);
+            ImpactReport.Write(call, details.Impact, details.Warnings);
             return ExitCode.Ok;
         }
 
@@ -39,7 +35,7 @@ internal static class ReviewPrinter
             ChangeList.Write(screen, change.Diff);
             if (change.Preview is { } preview)
             {
-                PreviewReport.Write(screen, preview);
+                PreviewReport.Write(screen, preview, details.Impact);
             }
         }
 
@@ -57,6 +53,8 @@ internal static class ReviewPrinter
             }
         }
 
+        ImpactReport.Write(call, details.Impact, details.Warnings);
+        var strategy = review is { State: "ready", Strategy: null } ? ImpactReport.StrategyFor(details.Impact) : null;
         var next =
             review.State == "ready" ? "publish"
             : review.State == "waiting" && isFull ? "approve"
@@ -66,6 +64,7 @@ internal static class ReviewPrinter
             screen.Line(
                 Ink.Dim(
                     $"To {next} it:  concord review {next} {review.Number}"
+                        + (strategy is null ? "" : $" --strategy {strategy}")
                         + (isFull ? $" --plan {details.Change?.Plan}" : "")
                 )
             );

@@ -6,7 +6,8 @@ namespace Concord.Cli.Config;
 /// <summary>Prints the effective values that a release would change, below the views that get them.</summary>
 internal static class PreviewReport
 {
-    public static void Write(Screen screen, ReleasePreview preview)
+    /// <param name="impact">It names silent members, unless the server is older and sends none.</param>
+    public static void Write(Screen screen, ReleasePreview preview, ChangeImpact? impact)
     {
         screen.Line();
         screen.Line(preview is { Groups: [], Restricted: false } ? "No effective value changes." : "Effective values:");
@@ -26,7 +27,7 @@ internal static class PreviewReport
         Note(preview.Truncated, "The release changes more than a preview can list.");
         Note(preview.Restricted, "The release reaches views that you may not read.");
         Note(
-            preview.Silent.Count > 0,
+            preview.Silent.Count > 0 && impact is null,
             $"The instances at {Visible.Of(string.Join(", ", preview.Silent))} are not counted: no answer."
         );
 

@@ -41,7 +41,7 @@ internal sealed class PublishCommand : CliCommand
         Add(_at);
         Add(_expect);
         Add(_own);
-        Add(Question.YesOption("Do not ask before drafts by others are published"));
+        Add(Question.YesOption("Do not ask before drafts by others are published, or services are locked out"));
         Add(_allRegions);
         Add(OutputOption.TableOrJson());
     }
@@ -67,7 +67,7 @@ internal sealed class PublishCommand : CliCommand
         PublishResult result;
         try
         {
-            if (options is { DryRun: false, OwnOnly: false } && Question.CanAsk(call))
+            if (!options.DryRun && Question.CanAsk(call))
             {
                 options = await ConfirmAsync(call, targets, options, stop);
             }
@@ -117,6 +117,11 @@ internal sealed class PublishCommand : CliCommand
 
         var planned = await PublishAsync(call, targets, options with { DryRun = true }, stop);
         NoteOthers(call, planned);
+        if (Question.CanAsk(call))
+        {
+            await ImpactReport.ConfirmAsync(call, planned.Impact, stop);
+        }
+
         var request = new ReviewRequest
         {
             Author = options.Author,
@@ -132,7 +137,8 @@ internal sealed class PublishCommand : CliCommand
     }
 
     /// <summary>
-    /// Asks before drafts by others are published. The returned options refuse what others draft in the meantime.
+    /// Asks before drafts by others are published, and before a lock-out. The returned options refuse what others
+    /// draft in the meantime.
     /// </summary>
     private async Task<PublishOptions> ConfirmAsync(
         Invocation call,
@@ -158,10 +164,8 @@ internal sealed class PublishCommand : CliCommand
             }
         }
 
-        return options with
-        {
-            IfPlan = planned.Plan,
-        };
+        await ImpactReport.ConfirmAsync(call, planned.Impact, stop);
+        return options with { IfPlan = planned.Plan };
     }
 
     internal static void NoteOthers(Invocation call, PublishResult result)

@@ -18,6 +18,8 @@ internal sealed record PublishedRelease
 
     public ReleasePreview? Preview { get; init; }
 
+    public ChangeImpact? Impact { get; init; }
+
     /// <summary>Only with --wait.</summary>
     public ReleaseUptake? Outcome { get; init; }
 }
@@ -35,13 +37,20 @@ internal static class PublishReport
 
     public static void Write(Invocation call, PublishResult result, string done, ReleaseUptake? outcome = null)
     {
-        Warn(call, result.Warnings);
         if (call.WantsJson)
         {
             call.WriteJson(Document(result) with { Outcome = outcome }, OutputJson.Pretty.PublishedRelease);
-            return;
+        }
+        else
+        {
+            WriteChanges(call, result, done);
         }
 
+        ImpactReport.Write(call, result.Impact, result.Warnings);
+    }
+
+    private static void WriteChanges(Invocation call, PublishResult result, string done)
+    {
         if (result.DryRun)
         {
             call.Screen.Line(
@@ -58,7 +67,7 @@ internal static class PublishReport
         call.Screen.Line(Ink.Dim(ChangeList.Summary(result.Diff)));
         if (result.Preview is { } preview)
         {
-            PreviewReport.Write(call.Screen, preview);
+            PreviewReport.Write(call.Screen, preview, result.Impact);
         }
     }
 
@@ -71,5 +80,6 @@ internal static class PublishReport
             Changes = result.Diff.Changes,
             TextOnly = result.Diff.TextOnly,
             Preview = result.Preview,
+            Impact = result.Impact,
         };
 }

@@ -30,7 +30,11 @@ internal sealed class UndoArguments
         command.Add(_keepSecrets);
         command.Add(_keepFlags);
         command.Add(_draft);
-        command.Add(Question.YesOption("Do not ask before secrets are taken back or flags are switched on"));
+        command.Add(
+            Question.YesOption(
+                "Do not ask before secrets are taken back, flags are switched on or services are locked out"
+            )
+        );
     }
 
     public bool Publishes(Invocation call) => !call.Get(_draft) && !_publish.Options(call).DryRun;
@@ -113,9 +117,9 @@ internal sealed class UndoArguments
             return await _wait.ReportAsync(call, result, $"Release {result.Release} is published: {what}.", stop);
         }
 
-        PublishReport.Warn(call, result.Warnings);
         call.Screen.Line(new Ink($"Draft saved: {what}.", Palette.Added));
         ChangeList.Write(call.Screen, result.Diff);
+        ImpactReport.Write(call, result.Impact, result.Warnings);
         var paths = result.Diff.Changes.Select(static one => one.Path).Concat(result.Diff.TextOnly).Distinct();
         call.Screen.Hint(
             $"Publish it, or ask for a review:  concord review request {string.Join(' ', paths)} -m 'why'"
@@ -135,8 +139,7 @@ internal sealed class UndoArguments
         if (planned.RestoresSecrets || planned.SwitchesFlagsOn)
         {
             ChangeList.Write(call.Screen, planned.Release.Diff);
-            await call.Host.Out.FlushAsync(stop);
-            PublishReport.Warn(call, planned.Release.Warnings);
+            ImpactReport.Write(call, planned.Release.Impact, planned.Release.Warnings);
             if (!await Question.AskAsync(call, "Publish all of this?", stop))
             {
                 throw new CommandException(
@@ -147,9 +150,7 @@ internal sealed class UndoArguments
             }
         }
 
-        return options with
-        {
-            IfPlan = planned.Release.Plan,
-        };
+        await ImpactReport.ConfirmAsync(call, planned.Release.Impact, stop);
+        return options with { IfPlan = planned.Release.Plan };
     }
 }

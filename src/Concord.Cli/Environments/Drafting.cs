@@ -31,7 +31,7 @@ internal static class Drafting
 
     public static ExitCode Report(Invocation call, DraftedChanges drafted, DraftingOptions options)
     {
-        foreach (var note in drafted.Notes)
+        foreach (var note in ImpactReport.Others(drafted.Impact, drafted.Notes))
         {
             call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), Visible.Of(note));
         }
@@ -39,6 +39,7 @@ internal static class Drafting
         if (call.WantsJson)
         {
             call.WriteJson(drafted, OutputJson.Pretty.DraftedChanges);
+            ImpactReport.Write(call, drafted.Impact, []);
             return ExitCode.Ok;
         }
 
@@ -54,6 +55,7 @@ internal static class Drafting
             }
         }
 
+        ImpactReport.Write(call, drafted.Impact, []);
         var targets = string.Join(
             ' ',
             drafted.Drafts.Select(static one => $"{one.Application}/{one.Environment}").Distinct()

@@ -8,7 +8,14 @@ using Concord.Client.FeatureFlags;
 namespace Concord.Cli.FeatureFlags;
 
 /// <param name="Release">Null for a draft, and if nothing had to change.</param>
-internal sealed record FlagChangedJson(FlagDetails? Flag, bool Created, long? Release, bool Drafted, bool DryRun);
+internal sealed record FlagChangedJson(
+    FlagDetails? Flag,
+    bool Created,
+    long? Release,
+    bool Drafted,
+    bool DryRun,
+    ChangeImpact? Impact
+);
 
 /// <summary><c>flag on</c>, <c>off</c>, <c>set</c> and <c>delete</c>.</summary>
 internal sealed class FlagChangeCommand : CliCommand
@@ -32,7 +39,7 @@ internal sealed class FlagChangeCommand : CliCommand
         _definition?.AddTo(this);
         _publish.AddTo(this);
         Add(_draft);
-        Add(Question.YesOption("Do not ask if the application or environment is new"));
+        Add(Question.YesOption("Do not ask if the application or environment is new, or services are locked out"));
         Add(OutputOption.TableOrJson());
     }
 
@@ -64,14 +71,16 @@ internal sealed class FlagChangeCommand : CliCommand
             DraftReport.Warn(call, draft);
         }
 
-        var warnings = release?.Warnings ?? (result.NameWarning is { } warning ? [warning] : []);
-        PublishReport.Warn(call, warnings.Where(one => one != confirmed));
+        var warnings = (release?.Warnings ?? (result.NameWarning is { } warning ? [warning] : [])).Where(one =>
+            one != confirmed
+        );
         if (call.WantsJson)
         {
             call.WriteJson(
-                new(flag, created, release?.Release, draft is not null, options.DryRun),
+                new(flag, created, release?.Release, draft is not null, options.DryRun, release?.Impact),
                 OutputJson.Pretty.FlagChangedJson
             );
+            ImpactReport.Write(call, release?.Impact, warnings);
             return ExitCode.Ok;
         }
 
@@ -101,10 +110,11 @@ internal sealed class FlagChangeCommand : CliCommand
             call.Screen.Hint($"Publish it, or ask for a review:  concord review request {draft.Path} -m 'why'");
         }
 
+        ImpactReport.Write(call, release?.Impact, warnings);
         return ExitCode.Ok;
     }
 
-    /// <summary>Asks a person before a release creates an application or environment.</summary>
+    /// <summary>Asks a person before a release creates an application or environment, or locks services out.</summary>
     /// <returns>The warning that the person has accepted, if any.</returns>
     /// <exception cref="CommandException">The answer is no.</exception>
     private static async Task<string?> ConfirmAsync(
@@ -130,6 +140,7 @@ internal sealed class FlagChangeCommand : CliCommand
             return null;
         }
 
+        await ImpactReport.ConfirmAsync(call, trial.Release?.Impact, stop);
         if (trial is not { NameWarning: { } warning, Release: not null })
         {
             return null;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
@@ -38,6 +39,7 @@ internal sealed class ApplyCommand : CliCommand
         Add(_prune);
         Add(_force);
         Add(_review);
+        Add(ImpactReport.YesOption());
         Add(new OutputOption(OutputFormat.Table, OutputFormat.Json, OutputFormat.Markdown));
     }
 
@@ -55,6 +57,12 @@ internal sealed class ApplyCommand : CliCommand
             Force = call.Get(_force),
             Review = call.Get(_review),
         };
+        if (!options.Review && Question.CanAsk(call))
+        {
+            var plan = await PlanCommand.RequestAsync(call, directory, options with { DryRun = true }, stop);
+            await ImpactReport.ConfirmAsync(call, plan.NeedsReview ? null : plan.Impact, stop);
+        }
+
         try
         {
             await PlanCommand.SendAsync(call, directory, options, stop);

@@ -30,8 +30,21 @@ internal sealed class PlanCommand : CliCommand
     public static Option<bool> PruneOption() =>
         new("--prune") { Description = "Delete what has no file, in the applications that the directory names" };
 
-    /// <summary>Sends the files and prints the result. An error gets the line of its file.</summary>
+    /// <summary>Sends the files and prints the result.</summary>
     public static async Task<ApplyResult> SendAsync(
+        Invocation call,
+        ConfigDirectory directory,
+        ApplyOptions options,
+        CancellationToken stop
+    )
+    {
+        var result = await RequestAsync(call, directory, options, stop);
+        PlanReport.Write(call, result);
+        return result;
+    }
+
+    /// <summary>An error gets the line of its file.</summary>
+    public static async Task<ApplyResult> RequestAsync(
         Invocation call,
         ConfigDirectory directory,
         ApplyOptions options,
@@ -45,9 +58,7 @@ internal sealed class PlanCommand : CliCommand
 
         try
         {
-            var result = await call.PatientClient.Bulk.ApplyAsync(directory.Applications, options, stop);
-            PlanReport.Write(call, result);
-            return result;
+            return await call.PatientClient.Bulk.ApplyAsync(directory.Applications, options, stop);
         }
         catch (ConcordServerException refused)
         {

@@ -8,7 +8,7 @@ namespace Concord.Cli.Files;
 internal static class PlanReport
 {
     /// <summary>A comment on GitHub has at most 65,536 characters.</summary>
-    private const int ChangesCharacters = 45_000;
+    private const int ChangesCharacters = 42_000;
 
     private const int NotesCharacters = 7_000;
     private const int LineCharacters = 500;
@@ -22,10 +22,11 @@ internal static class PlanReport
             return;
         }
 
-        PublishReport.Warn(call, Notes(plan));
+        PublishReport.Warn(call, ImpactReport.Others(plan.Impact, Notes(plan)));
         if (call.WantsJson)
         {
             call.WriteJson(plan, OutputJson.Pretty.ApplyResult);
+            ImpactReport.Write(call, plan.Impact, []);
             return;
         }
 
@@ -36,6 +37,7 @@ internal static class PlanReport
         }
 
         call.Screen.Line(Ink.Strong(Summary(plan)));
+        ImpactReport.Write(call, plan.Impact, []);
     }
 
     private static void WriteItems(Screen screen, ApplyResult plan)
@@ -78,8 +80,22 @@ internal static class PlanReport
             plan.Drift.Select(Describe),
             NotesCharacters
         );
+        var impact = (plan.Impact?.Lines ?? []).SelectMany(static one => (string[])[one.Text, one.Remedy]);
+        WriteBlock(
+            screen,
+            "Impact",
+            "text",
+            impact.Where(static one => one.Length > 0).Select(Visible.Of),
+            NotesCharacters
+        );
         WriteBlock(screen, "Changes", "diff", lines, ChangesCharacters);
-        WriteBlock(screen, "Warnings", "text", Notes(plan).Select(Visible.Of), NotesCharacters);
+        WriteBlock(
+            screen,
+            "Warnings",
+            "text",
+            ImpactReport.Others(plan.Impact, Notes(plan)).Select(Visible.Of),
+            NotesCharacters
+        );
     }
 
     /// <summary>Users' text appears only here, within a fence that it cannot close.</summary>

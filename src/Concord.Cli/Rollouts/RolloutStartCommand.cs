@@ -21,6 +21,7 @@ internal sealed class RolloutStartCommand : CliCommand
         _publish.AddTo(this);
         _rollout.AddTo(this);
         Add(_wait);
+        Add(Question.YesOption("Do not ask before services are locked out, or offer the strategy 'restart'"));
         Add(OutputOption.TableOrJson());
     }
 
@@ -33,17 +34,27 @@ internal sealed class RolloutStartCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var rollouts = call.Client.Rollouts;
-        var result = await rollouts.StartAsync(
+        var (targets, options, plan) = (
             _keys.Narrow(call, call.Get(_targets)),
             _publish.Options(call),
-            _rollout.Options(call),
-            stop
+            _rollout.Options(call)
         );
+        if (!options.DryRun && Question.CanAsk(call))
+        {
+            var impact = (await rollouts.StartAsync(targets, options with { DryRun = true }, plan, stop)).Impact;
+            await ImpactReport.ConfirmAsync(call, impact, stop);
+            if (plan.Strategy.Length == 0)
+            {
+                plan = plan with { Strategy = await ImpactReport.OfferRestartsAsync(call, impact, stop) ?? "" };
+            }
+        }
+
+        var result = await rollouts.StartAsync(targets, options, plan, stop);
         var waits = call.Get(_wait) && !result.DryRun;
         PublishCommand.NoteOthers(call, result);
         if (waits && call.WantsJson)
         {
-            PublishReport.Warn(call, result.Warnings);
+            ImpactReport.Write(call, result.Impact, result.Warnings);
         }
         else
         {

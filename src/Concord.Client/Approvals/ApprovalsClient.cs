@@ -51,6 +51,11 @@ public sealed class ApprovalsClient
             request.AllowsFlagOff = allows;
         }
 
+        if (edit.RefusesLockOuts is { } refuses)
+        {
+            request.RefusesLockOuts = refuses;
+        }
+
         return ToRecord(await _api.SetPolicyAsync(request, cancellationToken: cancellationToken).ConfigureAwait(false));
     }
 
@@ -133,6 +138,7 @@ public sealed class ApprovalsClient
         return new(ToRecord(report.Review), [.. timeline], report.Change?.ToRecord(), report.MayApprove)
         {
             Warnings = [.. report.Warnings],
+            Impact = ChangeImpact.From(report.Impact),
         };
     }
 
@@ -147,6 +153,7 @@ public sealed class ApprovalsClient
         )
         {
             AllowsFlagOff = policy.AllowsFlagOff,
+            RefusesLockOuts = policy.RefusesLockOuts,
         };
 
     private static Review ToRecord(V1.ReviewSummary review) =>

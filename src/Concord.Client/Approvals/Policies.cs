@@ -18,6 +18,9 @@ public sealed record PublishPolicy(
 {
     /// <summary>Turning a flag off needs no approval and no rollout, and ignores freezes.</summary>
     public bool AllowsFlagOff { get; init; }
+
+    /// <summary>A release that locks instances or roles of services out is refused.</summary>
+    public bool RefusesLockOuts { get; init; }
 }
 
 /// <summary>New settings of a <see cref="PublishPolicy"/>. Null keeps one, and an empty value clears it.</summary>
@@ -34,4 +37,6 @@ public sealed record PolicyEdit
     public string? TimeZone { get; init; }
 
     public bool? AllowsFlagOff { get; init; }
+
+    public bool? RefusesLockOuts { get; init; }
 }

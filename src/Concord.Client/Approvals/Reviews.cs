@@ -59,8 +59,11 @@ public sealed record ReviewDetails(
     bool MayApprove
 )
 {
-    /// <summary>Those of the release, in the answer to publishing it.</summary>
+    /// <summary>Those of the impact, and in the answer to publishing it all those of the release.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>With the present fleet, or that of the release in the answer to publishing it.</summary>
+    public ChangeImpact? Impact { get; init; }
 }
 
 /// <summary>Reviews, the newest first. <paramref name="More"/> is true if there are older ones.</summary>

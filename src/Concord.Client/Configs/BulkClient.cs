@@ -116,6 +116,7 @@ public sealed class BulkClient
             ],
             Unmanaged = response.Unmanaged,
             Warnings = response.Warnings,
+            Impact = ChangeImpact.From(response.Impact),
             NeedsReview = response.NeedsReview,
             Release = Optional(response.Release),
             Review = Optional(response.Review),

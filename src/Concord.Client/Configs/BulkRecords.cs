@@ -92,6 +92,9 @@ public sealed record ApplyResult
 
     public required IReadOnlyList<string> Warnings { get; init; }
 
+    /// <summary>Null from an older server.</summary>
+    public ChangeImpact? Impact { get; init; }
+
     public bool NeedsReview { get; init; }
 
     public long? Release { get; init; }

@@ -185,6 +185,7 @@ internal static class ConfigsMapping
             Plan = response.Plan,
             Preview = ReleasePreview.From(response.Preview),
             Warnings = response.Warnings,
+            Impact = ChangeImpact.From(response.Impact),
             Diff = ToRecord(response.Changes, response.TextOnly),
             Others =
             [

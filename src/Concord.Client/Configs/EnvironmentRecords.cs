@@ -51,4 +51,8 @@ public sealed record DraftedChanges(
     IReadOnlyList<KeyChange> Changes,
     IReadOnlyList<SkippedSetting> Skipped,
     IReadOnlyList<string> Notes
-);
+)
+{
+    /// <summary>Only for a promotion: what publishing its drafts would do.</summary>
+    public ChangeImpact? Impact { get; init; }
+}

@@ -173,6 +173,9 @@ public sealed class EnvironmentsClient
                 )),
             ],
             response.Notes
-        );
+        )
+        {
+            Impact = ChangeImpact.From(response.Impact),
+        };
     }
 }

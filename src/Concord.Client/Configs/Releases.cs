@@ -115,6 +115,9 @@ public sealed record PublishResult
     /// <summary>Null without <see cref="PublishOptions.WithPreview"/>, and from an older server.</summary>
     public ReleasePreview? Preview { get; init; }
 
+    /// <summary>Null from an older server.</summary>
+    public ChangeImpact? Impact { get; init; }
+
     /// <summary>The configurations that contained drafts by others.</summary>
     public IReadOnlyList<DraftedByOthers> Others { get; init; } = [];
 

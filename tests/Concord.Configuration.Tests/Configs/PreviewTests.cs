@@ -1,4 +1,5 @@
 using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -119,8 +120,16 @@ public sealed class PreviewTests : IAsyncDisposable
     {
         var releases = new ConfigReleases(_centre.Store, _centre.Time, NullLogger<ConfigReleases>.Instance)
         {
-            TakeCensus = () =>
-                Task.FromResult(new InstanceCensus(_ => instances.Select(static one => new CountedInstance(one)), [])),
+            Pipeline = ChangePipeline.Default with
+            {
+                Census = () =>
+                    Task.FromResult(
+                        new InstanceCensus(
+                            wanted => instances.Where(wanted).Select(static one => new CountedInstance(one)),
+                            []
+                        )
+                    ),
+            },
         };
         var outcome = await releases.PublishAsync(
             [Target(target)],

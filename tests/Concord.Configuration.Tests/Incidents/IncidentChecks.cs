@@ -3,6 +3,7 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
+using Concord.Configuration.Undo;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Tests.Configs;

@@ -131,7 +131,8 @@ internal static class ApprovalsRest
                 report.Change is { } change ? PublishedBody.Of(new(change, 0)) : null,
                 report.Change?.Mark,
                 report.MayApprove,
-                report.Warnings
+                report.Warnings,
+                report.Impact
             )
         );
 }
@@ -160,7 +161,9 @@ internal sealed record ReviewBody(
     PublishedBody? Change,
     string? Plan,
     bool MayApprove,
-    IReadOnlyList<string> Warnings
+    IReadOnlyList<string> Warnings,
+    [property: Description("With the present fleet, or that of the release that was just made.")]
+        Configuration.Model.ChangeImpact? Impact
 );
 
 [JsonSourceGenerationOptions(

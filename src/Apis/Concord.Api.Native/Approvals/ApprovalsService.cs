@@ -23,7 +23,8 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             request.HasStrategy ? request.Strategy : null,
             request.Freezes?.Items,
             request.HasTimeZone ? request.TimeZone : null,
-            request.HasAllowsFlagOff ? request.AllowsFlagOff : null
+            request.HasAllowsFlagOff ? request.AllowsFlagOff : null,
+            request.HasRefusesLockOuts ? request.RefusesLockOuts : null
         );
         return Message(await Policies(context).SetAsync(request.Pattern, edit, context.CancellationToken));
     }
@@ -115,6 +116,7 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             Freezes = { policy.Freezes },
             TimeZone = policy.TimeZone,
             AllowsFlagOff = policy.AllowsFlagOff,
+            RefusesLockOuts = policy.RefusesLockOuts,
         };
 
     internal static V1.PolicyRequirements Message(PolicyRequirements requirements) =>
@@ -173,5 +175,6 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             Change = report.Change is { } change ? Messages.Outcome(new(change, 0)) : null,
             MayApprove = report.MayApprove,
             Warnings = { report.Warnings },
+            Impact = report.Impact is { } impact ? ImpactMessages.Of(impact) : null,
         };
 }

@@ -1,6 +1,7 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
+using Concord.Configuration.Environments;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Secrets;
@@ -18,7 +19,6 @@ public sealed class ConfigAccess(
     ConfigStore store,
     ConfigReader reader,
     ChangePipeline pipeline,
-    FleetInstances fleet,
     SecretWarnings secrets,
     TimeProvider time,
     ILogger<ConfigReleases> logger
@@ -41,12 +41,9 @@ public sealed class ConfigAccess(
     public ConfigDrafts Drafts(HttpContext http) => new(Store(http), time);
 
     public ConfigReleases Releases(HttpContext http) =>
-        new(Store(http), time, logger)
-        {
-            Pipeline = pipeline,
-            TakeCensus = fleet.TakeCensusAsync,
-            WarnOfSecrets = secrets.OfAsync,
-        };
+        new(Store(http), time, logger) { Pipeline = pipeline, WarnOfSecrets = secrets.OfAsync };
+
+    public ConfigScopes Scopes(HttpContext http) => new(Store(http)) { Pipeline = pipeline };
 
     public ConfigSchemas Schemas(HttpContext http) => new(Store(http));
 }

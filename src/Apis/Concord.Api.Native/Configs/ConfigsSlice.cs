@@ -17,7 +17,12 @@ public static class ConfigsSlice
     {
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ConfigStore>();
-        services.AddSingleton(ChangePipeline.Default.With(new RegionDriftPolicy()).With(new UnprovenChangePolicy()));
+        services.AddSingleton(static all =>
+            ChangePipeline.Default.With(new RegionDriftPolicy()).With(new UnprovenChangePolicy()) with
+            {
+                Census = all.GetRequiredService<FleetInstances>().TakeCensusAsync,
+            }
+        );
         services.AddSingleton<ConfigAccess>();
         services.AddSingleton<ConfigHub>();
         services.AddSingleton<ConfigReader>();

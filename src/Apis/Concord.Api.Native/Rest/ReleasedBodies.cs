@@ -162,10 +162,13 @@ internal sealed record PublishPolicy(
 {
     public bool AllowsFlagOff { get; init; }
 
+    public bool RefusesLockOuts { get; init; }
+
     public static PublishPolicy Of(Policies.PublishPolicy one) =>
         new(one.Pattern, one.Approvals, one.Approvers, one.Strategy, one.Freezes, one.TimeZone)
         {
             AllowsFlagOff = one.AllowsFlagOff,
+            RefusesLockOuts = one.RefusesLockOuts,
         };
 }
 

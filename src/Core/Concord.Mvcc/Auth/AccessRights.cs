@@ -47,6 +47,9 @@ public sealed class AccessRights
 
     internal bool AllowsReading(Lease lease) => IsRoot || _read.CoversAll(lease.Keys);
 
+    /// <summary>The permissions of a user who has only this role.</summary>
+    public static AccessRights OfRole(AuthRole role) => OfRoles.GetValue(role, Of);
+
     internal static AccessRights Of(AuthUser user, AuthState state)
     {
         if (user.IsRoot)
@@ -54,11 +57,7 @@ public sealed class AccessRights
             return Everything;
         }
 
-        var roles = user
-            .Roles.Select(state.Role)
-            .OfType<AuthRole>()
-            .Select(role => OfRoles.GetValue(role, Of))
-            .ToList();
+        var roles = user.Roles.Select(state.Role).OfType<AuthRole>().Select(OfRole).ToList();
         return roles is [var only]
             ? only
             : new(

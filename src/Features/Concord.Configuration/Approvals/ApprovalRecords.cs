@@ -61,7 +61,7 @@ internal static class ApprovalRecords
         ConfigState.Read(view, new(Under(ScheduledIndex))).Items.Select(ConfigKeys.NumberOf);
 
     /// <summary>Stores a review that has one new entry, and tells the webhooks.</summary>
-    public static TransactionOperation Save(ConfigState state, ReviewRecord review)
+    public static TransactionOperation Save(ConfigState state, ReviewRecord review, ChangeImpact? impact = null)
     {
         var key = Key(AllReviews, review.Number);
         var holder = $"review {review.Number}";
@@ -85,7 +85,7 @@ internal static class ApprovalRecords
                 Index(Key(OpenIndex, review.Number), review.IsOpen),
                 .. schedule,
                 .. pin,
-                .. Outbox.Enqueue(state.Store, EventOf(state, review)),
+                .. Outbox.Enqueue(state.Store, EventOf(state, review).With(impact)),
             ],
             []
         );

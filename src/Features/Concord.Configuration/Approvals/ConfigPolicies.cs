@@ -71,6 +71,11 @@ public sealed class ConfigPolicies(ConfigStore store)
                 store.RequireKnown(RolloutPlan.Named(policy.Strategy));
             }
 
+            if (policy is { RefusesLockOuts: true })
+            {
+                store.Require(Feature.LockOutPolicies);
+            }
+
             var next = all.Where(one => one.Pattern != pattern).Append(policy).OfType<PublishPolicy>();
             var put = ApprovalRecords.Put([.. next.OrderBy(static one => one.Pattern, StringComparer.Ordinal)]);
             if (put.Value.Length > BytesMax)

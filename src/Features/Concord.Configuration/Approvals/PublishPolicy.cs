@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Concord.Configuration.Model;
 using Concord.Documents.Model;
 
@@ -24,6 +25,10 @@ public sealed record PublishPolicy(
     /// <summary>Turning a flag off needs no approval and no rollout, and ignores freezes.</summary>
     public bool AllowsFlagOff { get; init; }
 
+    /// <summary>A release that locks instances or roles of services out is refused.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RefusesLockOuts { get; init; }
+
     /// <summary>The freeze window that contains a time, with its zone. Null if there is none.</summary>
     internal string? FreezeAt(DateTimeOffset time) =>
         Freezes.FirstOrDefault(one => FreezeWindow.Parse(one).Contains(TimeZoneInfo.ConvertTime(time, Zone()).DateTime))
@@ -44,6 +49,7 @@ public sealed record PublishPolicy(
         )
         {
             AllowsFlagOff = edit.AllowsFlagOff ?? AllowsFlagOff,
+            RefusesLockOuts = edit.RefusesLockOuts ?? RefusesLockOuts,
         };
         next.Check();
         return next;
@@ -52,7 +58,8 @@ public sealed record PublishPolicy(
     public override string ToString() =>
         $"approvals {Approvals}; approvers [{string.Join(", ", Approvers)}]; strategy [{Strategy}]; "
         + $"freezes [{string.Join(", ", Freezes)}] {TimeZone}"
-        + (AllowsFlagOff ? "; allows flag off" : "");
+        + (AllowsFlagOff ? "; allows flag off" : "")
+        + (RefusesLockOuts ? "; refuses lock-outs" : "");
 
     private void Check()
     {
@@ -116,5 +123,6 @@ public sealed record PolicyEdit(
     string? Strategy = null,
     IReadOnlyList<string>? Freezes = null,
     string? TimeZone = null,
-    bool? AllowsFlagOff = null
+    bool? AllowsFlagOff = null,
+    bool? RefusesLockOuts = null
 );

@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Documents.Merging;
 
 namespace Concord.Configuration.Bulk;
@@ -30,9 +31,13 @@ public sealed record ApplyReport(
     IReadOnlyList<ApplyItem> Items,
     IReadOnlyList<Drift> Drift,
     IReadOnlyList<string> Unmanaged,
-    IReadOnlyList<string> Warnings
+    IReadOnlyList<string> Notes
 )
 {
+    public ChangeImpact Impact { get; init; } = ChangeImpact.None;
+
+    public IReadOnlyList<string> Warnings => [.. Notes, .. Impact.Warnings];
+
     public bool NeedsReview { get; init; }
 
     public long Release { get; init; }

@@ -1,6 +1,7 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
@@ -14,9 +15,10 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
     public async Task<ApplyReport> ApplyAsync(ApplyRequest request, CancellationToken cancellation)
     {
         Check(request);
+        var census = request.DryRun ? await releases.Pipeline.TakeCensusAsync(store) : null;
         var ((report, targets), _) = await store.UpdateAsync(
             DraftBatch.Options(request.DryRun),
-            state => Prepare(state, request),
+            state => Prepare(state, request, census),
             cancellation
         );
         if (report is null)
@@ -28,7 +30,8 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
             return release.Report! with
             {
                 Release = outcome.Plan.Number,
-                Warnings = [.. release.Report!.Warnings, .. outcome.Warnings],
+                Notes = [.. release.Report!.Notes, .. outcome.Notes],
+                Impact = outcome.Plan.Impact,
             };
         }
 
@@ -44,7 +47,7 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
             new(request.Author, request.Message) { IsFromFiles = true },
             cancellation
         );
-        return report with { Review = review.Review.Number };
+        return report with { Review = review.Review.Number, Impact = review.Impact ?? ChangeImpact.None };
     }
 
     private static void Check(ApplyRequest request)
@@ -73,7 +76,11 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
     }
 
     /// <summary>Does all but the release or the review. There is no report if the change can be released now.</summary>
-    private Update<(ApplyReport? Report, List<ReleaseTarget> Targets)> Prepare(ConfigState state, ApplyRequest request)
+    private Update<(ApplyReport? Report, List<ReleaseTarget> Targets)> Prepare(
+        ConfigState state,
+        ApplyRequest request,
+        InstanceCensus? census
+    )
     {
         using var batch = new DraftBatch(store, state, request.Author);
         var plan = new ApplyPlan(batch, request, store.ActorOf(request.Author), store.Time.GetUtcNow());
@@ -82,7 +89,10 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
             plan.Change,
             new(request.Author, request.Message, DryRun: true),
             store.Time.GetUtcNow()
-        );
+        )
+        {
+            Census = census,
+        };
         var targets = plan
             .Change.Paths.Select(static path => new ReleaseTarget(
                 path.Application,
@@ -115,10 +125,14 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
         }
 
         releases.Pipeline.Validate(context);
-        var report = plan.Report(context) with { NeedsReview = needsReview };
+        var report = plan.Report(context) with
+        {
+            NeedsReview = needsReview,
+            Impact = request.DryRun ? context.Impact : ChangeImpact.None,
+        };
         return batch.ToUpdate<(ApplyReport?, List<ReleaseTarget>)>(
             (
-                required.Freeze.Length == 0 ? report : report with { Warnings = [required.Freeze, .. report.Warnings] },
+                required.Freeze.Length == 0 ? report : report with { Notes = [required.Freeze, .. report.Notes] },
                 targets
             ),
             "draft.apply",

@@ -1,5 +1,8 @@
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
+using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
+using ProgramRestarts = Concord.Protocol.V1.ProgramRestarts;
 
 namespace Concord.Configuration.Delivery;
 
@@ -32,6 +35,34 @@ public sealed record ConnectedInstance(
         + (64 * (Status.Imports.Count + Status.RestartKeys.Count));
 
     public ConnectedInstance With(InstanceStatus status) => new(status, Labels, ConnectedUnixMs, Number, Server);
+
+    internal CountedInstance Counted()
+    {
+        var (instance, hasReported) = (Status.Instance, Status.ReportedUnixMs > 0);
+        return new(Status.View.With(Labels))
+        {
+            Id = instance.Id,
+            Host = instance.Host,
+            User = Status.User,
+            Usage = Status.Usage,
+            IsRefused = Status.Presence == Presence.Refused,
+
+            // A client that cannot report counts as having applied what it was sent.
+            CanBeCanary =
+                !instance.Id.StartsWith(ViewSubscription.Unnamed, StringComparison.Ordinal)
+                && (hasReported || Status.AppliedVersion.Length > 0),
+            Restarter = instance.ProgramRestarts switch
+            {
+                ProgramRestarts.AtOnce => Restarter.Run,
+                ProgramRestarts.Paced => Restarter.PacedRun,
+
+                // The sync does not report for a workload whose pods Kubernetes would not replace.
+                _ when hasReported && instance.Client.StartsWith("concord-sync/", StringComparison.Ordinal) =>
+                    Restarter.KubernetesSync,
+                _ => Restarter.None,
+            },
+        };
+    }
 
     /// <param name="rights">As in <see cref="InstanceStatus.Of"/>.</param>
     public static ConnectedInstance Of(ViewSubscription subscription, string server, ConfigRights? rights) =>

@@ -1,6 +1,6 @@
 using Concord.Admission;
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -38,6 +38,8 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// lengths of its entries, it must stay below the 24 MiB of a message between members.
     /// </summary>
     private static readonly long ToldBytesMax = Math.Min(ProcessLimits.MemoryBytes / 32, 23 << 20);
+
+    private const int LargeFleet = 1_000;
 
     private static readonly Comparer<string> LastFirst = Comparer<string>.Create(
         static (one, other) => string.CompareOrdinal(other, one)
@@ -170,7 +172,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             .Count();
     }
 
-    /// <summary>Connected and absent instances as of the last <see cref="OthersAsync"/>. It checks no rights.</summary>
+    /// <summary>Connected and absent instances as of the last <see cref="OthersAsync()"/>. No rights apply.</summary>
     internal (List<ConnectedInstance> All, IReadOnlyList<string> Silent) WithAbsent(
         Func<ViewKey, IReadOnlyList<Import>, bool> isWanted
     )
@@ -194,22 +196,13 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// </summary>
     public async Task<InstanceCensus> TakeCensusAsync()
     {
-        var silent = (await OthersAsync()).Silent;
-        var views = new Lazy<ILookup<string, (ViewKey View, Labels Labels, ByteString? Usage)>>(() =>
-            Merge(
-                    hub.Find(null, null)
-                        .Select(static one => ConnectedInstance.Of(one, "", null))
-                        .Concat(hub.Reads.All())
-                        .Concat(_last!.Instances)
-                )
-                .Select(static one => (one.Status.View, one.Labels, one.Status.Usage))
-                .ToLookup(static one => one.View.Application)
-        );
+        // An instance that has just connected must count. Only the answers of a large fleet cost enough to be reused.
+        var silent = (await OthersAsync(_last is { Instances.Count: > LargeFleet } ? IsFresh : TimeSpan.Zero)).Silent;
         return new(
-            application =>
-                views
-                    .Value[application]
-                    .Select(static one => new CountedInstance(one.View.With(one.Labels), one.Usage)),
+            isWanted =>
+                WithAbsent((view, _) => isWanted(view))
+                    .All.Where(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
+                    .Select(static one => one.Counted()),
             silent
         );
     }
@@ -218,11 +211,13 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// The answers of the other members, asked now or a moment ago. If one of them is silent, callers get the last
     /// answers meanwhile.
     /// </summary>
-    public Task<Others> OthersAsync()
+    public Task<Others> OthersAsync() => OthersAsync(IsFresh);
+
+    private Task<Others> OthersAsync(TimeSpan age)
     {
         lock (_lock)
         {
-            if (_asked is null || (_asked.IsCompleted && time.GetElapsedTime(_askedAt) > IsFresh))
+            if (_asked is null || (_asked.IsCompleted && time.GetElapsedTime(_askedAt) >= age))
             {
                 _isLastRecent = time.GetElapsedTime(_askedAt) <= StaleMax;
                 (_asked, _askedAt) = (AskAsync(), time.GetTimestamp());

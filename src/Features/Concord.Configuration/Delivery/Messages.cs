@@ -81,6 +81,7 @@ public static class Messages
             Plan = outcome.Plan.Mark,
             Preview = outcome.Plan.Preview is { } preview ? PreviewMessages.Of(preview) : null,
             Warnings = { outcome.Warnings },
+            Impact = ImpactMessages.Of(outcome.Plan.Impact),
             TextOnly = { outcome.Plan.TextOnly.Select(Id) },
             Others =
             {

@@ -20,6 +20,9 @@ public sealed class ViewSubscription(
     long connectedUnixMs
 )
 {
+    /// <summary>Begins the id of a subscriber that gives no name.</summary>
+    internal const string Unnamed = "unnamed-";
+
     /// <summary>The objects of a subscription and its entries in the tables, without texts.</summary>
     private const int EmptyBytes = 512;
 
@@ -50,7 +53,7 @@ public sealed class ViewSubscription(
 
     /// <summary>How it is listed. Without a name of its own, it cannot be recognized when it connects again.</summary>
     public InstanceIdentity Instance { get; } =
-        query.Instance ?? new($"unnamed-{Random.Shared.NextInt64():x}", authorization.Address, 0, connection.Protocol);
+        query.Instance ?? new($"{Unnamed}{Random.Shared.NextInt64():x}", authorization.Address, 0, connection.Protocol);
 
     /// <summary>The key of the shared view, which has only the labels that matter.</summary>
     public ViewKey Key => Group.Key;

@@ -1,5 +1,6 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -15,20 +16,31 @@ public sealed record DraftingRequest(string Author, bool DryRun = false, bool Fo
 /// <summary>Works on whole environments. Each change becomes drafts, so it is published like any other.</summary>
 public sealed class ConfigScopes(ConfigStore store)
 {
+    public ChangePipeline Pipeline { get; init; } = ChangePipeline.Default;
+
     public Task<EnvironmentComparison> CompareAsync(ComparisonQuery query, CancellationToken cancellation) =>
         store.ReadAsync(state => EnvironmentComparison.Of(store, state, query), cancellation);
 
-    public Task<ScopeDrafts> PromoteAsync(
+    public async Task<ScopeDrafts> PromoteAsync(
         PromotionRequest promotion,
         DraftingRequest request,
         CancellationToken cancellation
-    ) =>
-        DraftAsync(
-            $"promoted from {promotion.From}",
-            request,
-            (batch, result) => new Promotion(batch, promotion, result).Plan(),
-            cancellation
-        );
+    )
+    {
+        var census = await Pipeline.TakeCensusAsync(store);
+        return await DraftAsync($"promoted from {promotion.From}", request, Plan, cancellation);
+
+        void Plan(DraftBatch batch, ScopeDrafts result)
+        {
+            new Promotion(batch, promotion, result).Plan();
+            ChangeSet change = new(store.ActorOf(request.Author), ChangeKind.Publish, result.Documents);
+            ReleaseRequest trial = new(request.Author, "", DryRun: true);
+            result.Impact = new ChangeContext(batch.State, change, trial, store.Time.GetUtcNow())
+            {
+                Census = census,
+            }.Impact;
+        }
+    }
 
     public Task<ScopeDrafts> CloneAsync(
         ScopeName from,

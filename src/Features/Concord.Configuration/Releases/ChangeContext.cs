@@ -1,6 +1,7 @@
 using Concord.Admission;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Merging;
@@ -23,6 +24,8 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     private long _effectBytesLeft = Math.Min(8 << 20, ProcessLimits.MemoryBytes / 128);
     private readonly Dictionary<Scope, bool> _goesBack = [];
     private readonly List<string> _warnings = [];
+    private ImpactAnalysis? _analysis;
+    private FollowedViews? _followed;
 
     public ChangeSet Change => change;
 
@@ -102,8 +105,19 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// </summary>
     internal ChangeContext? Stable { get; init; }
 
-    /// <summary>What a rollback brings back that people often do not mean to.</summary>
-    internal Restored Restores { get; set; }
+    /// <summary>Null if no instances are counted. A new one voids the <see cref="Impact"/>.</summary>
+    public InstanceCensus? Census
+    {
+        get;
+        set => (field, _analysis, _followed) = (value, null, null);
+    }
+
+    /// <summary>What the change does to the running fleet, as far as the actor may see it.</summary>
+    public ChangeImpact Impact => Analysis.Impact;
+
+    internal ImpactAnalysis Analysis => _analysis ??= new(this);
+
+    internal FollowedViews Followed => _followed ??= new(this);
 
     /// <summary>An affected view has secrets.</summary>
     internal bool ReachesSecrets { get; set; }

@@ -1,4 +1,6 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases.Impacts;
+using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 
@@ -42,12 +44,28 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
                 new ForeignNamePolicy(),
                 new SecretsPolicy(),
                 new ApprovalPolicy(),
+                new LockOutPolicy(),
                 new HeldChangesPolicy(),
                 new RolloutPolicy(),
                 new RestorePolicy(),
                 new NotificationPolicy(),
             ]
         );
+
+    /// <summary>Without it, an impact has no instances. It waits for a silent member only briefly.</summary>
+    public Func<Task<InstanceCensus>>? Census { get; init; }
+
+    /// <summary>The caller holds no permit while the other members answer.</summary>
+    public async Task<InstanceCensus?> TakeCensusAsync(ConfigStore caller)
+    {
+        if (Census is null)
+        {
+            return null;
+        }
+
+        caller.Context?.ReleasePermit();
+        return await Census();
+    }
 
     public ChangePipeline With(IChangePolicy policy) => this with { Policies = [.. Policies, policy] };
 

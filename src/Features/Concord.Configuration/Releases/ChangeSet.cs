@@ -64,6 +64,9 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     /// </summary>
     public bool IsPartialUndo { get; init; }
 
+    /// <summary>It edits one flag that the request has named.</summary>
+    public bool EditsFlag { get; init; }
+
     /// <summary>It does nothing but turn an existing flag off.</summary>
     public bool TurnsFlagOff { get; init; }
 

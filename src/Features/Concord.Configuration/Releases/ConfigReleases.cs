@@ -1,5 +1,9 @@
+using Concord.Admission;
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
+using Concord.Configuration.Webhooks;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Store;
@@ -16,9 +20,6 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
     public ChangePipeline Pipeline { get; init; } = ChangePipeline.Default;
 
-    /// <summary>Without it, previews have no numbers of instances.</summary>
-    public Func<Task<InstanceCensus>>? TakeCensus { get; init; }
-
     /// <summary>Finds further warnings for a change that reaches secrets.</summary>
     public Func<
         ConfigStore,
@@ -29,12 +30,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
     >? WarnOfSecrets { get; init; }
 
     public ConfigReleases With(IChangePolicy policy) =>
-        new(store, time, logger)
-        {
-            Pipeline = Pipeline.With(policy),
-            TakeCensus = TakeCensus,
-            WarnOfSecrets = WarnOfSecrets,
-        };
+        new(store, time, logger) { Pipeline = Pipeline.With(policy), WarnOfSecrets = WarnOfSecrets };
 
     public Task<ReleaseOutcome> PublishAsync(
         IReadOnlyList<ReleaseTarget> targets,
@@ -80,21 +76,28 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         var actor = store.ActorOf(request.Author);
         RequestText.CheckLength(request.Message, ConfigLimits.MessageCharacters, "message");
         var isPreviewed = request is { DryRun: true, WithPreview: true };
-        var census = (isPreviewed || request.Rollout is not null) && TakeCensus is not null ? await TakeCensus() : null;
-        IReadOnlyList<string> warnings = [];
-        ChangeSet? withSecrets = null;
+
+        // Instances get a release as soon as it is committed, so it waits for its impact only if a stage needs that.
+        var later = request.DryRun || StagesNeedImpact(store.State()) ? null : Pipeline.Census?.Invoke();
+        var census = later is null ? await Pipeline.TakeCensusAsync(store) : null;
+        ChangeContext? last = null;
         var (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);
         if (!request.DryRun)
         {
             new ConfigsLog(logger).Released(plan.Number, actor.Author, plan.Paths.Count, plan.Changes.Count);
         }
 
-        var outcome = new ReleaseOutcome(plan, revision) { Warnings = warnings };
-        return withSecrets is null || WarnOfSecrets is null
+        if (later is not null)
+        {
+            plan = plan with { Impact = await ImpactAfterCommitAsync(last!, later, cancellation) };
+        }
+
+        var outcome = new ReleaseOutcome(plan, revision) { Notes = last!.Warnings };
+        return !last.ReachesSecrets || WarnOfSecrets is null
             ? outcome
             : outcome with
             {
-                Warnings = [.. warnings, .. await WarnOfSecrets(store, withSecrets, outcome, cancellation)],
+                Notes = [.. outcome.Notes, .. await WarnOfSecrets(store, last.Change, outcome, cancellation)],
             };
 
         Update<ReleasePlan> Attempt(ConfigState state)
@@ -111,8 +114,9 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 store.RequireKnown(request.Rollout);
             }
 
-            var context = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow())
+            var context = last = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow())
             {
+                Census = census,
                 MayPassRollouts = store.Has(Feature.PassingRollouts),
             };
             if (context.Change.Selected is null && spelled.Any(static one => one.Keys.Count > 0))
@@ -131,7 +135,6 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             }
 
             var transaction = Pipeline.Run(context, spelled);
-            (warnings, withSecrets) = (context.Warnings, context.ReachesSecrets ? context.Change : null);
             if (!request.DryRun && store.Has(Feature.AuditLog))
             {
                 transaction = transaction with
@@ -140,14 +143,37 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 };
             }
 
-            var preview = isPreviewed ? ReleasePreview.Of(context, census) : null;
-            warnings = census is null ? warnings : [.. warnings, .. RestartWarnings.Of(context, census)];
-            var planned = ReleasePlan.Of(context) with { Preview = preview };
+            var planned = ReleasePlan.Of(context, later is null ? context.Impact : ChangeImpact.None) with
+            {
+                Preview = isPreviewed ? ReleasePreview.Of(context) : null,
+            };
             return new(planned, transaction, ConfigRights.ToPublish(context.Change.Paths))
             {
                 Audit = context.Audit,
                 Quota = context.Change.MayExceedQuota ? QuotaRule.Overdraft : QuotaRule.Enforced,
             };
+        }
+    }
+
+    private static bool StagesNeedImpact(ConfigState state) =>
+        Outbox.Webhooks(state.Store).Any() || ApprovalRecords.Policies(state).Any(static one => one.RefusesLockOuts);
+
+    /// <summary>The release is made, so a failure only leaves the impact incomplete.</summary>
+    private async Task<ChangeImpact> ImpactAfterCommitAsync(
+        ChangeContext context,
+        Task<InstanceCensus> census,
+        CancellationToken cancellation
+    )
+    {
+        store.Context?.ReleasePermit();
+        context.Census = await census;
+        try
+        {
+            return await store.RunAsync(WorkClass.ConfigRead, _ => context.Impact, cancellation);
+        }
+        catch (Exception e) when (e is StoreException or ConfigException)
+        {
+            return ImpactText.Describe(new() { Incomplete = true }, context);
         }
     }
 }

@@ -68,7 +68,7 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
 
         if (warning is not null && outcome.Release is { } release)
         {
-            outcome = outcome with { Release = release with { Warnings = [warning, .. release.Warnings] } };
+            outcome = outcome with { Release = release with { Notes = [warning, .. release.Notes] } };
         }
 
         return outcome with
@@ -131,7 +131,7 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
                 },
                 cancellation
             );
-            return outcome! with { Release = release with { Warnings = [.. release.Warnings, .. warnings] } };
+            return outcome! with { Release = release with { Notes = [.. release.Notes, .. warnings] } };
         }
         catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.NothingToPublish && warnings.Length == 0)
         {
@@ -162,6 +162,7 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
                 ? throw NothingToPublish.Error(string.Join(' ', warnings), "Turn it off there too.")
                 : new(actor, ChangeKind.Publish, [new(spelled, head?.Release ?? 0, before, after)])
                 {
+                    EditsFlag = true,
                     TurnsFlagOff = TurnsOff(request) && !outcome.IsCreated,
                 };
         }

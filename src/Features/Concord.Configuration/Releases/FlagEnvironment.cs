@@ -31,10 +31,9 @@ internal static class FlagEnvironment
         }
 
         List<string> connected = [];
-        if (releases.TakeCensus is { } takeCensus)
+        if (await releases.Pipeline.TakeCensusAsync(releases.Store) is { } census)
         {
-            releases.Store.Context?.ReleasePermit();
-            var instances = (await takeCensus()).Of(path.Application);
+            var instances = census.Of(view => view.Application == path.Application).Where(static one => !one.IsRefused);
             connected.AddRange(instances.Select(static one => one.View.Environment).Distinct());
         }
 

@@ -8,7 +8,7 @@ public sealed class NotificationPolicy : IChangePolicy
 {
     public void Apply(ChangeContext context)
     {
-        if (context.Request.DryRun)
+        if (context.Request.DryRun || !Outbox.Webhooks(context.Before.Store).Any())
         {
             return;
         }
@@ -37,6 +37,12 @@ public sealed class NotificationPolicy : IChangePolicy
             Rollout = context.Request.Rollout is null ? null : context.Number,
             Review = context.Clearance is { Review: > 0 and var review } ? review : null,
         };
-        context.Write(ReleaseEvents.Enqueue(context.Before, [.. context.Change.Paths], happened));
+        context.Write(
+            ReleaseEvents.Enqueue(
+                context.Before,
+                [.. context.Change.Paths],
+                happened.With(context.Analysis.WithoutNames())
+            )
+        );
     }
 }

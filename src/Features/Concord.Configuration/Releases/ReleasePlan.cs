@@ -10,7 +10,10 @@ public sealed record DraftedByOthers(ConfigPath Path, IReadOnlyList<string> Auth
 /// <param name="Revision">0 for a dry run.</param>
 public sealed record ReleaseOutcome(ReleasePlan Plan, long Revision)
 {
-    public IReadOnlyList<string> Warnings { get; init; } = [];
+    /// <summary>The warnings that are no part of the impact.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
+    public IReadOnlyList<string> Warnings => [.. Notes, .. Plan.Impact.Warnings];
 }
 
 /// <summary>What the publisher is told about a release or its preview.</summary>
@@ -24,14 +27,17 @@ public sealed record ReleasePlan(
     IReadOnlyList<KeyDifference> Changes,
     IReadOnlyList<ConfigPath> TextOnly,
     IReadOnlyList<DraftedByOthers> Others,
-    IReadOnlyList<Scope> Reaches
+    IReadOnlyList<Scope> Reaches,
+    ChangeImpact Impact
 )
 {
     /// <summary>Null unless the request has asked for it.</summary>
     public ReleasePreview? Preview { get; init; }
 
+    public static ReleasePlan Of(ChangeContext context) => Of(context, context.Impact);
+
     /// <summary>A user may have the right to publish drafts without the right to see them.</summary>
-    public static ReleasePlan Of(ChangeContext context)
+    internal static ReleasePlan Of(ChangeContext context, ChangeImpact impact)
     {
         var (change, rights) = (context.Change, context.Before.Rights);
         return new(
@@ -45,7 +51,8 @@ public sealed record ReleasePlan(
             ],
             [.. change.Paths.Except(context.Differences.Select(static one => one.Path))],
             [.. context.Others.Where(one => rights.MayReadDraft(one.Path))],
-            [.. context.Affected.Where(scope => rights.MayReadSome(scope.Application, scope.Environment))]
+            [.. context.Affected.Where(scope => rights.MayReadSome(scope.Application, scope.Environment))],
+            impact
         );
     }
 }

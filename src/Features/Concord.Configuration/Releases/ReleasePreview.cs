@@ -1,19 +1,8 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
-using Concord.Configuration.Storage;
 using Concord.Documents.Merging;
-using Concord.Documents.Model;
-using Google.Protobuf;
 
 namespace Concord.Configuration.Releases;
-
-/// <summary>The instances that are connected to the cluster.</summary>
-/// <param name="Of">The instances of an application.</param>
-/// <param name="Silent">Members whose instances are missing.</param>
-public sealed record InstanceCensus(Func<string, IEnumerable<CountedInstance>> Of, IReadOnlyList<string> Silent);
-
-/// <param name="Usage">For <see cref="ReadKeys"/>.</param>
-public readonly record struct CountedInstance(ViewKey View, ByteString? Usage = null);
 
 /// <param name="Instances">Null if they were not counted.</param>
 public sealed record PreviewedView(string Name, int? Instances);
@@ -35,11 +24,11 @@ public sealed record ReleasePreview(
     private const int ViewsMax = 1_000;
     private const int CharactersMax = 500_000;
 
-    public static ReleasePreview Of(ChangeContext context, InstanceCensus? census = null)
+    public static ReleasePreview Of(ChangeContext context)
     {
         var groups = new List<(List<PreviewedView> Views, List<KeyDifference> Changes)>();
         var (views, characters, isTruncated, isRestricted) = (0, 0L, false, false);
-        foreach (var (key, instances) in Reached(context, census))
+        foreach (var (key, instances) in Reached(context))
         {
             if (context.TryEffectOn(key) is not { } change)
             {
@@ -63,7 +52,7 @@ public sealed record ReleasePreview(
             [.. groups.Select(static one => new PreviewGroup(one.Views, one.Changes))],
             isTruncated,
             isRestricted,
-            census?.Silent ?? []
+            context.Census?.Silent ?? []
         );
 
         bool TryAdd(PreviewedView view, List<KeyDifference> changes)
@@ -85,61 +74,16 @@ public sealed record ReleasePreview(
     }
 
     /// <summary>Connected instances add their own views, such as those with the labels of several overlays.</summary>
-    private static IEnumerable<(ViewKey Key, int? Instances)> Reached(ChangeContext context, InstanceCensus? census)
+    private static IEnumerable<(ViewKey Key, int? Instances)> Reached(ChangeContext context)
     {
-        foreach (var scopes in ReachedViews.ScopesOf(context).GroupBy(static scope => scope.Application))
-        {
-            var counts = Following(context, census?.Of(scopes.Key) ?? [])
-                .CountBy(static one => one.View)
-                .ToDictionary();
-            var followed = counts
-                .Keys.Where(key => ReachedViews.IsReached(context, key))
-                .OrderBy(static key => key.Text, StringComparer.Ordinal);
-            foreach (var key in scopes.SelectMany(scope => ReachedViews.Of(context, scope)).Union(followed))
-            {
-                yield return (key, census is null ? null : counts.GetValueOrDefault(key));
-            }
-        }
-    }
+        var instances = context.Followed.Reached;
+        var followed = instances
+            .Keys.OrderBy(static key => key.Text, StringComparer.Ordinal)
+            .ToLookup(static key => key.Application);
+        return from scopes in ReachedViews.ScopesOf(context).GroupBy(static scope => scope.Application)
+            from key in scopes.SelectMany(scope => ReachedViews.Of(context, scope)).Union(followed[scopes.Key])
+            select (key, context.Census is null ? null : (int?)Connected(key));
 
-    /// <summary>The instances that follow releases. Those that get the same changes have equal views.</summary>
-    internal static IEnumerable<CountedInstance> Following(
-        ChangeContext context,
-        IEnumerable<CountedInstance> instances
-    ) =>
-        instances
-            .Where(static one => one.View.Release == 0)
-            .GroupBy(static one => one.View.With(Labels.Empty))
-            .SelectMany(family => Canonical(context, family));
-
-    /// <summary>Keeps the labels of each instance that select an overlay, before the release or after it.</summary>
-    private static IEnumerable<CountedInstance> Canonical(
-        ChangeContext context,
-        IGrouping<ViewKey, CountedInstance> family
-    )
-    {
-        var asked = family.Key;
-        var plain = new ViewKey(
-            asked.Application,
-            context.After.Spelled(asked.Application, asked.Environment),
-            asked.Names,
-            Labels.Empty
-        );
-        var selectors = ((ConfigState[])[context.Baseline, context.After])
-            .SelectMany(state => ViewLayers.Of(state, plain).Selectors)
-            .Distinct()
-            .ToList();
-        return family.Select(one => one with { View = ViewFor(one.View.Labels) });
-
-        ViewKey ViewFor(Labels labels) =>
-            plain.With(
-                labels.Only(
-                    selectors
-                        .Where(labels.Match)
-                        .SelectMany(static one => one.Items)
-                        .Select(static one => (one.Key, one.Value))
-                        .ToHashSet()
-                )
-            );
+        int Connected(ViewKey key) => instances.GetValueOrDefault(key)?.Count(static one => !one.IsRefused) ?? 0;
     }
 }

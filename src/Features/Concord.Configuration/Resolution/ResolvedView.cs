@@ -63,6 +63,9 @@ public sealed class ResolvedView
         private init;
     }
 
+    /// <summary>The <see cref="Access"/> of the view that services get. It decrypts nothing.</summary>
+    internal ViewAccess DeliveryAccess => AccessWith(ViewSecrets.Of(this));
+
     /// <summary>The decrypted secrets in the settings.</summary>
     public IReadOnlyCollection<string> Secrets { get; private init; } = [];
 
@@ -156,7 +159,7 @@ public sealed class ResolvedView
         {
             ProblemsOfMerge = ProblemsOfMerge,
             Version = Version,
-            Access = Layers.Access.WithSecrets(secrets.Sources),
+            Access = AccessWith(secrets),
             Secrets = values.Values,
         };
 
@@ -171,6 +174,9 @@ public sealed class ResolvedView
                 }
             );
     }
+
+    private ViewAccess AccessWith(ViewSecrets? secrets) =>
+        secrets is null ? Layers.Access : Layers.Access.WithSecrets(secrets.Sources);
 
     private static ResolvedView Merge(
         ConfigState state,

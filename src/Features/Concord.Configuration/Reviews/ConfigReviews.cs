@@ -3,7 +3,9 @@ using Concord.Admission;
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
+using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Store;
@@ -60,6 +62,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
     {
         var actor = store.ActorOf(request.Author);
         RequestText.CheckLength(request.Comment, ConfigLimits.MessageCharacters, "message");
+        var census = await CensusForEventAsync(ReviewStep.Request);
         var (number, _) = await store.UpdateAsync(Options, Plan, cancellation);
         return request.At is null
             ? await GetAsync(number, request.Author, cancellation)
@@ -81,6 +84,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             }
 
             var view = Propose(state, targets, rollbackTo, request.Comment, actor, selection);
+            view.Check.Context.Census = census;
             var context = new ChangeContext(
                 state,
                 view.Check.Context.Change,
@@ -148,20 +152,21 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         if (step == ReviewStep.Publish)
         {
             var outcome = await PublishAsync(number, action, schedule: null, cancellation);
-            return await GetAsync(number, action.Author, cancellation) with { Warnings = outcome.Warnings };
+            return await ReportAsync(number, action.Author, census: null, cancellation) with { Published = outcome };
         }
 
+        var census = await CensusForEventAsync(step);
         await store.UpdateAsync(
             Options,
-            state => Act(Find(state, number, action.Author).RequireOpen(), step, action),
+            state => Act(Find(state, number, action.Author, census).RequireOpen(), step, action),
             cancellation
         );
         return await GetAsync(number, action.Author, cancellation);
     }
 
     /// <param name="author">Decides whether the caller may approve, where nobody signs in.</param>
-    public Task<ReviewReport> GetAsync(long number, string author, CancellationToken cancellation) =>
-        store.ReadAsync(state => Find(state, number, author).Report(), cancellation);
+    public async Task<ReviewReport> GetAsync(long number, string author, CancellationToken cancellation) =>
+        await ReportAsync(number, author, await releases.Pipeline.TakeCensusAsync(store), cancellation);
 
     /// <summary>Newest first.</summary>
     /// <param name="before">Only lower numbers; 0 for all.</param>
@@ -262,8 +267,23 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             cancellation
         );
 
-    private ReviewView Find(ConfigState state, long number, string author) =>
-        ReviewView.Find(state, number, store.ActorOf(author), time.GetUtcNow());
+    private ReviewView Find(ConfigState state, long number, string author, InstanceCensus? census = null) =>
+        ReviewView.Find(state, number, store.ActorOf(author), time.GetUtcNow(), census);
+
+    private Task<ReviewReport> ReportAsync(
+        long number,
+        string author,
+        InstanceCensus? census,
+        CancellationToken cancellation
+    ) => store.ReadAsync(state => Find(state, number, author, census).Report(), cancellation);
+
+    /// <summary>Webhooks get the impact with the steps that bring a change closer to its release.</summary>
+    private static bool TellsImpact(ReviewStep step, KeySpaceView view) =>
+        (step == ReviewStep.Request || step == ReviewStep.Approve || step == ReviewStep.Schedule)
+        && Outbox.Webhooks(view).Any();
+
+    private async Task<InstanceCensus?> CensusForEventAsync(ReviewStep step) =>
+        TellsImpact(step, store.View()) ? await releases.Pipeline.TakeCensusAsync(store) : null;
 
     /// <summary>A review that is not stored yet.</summary>
     private ReviewView Propose(
@@ -471,7 +491,11 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
 
     private Update<long> Save(ReviewView view, ReviewStep step, ReviewAction action, List<ReviewRecord> reviews)
     {
-        var (number, saves) = (view.Record.Number, reviews.ConvertAll(one => ApprovalRecords.Save(view.State, one)));
+        var number = view.Record.Number;
+        var impact = TellsImpact(step, view.State.Store) ? view.Check.Context.Analysis.WithoutNames() : null;
+        var saves = reviews.ConvertAll(one =>
+            ApprovalRecords.Save(view.State, one, one.Number == number ? impact : null)
+        );
         if (step == ReviewStep.Request ? view.Record.HasKeys : step == ReviewStep.Reject && HasKeys)
         {
             saves.AddRange(ReviewMarks.Of(view, isRejected: step == ReviewStep.Reject));

@@ -1,6 +1,7 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 
@@ -29,7 +30,11 @@ public sealed class EditorPreviews(ConfigStore store, TimeProvider time, ConfigR
                 && targets.Count <= ConfigLimits.TargetsPerRelease
             )
         {
-            if (await store.ReadAsync(state => Preview(state, targets, request.Author), cancellation) is { } preview)
+            var census = await releases.Pipeline.TakeCensusAsync(store);
+            if (
+                await store.ReadAsync(state => Preview(state, targets, request.Author, census), cancellation) is
+                { } preview
+            )
             {
                 return preview;
             }
@@ -39,7 +44,12 @@ public sealed class EditorPreviews(ConfigStore store, TimeProvider time, ConfigR
     }
 
     /// <summary>Null if the caller could not request a review either.</summary>
-    private ReleaseOutcome? Preview(ConfigState state, IReadOnlyList<ReleaseTarget> targets, string author)
+    private ReleaseOutcome? Preview(
+        ConfigState state,
+        IReadOnlyList<ReleaseTarget> targets,
+        string author,
+        InstanceCensus? census
+    )
     {
         var view = new ReviewView(
             state,
@@ -50,6 +60,7 @@ public sealed class EditorPreviews(ConfigStore store, TimeProvider time, ConfigR
         {
             Targets = state.Spelled(targets),
             Selection = DraftSelection.Unheld,
+            Census = census,
         };
         if (!view.MayRequest)
         {
@@ -61,7 +72,7 @@ public sealed class EditorPreviews(ConfigStore store, TimeProvider time, ConfigR
         new HeldChangesPolicy().Apply(context);
         return new(ReleasePlan.Of(context) with { Preview = ReleasePreview.Of(context) }, 0)
         {
-            Warnings = [.. context.Warnings, "You may not publish this change, but you can request a review of it."],
+            Notes = [.. context.Warnings, "You may not publish this change, but you can request a review of it."],
         };
     }
 }

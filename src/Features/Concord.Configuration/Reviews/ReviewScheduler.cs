@@ -82,6 +82,7 @@ public sealed partial class ReviewScheduler(
             {
                 { Field: "plan" } => "The change is no longer the one that was scheduled.",
                 { Code: ConfigErrorCode.ReviewRequired } => "Approvals were missing.",
+                { Code: ConfigErrorCode.LocksOut } => "It would have locked services out, which a policy refuses.",
                 { Code: ConfigErrorCode.Frozen } => "Its time was in a freeze window.",
                 {
                     Code: ConfigErrorCode.PermissionDenied

@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Protocol.V1;
 
@@ -33,8 +34,13 @@ public sealed record ReviewReport(
     bool MayApprove
 )
 {
-    /// <summary>Those of the release, in the answer to publishing it.</summary>
-    public IReadOnlyList<string> Warnings { get; init; } = [];
+    /// <summary>Only in the answer to publishing it.</summary>
+    public ReleaseOutcome? Published { get; init; }
+
+    /// <summary>That of the release, or else that of the change with the present fleet.</summary>
+    public ChangeImpact? Impact => (Published?.Plan ?? Change)?.Impact;
+
+    public IReadOnlyList<string> Warnings => Published?.Warnings ?? [.. Impact?.Warnings ?? []];
 }
 
 public sealed record ReviewPage(IReadOnlyList<ReviewSummary> Reviews, bool More);

@@ -1,6 +1,7 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc.Auth;
@@ -19,6 +20,8 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
 
     /// <summary>A review that is not stored yet has its own rule.</summary>
     public DraftSelection Selection { get; init; } = new() { Review = record };
+
+    public InstanceCensus? Census { get; init; }
 
     /// <summary>The change as it would be published now.</summary>
     /// <exception cref="ConfigException">It cannot be planned.</exception>
@@ -51,9 +54,15 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
             ),
         ];
 
-    public static ReviewView Find(ConfigState state, long number, Actor actor, DateTimeOffset now) =>
+    public static ReviewView Find(
+        ConfigState state,
+        long number,
+        Actor actor,
+        DateTimeOffset now,
+        InstanceCensus? census = null
+    ) =>
         ApprovalRecords.Review(state, number) is { } record
-        && new ReviewView(state, record, actor, now) is { Participation.Count: > 0 } view
+        && new ReviewView(state, record, actor, now) { Census = census } is { Participation.Count: > 0 } view
             ? view
             : throw Refusal.Of(
                 ConfigErrorCode.UnknownReview,
@@ -198,7 +207,7 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
                 record.RollbackTo > 0
                     ? RollbackPlanner.Plan(unrestricted, record.RollbackTo, Targets, actor)
                     : PublishPlanner.Plan(unrestricted, Targets, actor, Selection);
-            return new(state, change, new(actor.Author, record.Message, DryRun: true), now);
+            return new(state, change, new(actor.Author, record.Message, DryRun: true), now) { Census = Census };
         }
         catch (ConfigException blocked)
         {

@@ -76,15 +76,14 @@ internal sealed class ShareEffect(ConfigState state, string application, Shares 
 
     private ViewAccess AccessTo(ViewKey key)
     {
-        var access = ViewLayers.Of(state, key).Access;
         try
         {
-            return access.WithSecrets(ViewSecrets.Of(ResolvedView.Of(state, key))?.Sources ?? []);
+            return ResolvedView.Of(state, key).DeliveryAccess;
         }
         catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.TooLarge)
         {
             // An importer must not be able to prevent the end of its share.
-            return access;
+            return ViewLayers.Of(state, key).Access;
         }
     }
 }

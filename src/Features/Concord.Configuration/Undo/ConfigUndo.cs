@@ -12,6 +12,19 @@ using PolicyRequirements = Concord.Configuration.Reviews.PolicyRequirements;
 
 namespace Concord.Configuration.Undo;
 
+/// <summary>What a rollback would bring back besides ordinary settings.</summary>
+[Flags]
+public enum Restored
+{
+    None = 0,
+
+    /// <summary>A secret gets an older value, or is removed.</summary>
+    Secrets = 1,
+
+    /// <summary>A flag is switched on.</summary>
+    Flags = 2,
+}
+
 /// <summary>What to take back. With neither of the two numbers, it is the newest change of the targets.</summary>
 /// <param name="Targets">With a number, empty means all that the releases have changed.</param>
 public sealed record UndoOrder(IReadOnlyList<ReleaseTarget> Targets)
@@ -38,12 +51,11 @@ public sealed record UndoOrder(IReadOnlyList<ReleaseTarget> Targets)
 /// <param name="Release">For drafts: what publishing only this change would do.</param>
 /// <param name="RollbackTo">0 for a revert.</param>
 /// <param name="Requirements">Only for a dry run.</param>
-public sealed record UndoOutcome(
-    ReleaseOutcome Release,
-    long RollbackTo,
-    Restored Restores,
-    PolicyRequirements? Requirements
-);
+public sealed record UndoOutcome(ReleaseOutcome Release, long RollbackTo, PolicyRequirements? Requirements)
+{
+    public Restored Restores =>
+        UndoOrder.Keeping(Release.Plan.Impact.RestoredSecrets.Count > 0, Release.Plan.Impact.FlagsOn.Count > 0);
+}
 
 /// <summary>Rolls back and reverts. Every API and the console use it, so undo has one meaning.</summary>
 public sealed class ConfigUndo(ConfigReleases releases)
@@ -184,6 +196,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
     private async Task<UndoOutcome> DraftAsync(UndoOrder order, ReleaseRequest request, CancellationToken cancellation)
     {
         var store = releases.Store;
+        var census = await releases.Pipeline.TakeCensusAsync(store);
         return (await store.UpdateAsync(DraftBatch.Options(isDryRun: false), Attempt, cancellation)).Result;
 
         Update<UndoOutcome> Attempt(ConfigState state)
@@ -225,11 +238,11 @@ public sealed class ConfigUndo(ConfigReleases releases)
                 batch.Put(document.Path, OnPresent(state, document));
             }
 
-            var context = new ChangeContext(state, change, request, store.Time.GetUtcNow());
+            var context = new ChangeContext(state, change, request, store.Time.GetUtcNow()) { Census = census };
             new RestorePolicy().Apply(context);
 
             summary.Apply(context);
-            var outcome = summary.Of(new(ReleasePlan.Of(context), 0) { Warnings = context.Warnings });
+            var outcome = summary.Of(new(ReleasePlan.Of(context), 0) { Notes = context.Warnings });
             return batch.ToUpdate(
                 outcome,
                 "draft.edit",
@@ -266,7 +279,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
     /// <summary>Takes from the last attempt what the caller is told besides the release.</summary>
     private sealed class Summary : IChangePolicy
     {
-        private (long RollbackTo, Restored Restores, PolicyRequirements? Requirements) _last;
+        private (long RollbackTo, PolicyRequirements? Requirements) _last;
 
         public string? Warning { get; set; }
 
@@ -280,10 +293,9 @@ public sealed class ConfigUndo(ConfigReleases releases)
             var requirements = context.Request.DryRun
                 ? PolicyRequirements.Of(new(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null))
                 : null;
-            _last = (context.Change.RollbackTo, context.Restores, requirements);
+            _last = (context.Change.RollbackTo, requirements);
         }
 
-        public UndoOutcome Of(ReleaseOutcome release) =>
-            new(release, _last.RollbackTo, _last.Restores, _last.Requirements);
+        public UndoOutcome Of(ReleaseOutcome release) => new(release, _last.RollbackTo, _last.Requirements);
     }
 }

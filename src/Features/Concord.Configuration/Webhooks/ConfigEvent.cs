@@ -18,6 +18,20 @@ public sealed record ConfigEvent(
     public long? Rollout { get; init; }
 
     public long? Review { get; init; }
+
+    /// <summary>Only counts. Null for an event that neither proposes nor makes a change.</summary>
+    public ChangeImpact? Impact { get; init; }
+
+    /// <summary>Chats get only the summary, so it ends with the warnings.</summary>
+    internal ConfigEvent With(ChangeImpact? impact) =>
+        this with
+        {
+            Impact = impact,
+            Summary = string.Join(
+                '\n',
+                (impact?.Lines ?? []).Where(static one => one.IsWarning).Select(static one => one.Text).Prepend(Summary)
+            ),
+        };
 }
 
 public static class EventTypes

@@ -27,10 +27,11 @@ public enum ConfigErrorCode
     NothingToPublish,
     Contention,
 
-    /// <summary>A policy refuses the change, as do the next two.</summary>
+    /// <summary>A policy refuses the change, as do the next three.</summary>
     ReviewRequired,
     RolloutRequired,
     Frozen,
+    LocksOut,
     UnknownPolicy,
     UnknownReview,
     UnknownSubscriber,
@@ -91,6 +92,7 @@ public static class ConfigErrorCodes
             ConfigErrorCode.ReviewRequired => ("review_required", ErrorKind.WrongState),
             ConfigErrorCode.RolloutRequired => ("rollout_required", ErrorKind.WrongState),
             ConfigErrorCode.Frozen => ("frozen", ErrorKind.WrongState),
+            ConfigErrorCode.LocksOut => ("locks_out", ErrorKind.WrongState),
             ConfigErrorCode.UnknownPolicy => ("unknown_policy", ErrorKind.NotFound),
             ConfigErrorCode.UnknownReview => ("unknown_review", ErrorKind.NotFound),
             ConfigErrorCode.UnknownSubscriber => ("unknown_subscriber", ErrorKind.NotFound),

@@ -281,7 +281,8 @@ internal sealed record PublishedBody(
     [property: Description("The parts of the release that other people had drafted.")]
         IReadOnlyList<DraftedBody>? Others,
     PreviewBody? Preview,
-    IReadOnlyList<string>? Warnings
+    IReadOnlyList<string>? Warnings,
+    [property: Description("What the change does to the running fleet.")] ChangeImpact Impact
 ) : IDryRunBody
 {
     public static PublishedBody Of(ReleaseOutcome outcome) =>
@@ -300,7 +301,8 @@ internal sealed record PublishedBody(
                     ))
                     .ToList(),
             outcome.Plan.Preview is { } preview ? PreviewBody.Of(preview) : null,
-            outcome.Warnings.Count == 0 ? null : outcome.Warnings
+            outcome.Warnings.Count == 0 ? null : outcome.Warnings,
+            outcome.Plan.Impact
         );
 }
 

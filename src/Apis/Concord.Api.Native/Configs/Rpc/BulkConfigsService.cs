@@ -118,6 +118,7 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
             },
             Unmanaged = { report.Unmanaged },
             Warnings = { report.Warnings },
+            Impact = ImpactMessages.Of(report.Impact),
             NeedsReview = report.NeedsReview,
             Release = report.Release,
             Review = report.Review,

@@ -95,7 +95,7 @@ public sealed class EnvironmentsService(ConfigAccess access) : ConfigEnvironment
         return new() { Keys = { keys } };
     }
 
-    private ConfigScopes For(ServerCallContext context) => new(access.Store(context.GetHttpContext()));
+    private ConfigScopes For(ServerCallContext context) => access.Scopes(context.GetHttpContext());
 
     private static string Application(string text) => ConfigNames.Application(text, "application");
 
@@ -152,7 +152,8 @@ public sealed class EnvironmentsService(ConfigAccess access) : ConfigEnvironment
                     Reason = one.Reason,
                 }),
             },
-            Notes = { drafts.Notes },
+            Notes = { drafts.Notes, drafts.Impact?.Warnings ?? [] },
+            Impact = drafts.Impact is { } impact ? ImpactMessages.Of(impact) : null,
             Plan = drafts.Plan,
         };
 }

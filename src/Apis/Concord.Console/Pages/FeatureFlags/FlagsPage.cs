@@ -88,23 +88,22 @@ internal static class FlagsPage
             // Turning a flag on needs the audience that the page has shown. Turning it off must always work.
             var seen = action == "off" ? "" : wanted.Version;
             wanted = action is "on" or "off" ? new(present) { Enabled = action == "on" } : wanted;
-            var answer = await Client(visit)
-                .ChangeFlagAsync(
-                    new()
-                    {
-                        Id = Id(visit),
-                        Flag = wanted,
-                        Fields = { FlagForm.ChangedFields(present, wanted) },
-                        Create = visit.Form("version").Length == 0,
-                        Remove = action is "delete" or "delete-draft",
-                        IfVersion = seen,
-                        Draft = action is "draft" or "delete-draft",
-                        Author = Authors.Take(visit),
-                        Message = visit.Form("message"),
-                        Emergency = visit.Form("emergency").Trim(),
-                    },
-                    cancellationToken: visit.Aborted
-                );
+            var answer = await ChangeAsync(
+                visit,
+                new()
+                {
+                    Id = Id(visit),
+                    Flag = wanted,
+                    Fields = { FlagForm.ChangedFields(present, wanted) },
+                    Create = visit.Form("version").Length == 0,
+                    Remove = action is "delete" or "delete-draft",
+                    IfVersion = seen,
+                    Draft = action is "draft" or "delete-draft",
+                    Author = Authors.Take(visit),
+                    Message = visit.Form("message"),
+                    Emergency = visit.Form("emergency").Trim(),
+                }
+            );
             await visit.GoTo(ResultOf(visit, answer));
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
@@ -115,6 +114,23 @@ internal static class FlagsPage
                 problem.Status
             );
         }
+    }
+
+    /// <summary>A kill switch waits for nothing. Any other release asks before a lock-out.</summary>
+    public static async Task<ChangeFlagResponse> ChangeAsync(Visit visit, ChangeFlagRequest request)
+    {
+        if (request is not ({ Draft: true } or { Fields: ["enabled"], Flag.Enabled: false, Remove: false }))
+        {
+            await LockOuts.RequireConfirmedAsync(visit, () => ImpactAsync(visit, request));
+        }
+
+        return await Client(visit).ChangeFlagAsync(request, cancellationToken: visit.Aborted);
+    }
+
+    public static async Task<Impact?> ImpactAsync(Visit visit, ChangeFlagRequest request)
+    {
+        var trial = new ChangeFlagRequest(request) { DryRun = true };
+        return (await Client(visit).ChangeFlagAsync(trial, cancellationToken: visit.Aborted)).Release?.Impact;
     }
 
     /// <summary>The page that shows what a change has done.</summary>

@@ -10,6 +10,9 @@ namespace Concord.WebConsole.Pages.FeatureFlags;
 /// <param name="IsOn">The state that the flag is to get.</param>
 public sealed record SwitchModel(EnvironmentHead Head, FlagInfo Flag, bool IsOn, FlagRules Rules, PageProblem? Problem)
 {
+    /// <summary>Null if nothing would change, or the visitor may not publish it.</summary>
+    public Impact? Impact { get; init; }
+
     public bool IsHeld => IsOn ? Rules.HoldsOn : Rules.HoldsOff;
 }
 
@@ -40,20 +43,40 @@ internal static class SwitchPage
         }
 
         await visit.ShowAsync<SwitchView>(
-            new SwitchModel(head, flag, visit.Query("to") == "on", await RulesAsync(visit), problem),
+            new SwitchModel(head, flag, visit.Query("to") == "on", await RulesAsync(visit), problem)
+            {
+                Impact = await ImpactAsync(visit),
+            },
             problem?.Status ?? StatusCodes.Status200OK
         );
     }
 
+    private static ChangeFlagRequest Request(Visit visit) =>
+        new()
+        {
+            Id = FlagsPage.Id(visit),
+            Flag = new() { Name = visit.Query("name"), Enabled = visit.Query("to") == "on" },
+            Fields = { "enabled" },
+        };
+
+    /// <summary>The page must open also if a dry run is refused. The switch itself then says why.</summary>
+    private static async Task<Impact?> ImpactAsync(Visit visit)
+    {
+        try
+        {
+            return await FlagsPage.ImpactAsync(visit, Request(visit));
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
+        {
+            return null;
+        }
+    }
+
     private static async Task SwitchAsync(Visit visit)
     {
-        var (id, isOn, reason) = (FlagsPage.Id(visit), visit.Query("to") == "on", visit.Form("reason").Trim());
-        var request = new ChangeFlagRequest
+        var (isOn, reason) = (visit.Query("to") == "on", visit.Form("reason").Trim());
+        var request = new ChangeFlagRequest(Request(visit))
         {
-            Id = id,
-            Flag = new() { Name = visit.Query("name"), Enabled = isOn },
-            Fields = { "enabled" },
-
             // Turning a flag on needs the audience that the page has shown. Turning it off must always work.
             IfVersion = isOn ? visit.Form("version") : "",
             Draft = PublishForm.AsksForReview(visit),
@@ -64,7 +87,7 @@ internal static class SwitchPage
         request.Message += reason.Length > 0 && request.Emergency.Length == 0 ? $": {reason}" : "";
         try
         {
-            var answer = await FlagsPage.Client(visit).ChangeFlagAsync(request, cancellationToken: visit.Aborted);
+            var answer = await FlagsPage.ChangeAsync(visit, request);
             await visit.GoTo(request.Draft ? await ReviewAsync(visit, request) : FlagsPage.ResultOf(visit, answer));
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)

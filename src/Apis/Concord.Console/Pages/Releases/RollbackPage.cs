@@ -139,9 +139,9 @@ internal static class RollbackPage
         string result;
         try
         {
-            result = PublishForm.AsksForReview(visit)
-                ? await ReviewAsync(visit, request)
-                : Link.Release((await UndoAsync(visit, request)).Release.Release);
+            result = await (
+                PublishForm.AsksForReview(visit) ? ReviewAsync(visit, request) : ReleaseAsync(visit, request)
+            );
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
@@ -150,6 +150,14 @@ internal static class RollbackPage
         }
 
         await visit.GoTo(result);
+    }
+
+    private static async Task<string> ReleaseAsync(Visit visit, UndoRequest request)
+    {
+        await LockOuts.RequireConfirmedAsync(visit, async () =>
+            (await UndoAsync(visit, new(request) { DryRun = true })).Release.Impact
+        );
+        return Link.Release((await UndoAsync(visit, request)).Release.Release);
     }
 
     /// <summary>A review describes drafts or a whole rollback. Anything else becomes a draft first.</summary>

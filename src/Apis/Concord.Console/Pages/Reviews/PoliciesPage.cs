@@ -40,6 +40,7 @@ internal static class PoliciesPage
             Freezes = { Items("freezes") },
             TimeZone = visit.Form("zone").Trim(),
             AllowsFlagOff = visit.Form("flag-off") == "on",
+            RefusesLockOuts = visit.Form("lock-outs") == "on",
         };
         try
         {
@@ -76,5 +77,6 @@ internal static class PoliciesPage
             Freezes = new() { Items = { policy.Freezes } },
             TimeZone = policy.TimeZone,
             AllowsFlagOff = policy.AllowsFlagOff,
+            RefusesLockOuts = policy.RefusesLockOuts,
         };
 }

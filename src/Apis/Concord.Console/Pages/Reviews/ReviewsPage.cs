@@ -35,12 +35,12 @@ internal static class ReviewsPage
         await visit.ShowAsync<ReviewList>(new ReviewsModel(request.WithClosed, found));
     }
 
+    private static async Task<ReviewReport> ReadAsync(Visit visit) =>
+        await visit.Approvals.GetReviewAsync(new() { Number = Number(visit) }, cancellationToken: visit.Aborted);
+
     private static async Task ShowAsync(Visit visit, PageProblem? problem, string comment)
     {
-        var report = await visit.Approvals.GetReviewAsync(
-            new() { Number = Number(visit) },
-            cancellationToken: visit.Aborted
-        );
+        var report = await ReadAsync(visit);
         await visit.ShowAsync<ReviewView>(
             new ReviewModel(report, problem, comment),
             problem?.Status ?? StatusCodes.Status200OK
@@ -75,6 +75,11 @@ internal static class ReviewsPage
 
         try
         {
+            if (request.Action is "publish" or "schedule")
+            {
+                await LockOuts.RequireConfirmedAsync(visit, async () => (await ReadAsync(visit)).Impact);
+            }
+
             var review = (await visit.Approvals.ActOnReviewAsync(request, cancellationToken: visit.Aborted)).Review;
             await visit.GoTo(
                 review.IsRollout ? RolloutsPage.Address(review.Release)

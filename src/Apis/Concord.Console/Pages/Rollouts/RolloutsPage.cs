@@ -31,6 +31,9 @@ internal static class RolloutsPage
     /// <summary>Publishes at once, or with the strategy of the form. Returns the page that shows the result.</summary>
     public static async Task<string> PublishAsync(Visit visit, PublishRequest request)
     {
+        await LockOuts.RequireConfirmedAsync(visit, async () =>
+            (await visit.Configs.PublishAsync(new(request) { DryRun = true }, cancellationToken: visit.Aborted)).Impact
+        );
         if (visit.Form(StrategyField) is not { Length: > 0 } strategy)
         {
             return Link.Release((await visit.Configs.PublishAsync(request, cancellationToken: visit.Aborted)).Release);

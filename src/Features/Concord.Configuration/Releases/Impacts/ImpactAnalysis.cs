@@ -1,0 +1,173 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Routing;
+
+namespace Concord.Configuration.Releases.Impacts;
+
+/// <summary>
+/// Computes the <see cref="ChangeImpact"/>. It examines all views and instances, whatever the caller may read, and
+/// names only those that the caller may see.
+/// </summary>
+internal sealed class ImpactAnalysis(ChangeContext context)
+{
+    private readonly LockOutSearch _search = new(context);
+    private readonly RestartCount _restarts = new(context.Before);
+    private readonly Restorations _restorations = new(context);
+    private readonly List<Denial> _denials = [];
+
+    /// <summary>Those that get the change, and whether the caller may list them.</summary>
+    private readonly List<(CountedInstance Instance, bool IsListed)> _served = [];
+    private readonly List<(string Id, bool IsListed)> _pinned = [];
+    private bool _hasGaps;
+
+    private ILookup<ConfigPath, string> WrittenKeys =>
+        field ??= context.Differences.ToLookup(static one => one.Path, static one => one.Key);
+
+    public ChangeImpact Impact => field ??= Compute();
+
+    /// <summary>True if the change locks somebody out of one of these environments.</summary>
+    public bool LocksOutOf(ScopePattern pattern) =>
+        Impact.LockOuts.Count > 0
+        && _denials.Exists(one => one.IsNew && pattern.IsReachedFrom(new(one.View.Application, one.View.Environment)));
+
+    /// <summary>For webhooks, which are read outside of Concord's rights.</summary>
+    public ChangeImpact WithoutNames() => ImpactText.Describe(Impact.WithoutNames(), context);
+
+    private ChangeImpact Compute()
+    {
+        Try(AddAll);
+        var silent = context.Census?.Silent ?? [];
+        var lockedOut = _denials.Where(static one => one.IsNew).SelectMany(static one => one.Instances);
+        var impact = new ChangeImpact
+        {
+            Instances = _served
+                .Select(static one => one.Instance)
+                .Concat(lockedOut)
+                .DistinctBy(static one => one.Id)
+                .Count(),
+            LockOuts = new LockOutSummary(context.Before.Rights).Of(_denials),
+            Programs = Restarted(Restarter.Run, Restarter.PacedRun),
+            PacedPrograms = Restarted(Restarter.PacedRun).Count,
+            Workloads = Restarted(Restarter.KubernetesSync),
+            WithoutCanary = Tally.Of(
+                _served
+                    .Where(static one => !one.Instance.CanBeCanary)
+                    .Select(static one => (one.Instance.Id, one.IsListed))
+            ),
+            Pinned = Tally.Of(_pinned),
+            Silent = silent,
+            Incomplete = _hasGaps || silent.Count > 0,
+        };
+        return ImpactText.Describe(_restorations.AddTo(_restarts.AddTo(impact)), context);
+    }
+
+    private void AddAll()
+    {
+        foreach (var (view, instances) in context.Followed.Reached)
+        {
+            Try(() => AddFollowed(view, instances));
+        }
+
+        foreach (var family in context.Followed.Fixed)
+        {
+            Try(() => AddFixed(family));
+        }
+
+        foreach (var scope in context.Affected)
+        {
+            Try(() => _denials.AddRange(_search.OfRoles(scope)));
+        }
+
+        foreach (var view in _restorations.IsPossible ? ReachedViews.Of(context) : [])
+        {
+            Try(() => _restorations.Add(context.EffectOn(view)));
+        }
+    }
+
+    /// <summary>A view that is too large or unreadable must not fail the release that repairs it.</summary>
+    private void Try(Action step)
+    {
+        context.Before.Checkpoint();
+        try
+        {
+            step();
+        }
+        catch (Exception e) when (e is ConfigException or InvalidDataException)
+        {
+            _hasGaps = true;
+        }
+    }
+
+    private void AddFollowed(ViewKey view, List<CountedInstance> instances)
+    {
+        var denials = _search.Among(view, instances).ToList();
+        _denials.AddRange(denials);
+        var effect = context.EffectOn(view);
+        var isVisible = effect.IsVisibleTo(context.Visibility);
+        if (isVisible && effect.Changes.Count == 0)
+        {
+            return;
+        }
+
+        var denied = denials.Select(static one => one.Instances[0].User).ToHashSet();
+        var served = instances.FindAll(one => !one.IsRefused && !denied.Contains(one.User));
+        var isListed = MayList(view);
+        _served.AddRange(served.Select(one => (one, isListed)));
+
+        // A view of flags has the imported settings too, which its subscriber ignores.
+        if (view.Names is not [FlagDocuments.Name])
+        {
+            var reading = served.Where(static one => one.Restarter == Restarter.None);
+            _restarts.Add(effect, ChangedKeys(effect, isVisible), reading, isVisible);
+        }
+    }
+
+    /// <summary>
+    /// In a hidden view, each written key counts as changed. Otherwise the counts would tell the caller whether a
+    /// guess equals a hidden value.
+    /// </summary>
+    private List<string> ChangedKeys(ViewEffect effect, bool isVisible) =>
+        [
+            .. effect
+                .Changes.Where(static one => !one.IsFlag)
+                .Select(static one => one.Key)
+                .Union(
+                    isVisible
+                        ? []
+                        : effect
+                            .Before.Layers.Concat(effect.After.Layers)
+                            .Select(static layer => layer.Head.Path)
+                            .Where(static path => path.Name != FlagDocuments.Name)
+                            .SelectMany(path => WrittenKeys[path]),
+                    KeyText.Identity
+                ),
+        ];
+
+    private void AddFixed(IGrouping<ViewKey, CountedInstance> family)
+    {
+        // A release that is pruned reaches nobody any more.
+        if (ViewLayers.Find(context.Before, family.Key) is not null)
+        {
+            _denials.AddRange(_search.AmongFixed(family));
+        }
+
+        if (ReachedViews.IsReached(context, context.Followed.Newest(family.Key)))
+        {
+            _pinned.AddRange(family.Select(one => (one.Id, MayList(family.Key))));
+        }
+    }
+
+    private bool MayList(ViewKey view) => context.Before.Rights.MayReadSome(view.Application, view.Environment);
+
+    /// <summary>People know them by their hosts, and one host may run several.</summary>
+    private Tally Restarted(params Restarter[] by)
+    {
+        var restarted = _served.FindAll(one => by.Contains(one.Instance.Restarter));
+        return Tally.Of(restarted.Select(static one => (one.Instance.Host, one.IsListed))) with
+        {
+            Count = restarted.DistinctBy(static one => one.Instance.Id).Count(),
+        };
+    }
+}

@@ -1,0 +1,41 @@
+using Concord.Configuration.Resolution;
+using Google.Protobuf;
+
+namespace Concord.Configuration.Releases.Impacts;
+
+/// <summary>The instances of the cluster: those that are connected, and those that were refused a moment ago.</summary>
+/// <param name="Of">Lists those whose view passes a test. It checks no rights.</param>
+/// <param name="Silent">Members whose instances are missing.</param>
+public sealed record InstanceCensus(
+    Func<Func<ViewKey, bool>, IEnumerable<CountedInstance>> Of,
+    IReadOnlyList<string> Silent
+);
+
+/// <summary>Who starts an instance again whenever its settings change.</summary>
+public enum Restarter
+{
+    None,
+    Run,
+    PacedRun,
+    KubernetesSync,
+}
+
+/// <summary>One subscription. A process with flags has two.</summary>
+/// <param name="View">With all labels of the instance.</param>
+public sealed record CountedInstance(ViewKey View)
+{
+    public string Id { get; init; } = "";
+
+    public string Host { get; init; } = "";
+
+    public string User { get; init; } = "";
+
+    /// <summary>For <see cref="Model.ReadKeys"/>.</summary>
+    public ByteString? Usage { get; init; }
+
+    public Restarter Restarter { get; init; }
+
+    public bool CanBeCanary { get; init; } = true;
+
+    public bool IsRefused { get; init; }
+}

@@ -1,0 +1,200 @@
+using System.Net;
+using Concord.Tests.Administration;
+using Concord.Tests.Client;
+using Concord.Tests.WebConsole;
+
+namespace Concord.Tests.Impacts;
+
+public sealed class LockOutTests : ImpactFleet
+{
+    private const string Secret = "config put platform/prod Token=one --secret";
+    private const string Publish = "config publish platform/prod -m why";
+    private const string DryRun = "config publish platform/prod --dry-run";
+    private const string Question = "Lock these services out?";
+
+    [Theory]
+    [InlineData("config share platform --with shop")]
+    [InlineData("role grant-config shop read-secrets platform/prod")]
+    public async Task Each_remedy_ends_the_warning(string remedy)
+    {
+        await ArrangeAsync(Secret);
+
+        var warned = await AsAsync("root", DryRun);
+        await DoAsync(remedy);
+
+        Assert.Equal(
+            """
+            impact:  The change reaches 1 connected instance.
+            warning: Lock-out: 1 connected instance of the user shop, and services with the role shop may not read the secrets of platform/prod. They will get no new settings, and cannot start.
+                     Share the import: 'concord config share platform --with shop', with read-secrets on the importer. Or grant the right: 'concord role grant-config shop read-secrets platform/prod'.
+
+            """,
+            warned.Error
+        );
+        Assert.Equal("impact:  The change reaches 1 connected instance.\n", (await AsAsync("root", DryRun)).Error);
+    }
+
+    [Fact]
+    public async Task A_publisher_without_rights_on_the_importer_gets_counts()
+    {
+        await ArrangeAsync(Secret);
+
+        var impact = await ImpactAsync(DryRun, "platform");
+
+        var lockOut = Assert.Single(impact["lockOuts"]!.AsArray())!;
+        Assert.Equal((1, 1), ((int)lockOut["instances"]!["count"]!, (int)lockOut["roles"]!["count"]!));
+        Assert.DoesNotMatch("shop|web-1", impact.ToJsonString());
+    }
+
+    [Fact]
+    public async Task The_counts_do_not_tell_whether_a_guess_equals_a_hidden_value()
+    {
+        await ArrangeAsync();
+        Files.Write("schema.json", """{"properties": {"Timeout": {"x-restart": true}}}""");
+        await DoAsync("schema put shop --file ~/schema.json", "config put shop/prod Timeout=5");
+        var right = await ImpactAsync("config publish shop/prod --dry-run", "seller");
+        var seenByRoot = await ImpactAsync("config publish shop/prod --dry-run");
+        await DoAsync("config put shop/prod Timeout=6");
+
+        var wrong = await ImpactAsync("config publish shop/prod --dry-run", "seller");
+
+        Assert.Equal(wrong.ToJsonString(), right.ToJsonString());
+        Assert.Equal((1, 0), ((int)right["restartInstances"]!, (int)seenByRoot["instances"]!));
+    }
+
+    [Fact]
+    public async Task A_review_shows_the_present_fleet()
+    {
+        await ArrangeAsync(Secret, "review request platform/prod -m why");
+        await ConnectAsync("shop", new() { Host = "web-2" });
+
+        Assert.Equal(2, (int)(await ImpactAsync("review show 1"))["lockOuts"]![0]!["instances"]!["count"]!);
+    }
+
+    [Theory]
+    [InlineData(Publish)]
+    [InlineData("rollout start platform/prod -m why")]
+    [InlineData("review publish 1")]
+    public async Task A_person_is_asked(string command)
+    {
+        await ArrangeAsync(Secret, "review request platform/prod -m why");
+
+        var (declined, accepted) = (await AsAsync("root", command, "n\n"), await AsAsync("root", command, "y\n"));
+
+        Assert.Equal((3, 0), (declined.ExitCode, accepted.ExitCode));
+        Assert.Contains(Question, declined.Error, StringComparison.Ordinal);
+        Assert.Equal(1, accepted.Error.AsSpan().Count("Lock-out:"));
+        Assert.Matches("(?i)(release|rollout) 2", accepted.Out);
+    }
+
+    [Theory]
+    [InlineData("apps/platform/prod/changes", "Publish 1 change")]
+    [InlineData("reviews/1", "Publish")]
+    public async Task The_console_needs_a_tick(string place, string button)
+    {
+        await ArrangeAsync(Secret, "review request platform/prod -m why");
+        using var visitor = await SignInAsync("root");
+        var form = (await visitor.OpenAsync(place)).Form(place, "[name=lock-out]");
+
+        var refused = await visitor.SubmitAsync(form, button, HttpStatusCode.UnprocessableEntity);
+        await visitor.SubmitAsync(refused.Form(place, "[name=lock-out]"), button, fields: ("lock-out", "on"));
+
+        Assert.EndsWith("/releases/2", visitor.Place.AbsolutePath, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_policy_refuses_a_lock_out_of_its_environments_except_in_an_emergency()
+    {
+        await ArrangeAsync(Secret, "policy set shop/prod --refuse-lock-outs");
+
+        var refused = await AsAsync("root", Publish);
+
+        Assert.NotEqual(0, refused.ExitCode);
+        Assert.Contains("A policy refuses releases that lock services out", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await AsAsync("root", $"{Publish} --emergency leak")).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_policy_for_the_import_alone_does_not_refuse_it()
+    {
+        await ArrangeAsync(Secret, "policy set platform/prod --refuse-lock-outs");
+
+        Assert.Equal(0, (await AsAsync("root", Publish)).ExitCode);
+    }
+
+    [Fact]
+    public async Task Flag_off_names_the_instances_that_cannot_get_it()
+    {
+        await ArrangeAsync();
+        var flags = await ConnectAsync("shop", new() { Host = "web-2" }, new("shop", "prod") { Names = ["flags"] });
+        await DoAsync(Secret, Publish);
+        await Wait.UntilAsync(() => flags.State.Refusal is not null, "the instance is refused");
+
+        var off = await AsAsync("root", "flag off shop/prod pay", answer: "");
+
+        Assert.Equal(0, off.ExitCode);
+        Assert.Matches("warning: Locked out already: 1 .* They cannot get this change: web-2", off.Error);
+    }
+
+    [Theory]
+    [InlineData("rollout start shop/prod -m why")]
+    [InlineData("review publish 1")]
+    public async Task The_restart_strategy_is_offered_first(string command)
+    {
+        Files.Write("schema.json", """{"properties": {"Limit": {"x-restart": true}}}""");
+        await ArrangeAsync("schema put shop --file ~/schema.json", "config put shop/prod Limit=2");
+        var requested = await AsAsync("root", "review request shop/prod -m why");
+        using var visitor = await SignInAsync("root");
+        var page = await visitor.OpenAsync("reviews/1");
+
+        var started = await AsAsync("root", command, "y\n");
+
+        Assert.Contains("review publish 1 --strategy restart", requested.Out, StringComparison.Ordinal);
+        Assert.Equal("restart", page.QuerySelector("#strategy option:first-child[selected]")?.GetAttribute("value"));
+        Assert.Equal("restart", page.QuerySelector(".headline [name=strategy]")?.GetAttribute("value"));
+        Assert.Contains("Roll it out with the strategy 'restart'?", started.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "\"restarts\":true",
+            (await AsAsync("root", "kv get /concord/config/ --prefix")).Out,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task A_release_passes_a_silent_member_and_says_that_its_impact_is_incomplete()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        var leader = await cluster.LeaderAsync();
+        var silent = (leader + 1) % 3;
+        await RunAsync(cluster.Server(leader), "config put shop/prod Limit=1");
+        await cluster.StopAsync(silent);
+
+        Assert.Contains(
+            $"warning: The impact is incomplete, because the instances at n{silent} are not counted",
+            await RunAsync(cluster.Server(leader), "config publish shop/prod -m why"),
+            StringComparison.Ordinal
+        );
+    }
+
+    /// <summary>The viewer reads everything and the seller edits, so neither has the role of a service.</summary>
+    private async Task ArrangeAsync(params string[] lines)
+    {
+        Files.Write("imports.yaml", "- platform");
+        await DoAsync(
+            "config put platform/prod Timeout=5",
+            "config put shop/prod Limit=1",
+            "config put shop/prod/flags pay:enabled=true",
+            "config put shop/default/imports --file ~/imports.yaml",
+            "config publish --all -m first"
+        );
+        await SecureAsync(
+            "shop=read-secrets shop/prod,read platform/prod",
+            "platform=owner platform",
+            "seller=owner shop",
+            "viewer=read *"
+        );
+        await ConnectAsync("shop", new() { Host = "web-1" });
+        await DoAsync(lines);
+    }
+}
