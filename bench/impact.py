@@ -1,0 +1,198 @@
+#!/usr/bin/env python3
+"""Measures what the impact adds to a preview and to a delivery: two builds of the server run side by side, in turns.
+
+    python3 bench/impact.py SERVER OTHER_SERVER
+
+Each has access control, and importers of one shared application. Each importer has its own role and user, and instances
+that follow it by server-sent events. Variables: IMPORTERS (1000), INSTANCES (10000), ROUNDS (10). Prints Markdown.
+"""
+import base64
+import contextlib
+import http.client
+import json
+import multiprocessing
+import os
+import resource
+import selectors
+import socket
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections import defaultdict
+from collections.abc import Iterator
+from multiprocessing.connection import Connection
+from typing import Any
+
+IMPORTERS = int(os.environ.get("IMPORTERS", 1000))
+INSTANCES = int(os.environ.get("INSTANCES", 10000))
+ROUNDS = int(os.environ.get("ROUNDS", 10))
+PLATFORM = {"application": "platform", "environment": "prod"}
+DELIVERY_SECONDS = 120
+
+
+def encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+def await_all(selector: selectors.BaseSelector, streams: set[socket.socket], mark: bytes) -> list[float]:
+    """The times at which the streams have got the mark."""
+    times = []
+    while streams:
+        ready = selector.select(DELIVERY_SECONDS)
+        if not ready:
+            raise TimeoutError(f"{len(streams)} instances have not got {mark!r}")
+        for key, _ in ready:
+            text = key.data.recv(1 << 16)
+            if not text or text.startswith(b"HTTP/1.1 4") or text.startswith(b"HTTP/1.1 5"):
+                raise ConnectionError(f"a stream has ended: {text!r}")
+            if mark in text and key.data in streams:
+                streams.remove(key.data)
+                times.append(time.monotonic())
+    return times
+
+
+def follow(port: int, pipe: Connection) -> None:
+    """Runs in its own process, because two fleets need more file descriptors than one process may have."""
+    selector, streams = selectors.DefaultSelector(), []
+    for number in range(INSTANCES):
+        name = f"app{number % IMPORTERS}"
+        stream = socket.create_connection(("127.0.0.1", port))
+        stream.sendall(
+            f"GET /v1/apps/{name}/prod/effective/watch?instance=i{number} HTTP/1.1\r\nHost: localhost\r\n"
+            f"Authorization: Basic {encoded(f'{name}:{name}')}\r\n\r\n".encode()
+        )
+        selector.register(stream, selectors.EVENT_READ, stream)
+        streams.append(stream)
+        if len(streams) % 50 == 0 or number == INSTANCES - 1:
+            await_all(selector, set(streams[number // 50 * 50 :]), b"200 OK")
+    pipe.send("connected")
+    while True:
+        times = await_all(selector, set(streams), pipe.recv())
+        pipe.send((times[0], times[-1]))
+
+
+class Server:
+    def __init__(self, port: int) -> None:
+        self.port, self.headers = port, {"Content-Type": "application/json"}
+        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=300)
+        self.fleet, self.fleet_end = multiprocessing.Pipe()
+
+    def call(self, route: str, body: dict[str, Any]) -> Any:
+        self.connection.request("POST", route, json.dumps(body), self.headers)
+        response = self.connection.getresponse()
+        text = response.read()
+        if response.status >= 300:
+            raise RuntimeError(f"{route}: {text!r}")
+        return json.loads(text)
+
+    def edit(self, scope: dict[str, str], values: dict[str, str], **more: Any) -> None:
+        self.call("/v1/rpc/Configs/EditDraft", {"id": scope, "set": values, **more})
+
+    def publish(self, *targets: dict[str, str], **more: Any) -> Any:
+        return self.call("/v1/rpc/Configs/Publish", {"targets": targets, **more})
+
+    def add_user(self, name: str, *grants: str) -> None:
+        self.call("/v3/auth/role/add", {"name": name})
+        for grant in grants:
+            permission = {"permType": "READWRITE", "key": encoded(f"/concord/rights/v1/{grant}")}
+            self.call("/v3/auth/role/grant", {"name": name, "perm": permission})
+        self.call("/v3/auth/user/add", {"name": name, "password": name})
+        self.call("/v3/auth/user/grant", {"user": name, "role": name})
+
+    def fill(self) -> None:
+        self.edit(PLATFORM, {f"Shared{i}": "value" for i in range(50)})
+        self.publish(PLATFORM)
+        imports = {"format": "FORMAT_YAML", "content": "- platform"}
+        for first in range(0, IMPORTERS, 50):
+            scopes = [{"application": f"app{i}", "environment": "prod"} for i in range(IMPORTERS)[first : first + 50]]
+            for scope in scopes:
+                self.call("/v1/rpc/Configs/PutDraft", {"id": {**scope, "name": "imports"}, "document": imports})
+                self.edit(scope, {f"Own{i}": "value" for i in range(20)})
+                self.add_user(scope["application"], f"read/{scope['application']}/prod", "read/platform/prod")
+            self.publish(*scopes)
+        self.add_user("root")
+        self.call("/v3/auth/enable", {})
+        self.headers["Authorization"] = f"Basic {encoded('root:root')}"
+
+    def preview(self) -> tuple[float, Any]:
+        start = time.monotonic()
+        answer = self.publish(PLATFORM, dryRun=True, withPreview=True)
+        return time.monotonic() - start, answer
+
+    def round(self, number: int) -> dict[str, float]:
+        self.connection.close()  # It may have been idle for too long.
+        mark = f"mark-{number}-end"
+        self.edit(PLATFORM, {"Shared1": mark})
+        preview, answer = self.preview()
+        assert answer.get("impact", {"instances": INSTANCES})["instances"] == INSTANCES, answer["impact"]
+        self.fleet.send(mark.encode())
+        start = time.monotonic()
+        self.publish(PLATFORM)
+        answered = time.monotonic()
+        first, last = self.fleet.recv()
+
+        self.edit(PLATFORM, {"Token": "secret"}, secret=["Token"])
+        lock_out, answer = self.preview()
+        assert answer["warnings"], "the lock-out is not reported"
+        self.call("/v1/rpc/Configs/DiscardDraft", {"id": PLATFORM})
+        return {
+            "preview of one shared key": preview,
+            "preview of a secret that locks everybody out": lock_out,
+            "publish, until the first instance has it": first - start,
+            "publish, until the last instance has it": last - start,
+            "publish, until its response": answered - start,
+        }
+
+
+@contextlib.contextmanager
+def started(program: str) -> Iterator[Server]:
+    server = Server(free_port())
+    fleet = multiprocessing.Process(target=follow, args=(server.port, server.fleet_end), daemon=True)
+    with tempfile.TemporaryDirectory() as directory:
+        line = [program, "--dev", "--data-dir", directory, "--log-level", "error", "--bcrypt-cost", "4"]
+        line += ["--listen-client-urls", f"http://127.0.0.1:{server.port}"]
+        process = subprocess.Popen(line, stdout=subprocess.DEVNULL)
+        try:
+            for _ in range(600):
+                with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", server.port)):
+                    break
+                time.sleep(0.1)
+            server.fill()
+            fleet.start()
+            server.fleet_end.close()
+            server.fleet.recv()
+            yield server
+        finally:
+            if fleet.is_alive():
+                fleet.terminate()
+            process.terminate()
+            process.wait()
+
+
+def main() -> None:
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    times: dict[str, tuple[list[float], list[float]]] = defaultdict(lambda: ([], []))
+    with started(sys.argv[1]) as server, started(sys.argv[2]) as other:
+        load = os.getloadavg()[0]
+        for number in range(2 * ROUNDS):
+            for side, one in enumerate((server, other)):
+                for name, seconds in one.round(number).items():
+                    times[name][side].append(seconds * 1000)
+    print(f"- load average before and after the rounds: {load:.1f} and {os.getloadavg()[0]:.1f}\n")
+    print("| Median, ms | server | other server | difference |\n|---|---:|---:|---:|")
+    for name, sides in times.items():
+        # The first half of the rounds warms up.
+        own, others = (statistics.median(side[ROUNDS:]) for side in sides)
+        print(f"| {name} | {own:.0f} | {others:.0f} | {own - others:+.0f} |")
+
+
+if __name__ == "__main__":
+    main()
