@@ -1,4 +1,5 @@
 using System.Net;
+using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
 using Concord.Tests.Configs.Rest;
@@ -7,6 +8,36 @@ namespace Concord.Tests.WebConsole;
 
 public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServer>
 {
+    [Fact]
+    public async Task A_completed_rollout_shows_its_pending_restarts()
+    {
+        await using var own = new RestServer();
+        await own.InitializeAsync();
+        using var visitor = new Visitor(own.Url);
+        await own.ReleaseAsync("shop/prod", "yaml", "mode: old\n");
+        await using var fleet = new SampleFleet("shop", _ => TestClients.Options(own.Url));
+        await fleet.AddAsync(1);
+        foreach (
+            var command in (string[])
+                ["config put shop/prod mode=new", "rollout start shop/prod -m m", "rollout promote 2 --full"]
+        )
+        {
+            Assert.Equal(0, (await new CliStart { Endpoint = $"{own.Url}" }.RunAsync(command.Split(' '))).ExitCode);
+        }
+
+        fleet.Instances[0].Subscription.ReportUsage(new() { Outdated = ["mode"] });
+
+        foreach (var page in (string[])["rollouts/2", "rollouts"])
+        {
+            await Wait.UntilAsync(
+                async () =>
+                    (await visitor.OpenAsync(page)).QuerySelector("main .mark.wait")?.TextContent
+                    == "completed, 1 restart pending",
+                page
+            );
+        }
+    }
+
     [Fact]
     public async Task A_rollout_is_started_watched_and_aborted()
     {
