@@ -163,14 +163,24 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
         );
     }
 
-    /// <summary>A scope is only two names.</summary>
+    /// <summary>A scope is only two names. An impact is stored only as the body of a webhook, which is public.</summary>
     [Fact]
     public void No_body_is_a_stored_record()
     {
         var stored = RecordsOf(typeof(Rollout)).Concat(RecordsOf(typeof(InstanceRecord))).ToList();
+        Type[] impact =
+        [
+            typeof(ChangeImpact),
+            typeof(ImpactLine),
+            typeof(KilledFlag),
+            typeof(LockOut),
+            typeof(MissingGrant),
+            typeof(RestartKey),
+            typeof(Tally),
+        ];
 
         Assert.Contains(typeof(Rollout), stored);
-        Assert.Equal([typeof(Scope)], RecordsOf(typeof(RestDescription)).Intersect(stored));
+        Assert.Equal([typeof(Scope)], RecordsOf(typeof(RestDescription)).Intersect(stored).Except(impact));
 
         static IEnumerable<Type> RecordsOf(Type member) =>
             from context in member.Assembly.GetTypes()
