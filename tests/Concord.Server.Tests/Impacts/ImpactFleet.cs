@@ -128,7 +128,7 @@ public abstract class ImpactFleet : SecretServers, IAsyncLifetime
     private protected async Task<Visitor> SignInAsync(string user)
     {
         var visitor = new Visitor(Server);
-        var form = (await visitor.OpenAsync("sign-in")).Forms.First(static one =>
+        var form = (await visitor.OpenAsync("signin")).Forms.First(static one =>
             one.QuerySelector("[type=password]") is not null
         );
         await visitor.SubmitAsync(form, fields: [("user", user), ("password", user)]);
