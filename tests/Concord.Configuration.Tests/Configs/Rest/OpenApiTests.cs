@@ -163,7 +163,7 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
         );
     }
 
-    /// <summary>A scope is only two names. An impact is stored only as the body of a webhook, which is public.</summary>
+    /// <summary>A scope is only two names. An impact is stored only as the public body of a webhook.</summary>
     [Fact]
     public void No_body_is_a_stored_record()
     {
