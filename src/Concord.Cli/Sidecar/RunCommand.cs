@@ -18,7 +18,7 @@ internal sealed class RunCommand : SidecarCommand
     };
     private readonly Option<bool> _pace = new("--pace")
     {
-        Description = "With --restart: let the leader pace the restarts, so that some instances always keep serving",
+        Description = "With --restart: let the leader pace the restarts, so that they do not all stop at once",
     };
     private readonly Option<TimeSpan?> _startTime = TimeOption.Create(
         "--start-time",
@@ -27,7 +27,7 @@ internal sealed class RunCommand : SidecarCommand
     );
     private readonly Option<TimeSpan?> _watchTime = TimeOption.Create(
         "--watch-time",
-        "After a restart, a failure within this further time or during the rollout also rejects. Default: 1m",
+        "A failure within this time after --start-time also rejects. Default: 1m with --pace, else only in a rollout",
         canBeZero: true
     );
     private readonly Option<TimeSpan?> _stopTime = TimeOption.Create(
@@ -89,7 +89,8 @@ internal sealed class RunCommand : SidecarCommand
         await using var program = new Supervisor(context, call.Get(_command), InstanceOf(context))
         {
             StartTime = call.Get(_startTime) ?? TimeSpan.FromSeconds(5),
-            WatchTime = call.Get(_watchTime) ?? TimeSpan.FromMinutes(1),
+            WatchTime = call.Get(_watchTime) ?? (call.Get(_pace) ? TimeSpan.FromMinutes(1) : TimeSpan.Zero),
+            WatchesCanary = call.Get(_watchTime) != TimeSpan.Zero,
             StopTime = call.Get(_stopTime) ?? TimeSpan.FromSeconds(10),
         };
         call.Host.RelaySignals(program.Signal);

@@ -30,6 +30,9 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     /// <summary>After a restart and its start time, a failure within this time counts against the settings.</summary>
     public required TimeSpan WatchTime { get; init; }
 
+    /// <summary>During a rollout, a failure counts against the staged settings at any time.</summary>
+    public required bool WatchesCanary { get; init; }
+
     /// <summary>Raised when <see cref="IsReady"/> or <see cref="Failure"/> is set.</summary>
     public event Action? Changed;
 
@@ -85,7 +88,8 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
 
         try
         {
-            await ReplaceAsync(variables, _good, settings.IsStaged, stop);
+            // Staged settings that are replaced may have been aborted, so a late failure must not bring them back.
+            await ReplaceAsync(variables, _isCanary ? null : _good, settings.IsStaged, stop);
             _good = variables;
             return true;
         }
@@ -216,7 +220,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
                 return;
             }
 
-            var isWatched = _former is not null && WatchTime > TimeSpan.Zero && (_isCanary || watched < WatchTime);
+            var isWatched = _former is not null && ((_isCanary && WatchesCanary) || watched < WatchTime);
             if (!isWatched || _isEnding || !program.IsFailure(code))
             {
                 _exit.TrySetResult(code);

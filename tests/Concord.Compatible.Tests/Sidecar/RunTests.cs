@@ -90,6 +90,32 @@ public sealed class RunTests : SidecarHost
         Assert.Equal(3, (await run).ExitCode);
     }
 
+    [Theory]
+    [InlineData("--restart", false)]
+    [InlineData("--restart --pace", true)]
+    public async Task A_late_failure_ends_run_by_default_and_after_an_abort(string options, bool isAborted)
+    {
+        await Host.PublishAsync("orders/prod", """{"v":"a"}""");
+        var program = $"echo $v >>{PathOf("out")}; until [ -e {PathOf("fail")} ]; do sleep 0.05; done; exit 3";
+        var run = RunAsync("run", [.. options.Split(' '), "--start-time", "0", "--", "sh", "-c", program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        await UntilAsync("out", "a");
+        await (isAborted ? Host.StartRolloutAsync("v=b") : Host.PublishAsync("orders/prod", """{"v":"b"}"""));
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
+        await UntilAsync("out", "a\nb\n");
+        if (isAborted)
+        {
+            await Host.UntilPrintsAsync("rollout abort 2", "aborted");
+            await Host.UntilPrintsAsync("config instances orders/prod", "applied 3");
+            await UntilAsync("out", "a\nb\na\n");
+        }
+
+        var starts = Read("out");
+        Write("fail", "");
+
+        Assert.Equal((3, starts), ((await run).ExitCode, Read("out")));
+    }
+
     [Fact]
     public async Task A_queued_program_restarts_alone_when_no_server_answers()
     {

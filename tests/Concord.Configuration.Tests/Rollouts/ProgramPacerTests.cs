@@ -50,6 +50,20 @@ public sealed class ProgramPacerTests
     }
 
     [Fact]
+    public void A_crash_loop_stalls_the_queue_once()
+    {
+        Add("shop/prod", 3, ProgramState.Queued);
+        _programs.Add(new("shop/prod", "crash-1", ProgramState.Down));
+        Assert.Equal([_programs[0]], Run(ProgramPacer.StallMs + 10_000));
+
+        _programs[3] = _programs[3] with { Id = "crash-2" };
+        Set(0, ProgramState.Down);
+        Assert.Empty(Run(10_000));
+        Set(0, ProgramState.Ready);
+        Assert.Equal([_programs[1]], Run(RoundMs));
+    }
+
+    [Fact]
     public void It_needs_no_rounds_after_the_last_permit()
     {
         Add("shop/prod", 1, ProgramState.Queued);

@@ -49,7 +49,7 @@ public sealed class RolloutControllerTests
     [InlineData("10,zone:a", 1000, 2, 1000, 1)]
     [InlineData("50", 3, 10, 3, 5)]
     [InlineData("10", 1000, 1, 100, 1)]
-    [InlineData("80", 1, 2, 1, 2)]
+    [InlineData("80", 1, 2, 1, 1)]
     public void A_share_counts_within_each_environment(string steps, int environments, int size, int reached, int each)
     {
         _fleet.Clear();

@@ -63,6 +63,21 @@ public sealed class LockOutTests : ImpactFleet
     }
 
     [Fact]
+    public async Task A_hidden_reference_does_not_tell_it_either()
+    {
+        await ArrangeAsync("config put platform/prod Url=db?timeout=${Timeout}", "config publish platform/prod -m url");
+        Files.Write("schema.json", """{"properties": {"Url": {"x-restart": true}}}""");
+        await DoAsync("schema put shop --file ~/schema.json", "config put shop/prod Timeout=5");
+        var right = await ImpactAsync("config publish shop/prod --dry-run", "seller");
+        await DoAsync("config put shop/prod Timeout=6");
+
+        var wrong = await ImpactAsync("config publish shop/prod --dry-run", "seller");
+
+        Assert.Equal(wrong.ToJsonString(), right.ToJsonString());
+        Assert.Equal(1, (int)(await ImpactAsync("config publish shop/prod --dry-run"))["restartInstances"]!);
+    }
+
+    [Fact]
     public async Task A_review_shows_the_present_fleet()
     {
         await ArrangeAsync(Secret, "review request platform/prod -m why");

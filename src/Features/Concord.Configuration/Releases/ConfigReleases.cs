@@ -78,7 +78,8 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         var isPreviewed = request is { DryRun: true, WithPreview: true };
 
         // Instances get a release as soon as it is committed, so it waits for its impact only if a stage needs that.
-        var later = request.DryRun || StagesNeedImpact(store.State()) ? null : Pipeline.Census?.Invoke();
+        var waits = request.DryRun || (!request.IsKillSwitch && StagesNeedImpact(store.State()));
+        var later = waits ? null : Pipeline.Census?.Invoke();
         var census = later is null ? await Pipeline.TakeCensusAsync(store) : null;
         ChangeContext? last = null;
         var (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);

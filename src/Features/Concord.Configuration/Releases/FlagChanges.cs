@@ -128,6 +128,7 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
                 {
                     Emergency = request.Emergency,
                     WithPreview = request.DryRun,
+                    IsKillSwitch = TurnsOff(request),
                 },
                 cancellation
             );

@@ -6,7 +6,7 @@ namespace Concord.Configuration.Releases;
 
 /// <summary>
 /// Refuses a release that locks somebody out of an environment whose policy forbids that. As with the other rules of a
-/// policy, previews, emergencies and going back pass.
+/// policy, previews, emergencies and going back pass. So does a kill switch.
 /// </summary>
 public sealed class LockOutPolicy : IChangePolicy
 {
@@ -14,6 +14,7 @@ public sealed class LockOutPolicy : IChangePolicy
     {
         if (
             context.Request.DryRun
+            || context.Request.IsKillSwitch
             || context.Clearance is { Emergency.Length: > 0 }
             || !ApprovalRecords.Policies(context.Before).Any(static one => one.RefusesLockOuts)
         )

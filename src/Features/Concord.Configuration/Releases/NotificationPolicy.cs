@@ -41,7 +41,7 @@ public sealed class NotificationPolicy : IChangePolicy
             ReleaseEvents.Enqueue(
                 context.Before,
                 [.. context.Change.Paths],
-                happened.With(context.Analysis.WithoutNames())
+                context.Request.IsKillSwitch ? happened : happened.With(context.Analysis.WithoutNames())
             )
         );
     }

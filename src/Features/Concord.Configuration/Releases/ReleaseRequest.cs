@@ -25,6 +25,9 @@ public sealed record ReleaseRequest(
     /// <summary>The reason for skipping approvals, freezes and required rollouts; otherwise empty.</summary>
     public string Emergency { get; init; } = "";
 
+    /// <summary>It turns a flag off, so it is committed before its impact is known, whatever would need that.</summary>
+    public bool IsKillSwitch { get; init; }
+
     /// <summary>The other regions will get the release too.</summary>
     public bool IsForAllRegions { get; init; }
 

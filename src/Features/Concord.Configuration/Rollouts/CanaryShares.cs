@@ -19,7 +19,7 @@ internal static class CanaryShares
         var wanted = RoundedUp(ordered.Count, percent);
         var areKnown = ordered.TrueForAll(static one => one.Environment is not null);
         var environments = ordered.GroupBy(one => (one.Application, areKnown ? one.Environment : null)).ToList();
-        if (percent == 100 || environments.Count <= 1)
+        if (percent == 100)
         {
             return ordered[..wanted];
         }

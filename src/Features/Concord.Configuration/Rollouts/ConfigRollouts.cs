@@ -217,27 +217,33 @@ public sealed class ConfigRollouts(
     }
 
     /// <summary>
-    /// Instances restart after the end, which the record does not follow. Each count asks all members, so it is made
-    /// only where restarts can be pending, and the older rollouts of a long page keep the count at their end.
+    /// Instances restart after the end, which the record does not follow. Each count asks all members, so a page
+    /// gets it only for its newest rollout that can have pending restarts. The others keep the count at their end.
     /// </summary>
     private async Task<IReadOnlyList<Rollout>> CountRestartsAsync(
         IReadOnlyList<Rollout> rollouts,
         CancellationToken cancellation
     )
     {
-        var open = rollouts
-            .Where(static one => one.State == RolloutState.Completed)
-            .Where(static one => one.RestartsPending > 0 || one.HasUnseenInstances)
-            .Take(PageDefault)
-            .ToList();
-        if (open.Count == 0)
+        var open = rollouts.FirstOrDefault(static one =>
+            one.State == RolloutState.Completed && (one.RestartsPending > 0 || one.HasUnseenInstances)
+        );
+        if (open is null)
         {
             return rollouts;
         }
 
         store.Context?.ReleasePermit();
-        var counted = await Task.WhenAll(open.Select(one => outcomes.CountRestartsAsync(one, cancellation)));
-        return [.. rollouts.Select(one => Array.Find(counted, other => other.Release == one.Release) ?? one)];
+        try
+        {
+            var counted = await outcomes.CountRestartsAsync(open, cancellation);
+            return [.. rollouts.Select(one => one.Release == open.Release ? counted : one)];
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.ReleasePruned)
+        {
+            // The views of that time are gone, so the stored count is all that is known.
+            return rollouts;
+        }
     }
 
     /// <summary>Asking for the state that a rollout has changes nothing, so such a request can be repeated.</summary>

@@ -78,6 +78,10 @@ internal sealed class ProgramPacer
 
         /// <summary>The programs that have stalled the queue. They do not count until they are ready again.</summary>
         private readonly HashSet<string> _ignored = [];
+
+        /// <summary>A program in a crash loop has a new id each time, so after a stall only these ones count.</summary>
+        private readonly HashSet<string> _haveServed = [];
+        private bool _hasStalled;
         private long _movedMs = createdMs;
 
         public long LastQueuedMs { get; private set; }
@@ -92,10 +96,12 @@ internal sealed class ProgramPacer
             if (nowMs - _movedMs >= StallMs)
             {
                 _ignored.UnionWith(unavailable);
+                _hasStalled = true;
                 mayPermit = true;
             }
 
-            var permits = RestartPacer.PermitsOf(programs.Count) - unavailable.Except(_ignored).Count();
+            var down = unavailable.Except(_ignored).Count(id => !_hasStalled || _haveServed.Contains(id));
+            var permits = RestartPacer.PermitsOf(programs.Count) - down;
             foreach (
                 var one in waiting.OrderBy(static one => one.Id, StringComparer.Ordinal).Take(mayPermit ? permits : 0)
             )
@@ -119,6 +125,11 @@ internal sealed class ProgramPacer
                     _holders.Remove(one.Id);
                 }
 
+                if (one.State != ProgramState.Down)
+                {
+                    _haveServed.Add(one.Id);
+                }
+
                 if (one.State == ProgramState.Ready)
                 {
                     _ignored.Remove(one.Id);
@@ -130,6 +141,7 @@ internal sealed class ProgramPacer
                 _lastSeenMs.Remove(gone);
                 _holders.Remove(gone);
                 _ignored.Remove(gone);
+                _haveServed.Remove(gone);
             }
 
             var serving = programs.Where(static one => one.State != ProgramState.Down).Select(static one => one.Id);

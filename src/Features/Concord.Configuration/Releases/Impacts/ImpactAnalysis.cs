@@ -125,25 +125,20 @@ internal sealed class ImpactAnalysis(ChangeContext context)
     }
 
     /// <summary>
-    /// In a hidden view, each written key counts as changed. Otherwise the counts would tell the caller whether a
-    /// guess equals a hidden value.
+    /// In a hidden view, exactly the written keys count as changed. Otherwise the counts would tell the caller whether
+    /// a guess equals a hidden value, also by way of a reference or an import.
     /// </summary>
-    private List<string> ChangedKeys(ViewEffect effect, bool isVisible) =>
-        [
-            .. effect
-                .Changes.Where(static one => !one.IsFlag)
-                .Select(static one => one.Key)
-                .Union(
-                    isVisible
-                        ? []
-                        : effect
-                            .Before.Layers.Concat(effect.After.Layers)
-                            .Select(static layer => layer.Head.Path)
-                            .Where(static path => path.Name != FlagDocuments.Name)
-                            .SelectMany(path => WrittenKeys[path]),
-                    KeyText.Identity
-                ),
-        ];
+    private List<string> ChangedKeys(ViewEffect effect, bool isVisible)
+    {
+        if (isVisible)
+        {
+            return [.. effect.Changes.Where(static one => !one.IsFlag).Select(static one => one.Key)];
+        }
+
+        var paths = effect.Before.Layers.Concat(effect.After.Layers).Select(static layer => layer.Head.Path);
+        var written = paths.Where(static path => path.Name != FlagDocuments.Name).SelectMany(path => WrittenKeys[path]);
+        return [.. written.Distinct(KeyText.Identity)];
+    }
 
     private void AddFixed(IGrouping<ViewKey, CountedInstance> family)
     {
