@@ -139,6 +139,13 @@ public sealed class ImpactPathTests : ImpactFleet
         "ConfigEnvironments/CloneScope",
         "ConfigEnvironments/DeleteScope",
         "ConfigEnvironments/RestoreScope",
+        "Configs/PutDraft",
+        "Configs/PutSecretDraft",
+        "BulkConfigs/PutDrafts",
+        // They change no settings.
+        "History/Prune",
+        "Registry/SetDrain",
+        "Sharing/SetShare",
     ];
 
     private string _document = "";
