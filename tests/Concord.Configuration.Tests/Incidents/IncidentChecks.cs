@@ -1,6 +1,5 @@
 using System.Text;
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Undo;
@@ -19,6 +18,9 @@ public enum IncidentBug
     RevertRollsBack,
     SecretIsNotMarked,
     HistoryLacksInherited,
+    ImpactLacksInstances,
+    UnshareLacksInstances,
+    ShareIsAGrant,
 }
 
 internal sealed class IncidentViolationException(string message) : Exception(message);
@@ -51,6 +53,11 @@ internal sealed class StepFacts
     public Rollout? Ended { get; set; }
 
     public ConfigError? Refusal { get; set; }
+
+    /// <summary>The user who has lost a grant.</summary>
+    public string? Revoked { get; set; }
+
+    public List<LockOutWarning> Warnings { get; } = [];
 
     public List<string> Said { get; } = [];
 }
@@ -219,6 +226,8 @@ internal sealed class IncidentChecks(
     {
         var state = centre.Store.State();
 
+        // Once earlier lists of imports are pruned, nothing says that the releases before the oldest one reached shop.
+        var importsSince = state.Versions(ConfigCentre.Path("shop/default/imports")).First();
         foreach (var environment in (string[])["prod", "dev"])
         {
             // Older entries were checked before. Only a prune can change them.
@@ -232,7 +241,10 @@ internal sealed class IncidentChecks(
                 .Where(release =>
                     state
                         .Release(release)
-                        ?.Record.Items.All(item => StoredTexts.Find(state, item.ConfigPath, release) is not null)
+                        ?.Record.Items.All(item =>
+                            StoredTexts.Find(state, item.ConfigPath, release) is not null
+                            && (item.ConfigPath.Application == "shop" || release >= importsSince)
+                        )
                         is true
                 );
             foreach (var release in origins)

@@ -1,9 +1,9 @@
 using Concord.Configuration.Approvals;
-using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Retention;
 using Concord.Configuration.Reviews;
+using Concord.Configuration.Sharing;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Undo;
 using Concord.Documents.Formats;
@@ -18,6 +18,8 @@ namespace Concord.Tests.Incidents;
 /// <summary>
 /// Two developers, an approver and on-call work on one application with defaults, an import, an overlay and flags. Its
 /// production needs an approval. <see cref="IncidentChecks"/> looks at what services receive after each step.
+/// Grants and shares come and go: <see cref="IncidentFleet"/> checks who is locked out, and <see cref="IncidentReads"/>
+/// what is revealed.
 /// </summary>
 internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposable
 {
@@ -27,6 +29,8 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
     [
         "common/default",
         "common/prod",
+        "common/prod@zone=a",
+        "common/dev",
         "shop/default",
         "shop/prod",
         "shop/prod",
@@ -37,9 +41,13 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
 
     private readonly Random _random = new(seed);
     private readonly List<string> _log = [];
+    private readonly IncidentRights _rights = new();
+    private readonly Dictionary<string, ConfigPath> _origins = [];
     private ConfigCentre _centre = new();
     private IncidentLedger _ledger = null!;
-    private (KeySpaceView Keys, IncidentLedger Ledger)? _backup;
+    private IncidentFleet _fleet = null!;
+    private IncidentReads _reads = null!;
+    private (KeySpaceView Keys, IncidentLedger Ledger, string[] Shares)? _backup;
     private StepFacts _step = new();
     private int _values;
 
@@ -48,18 +56,17 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
 
     private bool AllowsFlagOff => seed % 2 == 0;
 
-    private ConfigReleases Releases =>
-        bug == IncidentBug.EveryRollbackIsExempt && _step.IsUndo
-            ? new(_centre.Store, _centre.Time, NullLogger<ConfigReleases>.Instance)
-            {
-                Pipeline = ChangePipeline.Default with
-                {
-                    Policies = [.. ChangePipeline.Default.Policies.Where(static one => one is not ApprovalPolicy)],
-                },
-            }
-            : _centre.Releases;
-
-    private ConfigReviews Reviews => new(_centre.Store, _centre.Time, _centre.Releases);
+    private ChangePipeline Pipeline =>
+        ChangePipeline.Default with
+        {
+            Census = bug == IncidentBug.ImpactLacksInstances ? null : _fleet.Instances.TakeCensusAsync,
+            Policies =
+            [
+                .. ChangePipeline.Default.Policies.Where(one =>
+                    !(bug == IncidentBug.EveryRollbackIsExempt && _step.IsUndo && one is ApprovalPolicy)
+                ),
+            ],
+        };
 
     /// <exception cref="IncidentViolationException">A check has failed.</exception>
     public async Task RunAsync()
@@ -69,7 +76,10 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         [
             ("edit", 8, async () => await EditAsync()),
             ("publish", 8, PublishAsync),
-            ("import", 1, ImportAsync),
+            ("import", 3, ImportAsync),
+            ("share", 2, () => ShareAsync(isShared: true)),
+            ("unshare", 2, () => ShareAsync(isShared: false)),
+            ("grant", 3, GrantAsync),
             ("request", 5, RequestAsync),
             ("decide", 6, DecideAsync),
             ("tick", 2, TickAsync),
@@ -86,6 +96,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             var (name, _, run) = Any(urn);
             _step = new();
             _log.Add(name);
+            var rollouts = _centre.Store.State().ActiveRollouts().Count;
             try
             {
                 await run();
@@ -98,24 +109,109 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             }
 
             _ledger = await new IncidentChecks(_centre, _ledger, _step, bug, Violation).RunAsync();
+            if (await _fleet.FollowAsync(_step, _ledger.Now, rollouts))
+            {
+                Done.Add($"{name} locks out");
+            }
+
+            await _reads.ProbeAsync(_random, Releases, Note);
         }
+
+        Done.AddRange(_reads.HasShared ? ["a shared value is read"] : []);
     }
 
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
 
     private async Task StartAsync()
     {
-        await _centre.PutAsync("common/default", ConfigFormat.Yaml, "a: first\ndb:\n  host: first\n");
-        await _centre.PutAsync("common/prod", ConfigFormat.Toml, "b = \"first\"\n");
+        await PutFirstAsync("common/default", ConfigFormat.Yaml, "a: VALUE\ndb:\n  host: VALUE\n");
+        await PutFirstAsync("common/prod", ConfigFormat.Toml, "b = \"VALUE\"\n");
+        await PutFirstAsync("common/default/internal", ConfigFormat.Properties, "token=VALUE\n");
+        await PutFirstAsync("mail/default", ConfigFormat.Properties, "smtp=VALUE\n");
         await _centre.PutAsync("shop/default/imports", ConfigFormat.Yaml, "- common\n");
         await _centre.PutAsync("shop/default", ConfigFormat.Yaml, "# defaults\nname: shop\n");
         await _centre.PutAsync("shop/default/flags", ConfigFormat.Json, """{"pay":{"id":"pay","enabled":true}}""");
         await _centre.PutAsync("shop/prod", ConfigFormat.Json, "{\n  \"size\": 1\n}\n");
         await _centre.PutAsync("shop/dev", "size=0\n");
-        await _centre.PublishAsync("common/default", "common/prod", "shop/default", "shop/prod", "shop/dev");
+        await _centre.PublishAsync(
+            "common/default",
+            "common/prod",
+            "mail/default",
+            "shop/default",
+            "shop/prod",
+            "shop/dev"
+        );
         await _centre.ProtectAsync("shop/prod", AllowsFlagOff);
         var first = Observed.Of(_centre);
         _ledger = new(first, first.Stable);
+        Connect();
+        _log.Add("start");
+        for (var grants = _random.Next(8); grants > 0; grants--)
+        {
+            await GrantAsync();
+        }
+
+        for (var shares = _random.Next(4); shares > 0; shares--)
+        {
+            await ShareAsync(isShared: true);
+        }
+
+        await _fleet.FollowAsync(new(), first, 0);
+    }
+
+    private void Connect()
+    {
+        _rights.Install(_centre);
+        _reads = new(_centre, _rights, _origins, Violation);
+        _fleet = new(_centre, _rights, _reads, Violation);
+    }
+
+    private async Task PutFirstAsync(string layer, ConfigFormat format, string content)
+    {
+        var value = $"first{++_values}";
+        _origins.Add(value, ConfigCentre.Path(layer));
+        await _centre.PutAsync(layer, format, content.Replace("VALUE", value, StringComparison.Ordinal));
+    }
+
+    /// <param name="user">Null is the server.</param>
+    private ConfigStore Store(string? user) =>
+        user is null ? _centre.Store : _centre.Store.For(IncidentRights.Request(_centre, user));
+
+    private ConfigReleases Releases(string? user) =>
+        new(Store(user), _centre.Time, NullLogger<ConfigReleases>.Instance) { Pipeline = Pipeline };
+
+    private ConfigReviews Reviews(string? user) => new(Store(user), _centre.Time, Releases(user));
+
+    private Task GrantAsync()
+    {
+        var user = Any([.. IncidentRights.Services.Keys]);
+        var grant = Any(IncidentRights.Optional(user));
+        _step.Revoked = _rights.Toggle(_centre, user, grant) ? null : user;
+        Note($"{user} {(_step.Revoked is null ? "gets" : "loses")} {grant}");
+        return Task.CompletedTask;
+    }
+
+    private async Task ShareAsync(bool isShared)
+    {
+        var with = Any(isShared || _rights.Shares.Count == 0 ? ["shop", "sh*", "shop-*"] : _rights.Shares.ToArray());
+        var owner = Any(["ann", "bob"]);
+        Note($"with {with} by {owner}");
+        var effect = await new ConfigShares(Store(owner), _centre.Store, _fleet.Instances).SetAsync(
+            new()
+            {
+                Application = "common",
+                With = with,
+                Shared = isShared,
+            },
+            default
+        );
+        _rights.Shares = [.. isShared ? _rights.Shares.Append(with) : _rights.Shares.Except([with])];
+        _rights.Changes++;
+        _step.Warnings.AddRange(bug == IncidentBug.UnshareLacksInstances ? [] : [LockOutWarning.Of(effect)]);
+        if (bug == IncidentBug.ShareIsAGrant && _rights.IsShared)
+        {
+            _rights.Apply(_centre, "eve", new(Protocol.V1.ConfigurationRight.Read, "common", "dev"), isGranted: true);
+        }
     }
 
     /// <summary>Each value is new, so it shows where it comes from.</summary>
@@ -124,6 +220,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         var (layer, author, kind) = (Any(Layers), Any(["ann", "bob"]), _random.Next(8));
         var (path, key) = (ConfigCentre.Path(layer), kind == 0 ? "password" : Any(Keys));
         var value = kind == 0 ? $"{IncidentChecks.Secret}{++_values}" : $"v{++_values}";
+        _origins.Add(value, path);
         Note($"{layer} {key}={(kind == 1 ? "(removed)" : value)} by {author}");
         _step.RemovedKey = kind == 1 ? key : null;
         await _centre.Drafts.EditAsync(
@@ -140,12 +237,16 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
 
     private async Task ImportAsync()
     {
-        var isImported = _centre.Delivered("shop/dev").ContainsKey("db:host");
-        await _centre.PutAsync(
-            "shop/default/imports",
-            ConfigFormat.Yaml,
-            isImported && _random.Next(2) == 0 ? "[]\n" : "- common\n"
-        );
+        var imports = Any(["[]", "[common]", "[common]", "[common, mail]"]);
+        Note(imports);
+        await _centre.PutAsync("shop/default/imports", ConfigFormat.Yaml, $"{imports}\n");
+        if (_random.Next(3) > 0)
+        {
+            var request = Request("ann") with { Rollout = _random.Next(3) == 0 ? RolloutPlan.Named("canary") : null };
+            await AfterReleaseAsync(
+                await Releases(null).PublishAsync([ConfigCentre.Target("shop/default/imports")], request, default)
+            );
+        }
     }
 
     private async Task PublishAsync()
@@ -161,8 +262,9 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         };
         _step.NamesRemovedKey = target.Keys is [var only] && only == _step.RemovedKey;
         var request = Request(author) with { Rollout = isRollout ? RolloutPlan.Named("canary") : null };
+        var publisher = author == "bob" && target.Application == "common" ? author : null;
         Note($"keys [{string.Join(' ', target.Keys)}]{(isRollout ? " as a rollout" : "")}");
-        await AfterReleaseAsync(await Releases.PublishAsync([target], request, default));
+        await AfterReleaseAsync(await Releases(publisher).PublishAsync([target], request, default));
     }
 
     private string[] DraftedKeys(ReleaseTarget target) =>
@@ -178,7 +280,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
     private async Task RequestAsync()
     {
         var (name, _, author) = await EditAsync();
-        var report = await Reviews.RequestAsync([ConfigCentre.Target(name)], 0, new(author), default);
+        var report = await Reviews(null).RequestAsync([ConfigCentre.Target(name)], 0, new(author), default);
         var asked = NewValues(report);
         Note($"review {report.Review.Number}");
         _ledger = _ledger with
@@ -193,12 +295,12 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
     {
         var open = ApprovalRecords.Open(_centre.Store.State()).Select(static one => one.Number).ToArray();
         var number = open.Length > 0 ? Any(open) : 0;
-        var seen = await Reviews.GetAsync(number, "max", default);
+        var seen = await Reviews("max").GetAsync(number, "max", default);
         var (choice, plan) = (_random.Next(6), seen.Change?.Mark ?? "");
         Note($"review {number}, choice {choice}");
         if (choice == 0)
         {
-            await Reviews.ActAsync(number, "reject", new("max"), default);
+            await Reviews("max").ActAsync(number, "reject", new("max"), default);
             _ledger = _ledger with
             {
                 Held = _ledger.Held.SetItem(number, NewValues(seen)),
@@ -207,16 +309,17 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             return;
         }
 
-        await Reviews.ActAsync(number, "approve", new("max", Plan: plan), default);
+        await Reviews("max").ActAsync(number, "approve", new("max", Plan: plan), default);
         _ledger = _ledger with { Approved = _ledger.Approved.SetItem(number, [.. IncidentChecks.Shown(seen)]) };
         if (choice == 1)
         {
-            await Reviews.ActAsync(
-                number,
-                "schedule",
-                new("ann", Plan: plan, At: _centre.Time.GetUtcNow().AddMinutes(1)),
-                default
-            );
+            await Reviews("ann")
+                .ActAsync(
+                    number,
+                    "schedule",
+                    new("ann", Plan: plan, At: _centre.Time.GetUtcNow().AddMinutes(1)),
+                    default
+                );
             _ledger = _ledger with
             {
                 Held = _ledger.Held.SetItem(number, NewValues(seen)),
@@ -225,12 +328,8 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         }
         else if (choice > 2)
         {
-            var outcome = await Reviews.PublishAsync(
-                number,
-                new("ann", Plan: plan, Strategy: choice == 3 ? "canary" : ""),
-                null,
-                default
-            );
+            var outcome = await Reviews("ann")
+                .PublishAsync(number, new("ann", Plan: plan, Strategy: choice == 3 ? "canary" : ""), null, default);
             _ledger = _ledger with { Held = _ledger.Held.Remove(number) };
             await AfterReleaseAsync(outcome);
         }
@@ -244,7 +343,13 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         var due = ApprovalRecords.Scheduled(_centre.Store.State()).Select(static one => one.Number).ToList();
         foreach (var number in due.Skip(1))
         {
-            await Reviews.ActAsync(number, "unschedule", new("ann"), default);
+            await Reviews("ann").ActAsync(number, "unschedule", new("ann"), default);
+        }
+
+        foreach (var number in due.Take(1))
+        {
+            // Nobody is there when it is published, but its review shows the present impact until then.
+            _step.Warnings.AddRange(LockOutWarning.Of((await Reviews("max").GetAsync(number, "max", default)).Impact));
         }
 
         _centre.Time.Advance(TimeSpan.FromMinutes(1));
@@ -316,33 +421,26 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             $"{string.Join(' ', order.Targets)} to {order.ToRelease}, "
                 + $"revert {order.Revert} [{string.Join(' ', order.Keys)}], keeps {order.Keeps}"
         );
-        var outcome = await new ConfigUndo(Releases).ApplyAsync(order, Request("oncall"), default);
+        var outcome = await new ConfigUndo(Releases(null)).ApplyAsync(order, Request("oncall"), default);
         _step.Restores = outcome.Restores;
         await AfterReleaseAsync(outcome.Release);
     }
 
     private async Task PruneAsync()
     {
-        var fleet = new FleetInstances(
-            _centre.Hub,
-            _centre.Store,
-            new(
-                static _ => Task.FromResult<IReadOnlyList<(string, ReadOnlyMemory<byte>?)>>([]),
-                static _ => { },
-                static () => 0
-            ),
-            _centre.Time
-        );
         _step.IsPrune = true;
-        await new HistoryPruner(_centre.Store, fleet).PruneAsync(new() { Keep = _random.Next(1, 4) }, default);
+        await new HistoryPruner(_centre.Store, _fleet.Instances).PruneAsync(
+            new() { Keep = _random.Next(1, 4) },
+            default
+        );
     }
 
     /// <summary>A restore gives a new server the keys of the backup, in the order in which they were written.</summary>
     private async Task BackUpOrRestoreAsync()
     {
-        if (_backup is not var (keys, ledger))
+        if (_backup is not var (keys, ledger, shares))
         {
-            _backup = (_centre.Keys, _ledger);
+            _backup = (_centre.Keys, _ledger, [.. _rights.Shares]);
             return;
         }
 
@@ -370,7 +468,8 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             new WriteCommand(new TransactionOperation([], [], [])) { Audit = new(AuditLog.RestoreAction, "cluster") }
         );
         await _centre.DisposeAsync();
-        (_centre, _backup) = (restored, null);
+        (_centre, _backup, _rights.Shares) = (restored, null, [.. shares]);
+        Connect();
         _ledger = ledger with
         {
             Restored = [.. ApprovalRecords.Scheduled(restored.Store.State()).Select(static one => one.Number)],
@@ -388,6 +487,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
     private async Task AfterReleaseAsync(ReleaseOutcome outcome)
     {
         Note($"release {outcome.Plan.Number}");
+        _step.Warnings.AddRange(LockOutWarning.Of(outcome.Plan.Impact));
         _step.Said.AddRange(outcome.Warnings.Concat(outcome.Plan.Changes.Select(static one => $"{one.Old} {one.New}")));
         if (_centre.Store.State().Rollout(outcome.Plan.Number) is not null)
         {

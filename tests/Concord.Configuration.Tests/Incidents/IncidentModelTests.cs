@@ -21,6 +21,14 @@ public sealed class IncidentModelTests
             "rollback",
             "prune",
             "restore",
+            "share",
+            "unshare",
+            "a shared value is read",
+            "publish locks out",
+            "import locks out",
+            "decide locks out",
+            "unshare locks out",
+            "end locks out",
             "passed and Completed",
             "passed and Aborted",
         ];
@@ -38,6 +46,9 @@ public sealed class IncidentModelTests
     [InlineData(IncidentBug.RevertRollsBack, "a revert changes other keys")]
     [InlineData(IncidentBug.SecretIsNotMarked, "a secret is in clear text")]
     [InlineData(IncidentBug.HistoryLacksInherited, "the history does not explain")]
+    [InlineData(IncidentBug.ImpactLacksInstances, "a subscriber is locked out without a warning")]
+    [InlineData(IncidentBug.UnshareLacksInstances, "a subscriber is locked out without a warning")]
+    [InlineData(IncidentBug.ShareIsAGrant, "sharing reveals")]
     public async Task A_deliberate_bug_is_found(IncidentBug bug, string violation)
     {
         var found = await Assert.ThrowsAsync<IncidentViolationException>(() => RunAsync(0, 200, bug));

@@ -1,5 +1,4 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Undo;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;

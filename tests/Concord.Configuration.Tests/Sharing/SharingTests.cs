@@ -174,6 +174,24 @@ public sealed class SharingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_impact_follows_the_shares_and_names_the_right_that_is_still_missing()
+    {
+        const string Preview = "config publish platform/prod --dry-run -o json";
+        await _team.OkAsync(
+            "root",
+            "role grant-config svc read platform/prod",
+            "config put platform/prod key=k --secret"
+        );
+        await _team.ShowsAsync("root", Preview, "concord config share platform --with shop");
+
+        await _team.OkAsync("olga", Share);
+        Assert.DoesNotContain("Lock-out", await _team.OkAsync("root", Preview), StringComparison.Ordinal);
+
+        await _team.OkAsync("root", "role grant-config r read shop/prod");
+        await _team.ShowsAsync("root", Preview, "concord role grant-config r read-secrets shop/prod");
+    }
+
+    [Fact]
     public async Task Redis_keys_with_the_same_hash_have_their_own_rights()
     {
         await _team.OkAsync("root", Share, "role grant-config r read shop/qa");

@@ -28,10 +28,6 @@ public sealed class ConfigRights
     public ConfigRights(AccessRights rights, string user, KeySpaceView store)
         : this(rights, user, Shares.InForce(store)) { }
 
-    /// <summary>Without the shares.</summary>
-    internal ConfigRights(AccessRights rights, string user)
-        : this(rights, user, new Shares([])) { }
-
     private ConfigRights(AccessRights rights, string user, Shares shares) =>
         (_rights, _user, _shares) = (rights, user, shares);
 
