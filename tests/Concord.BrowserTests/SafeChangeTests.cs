@@ -119,6 +119,34 @@ public sealed class SafeChangeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_policy_and_a_review_set_the_steps_and_times_of_a_rollout()
+    {
+        var root = await SignInAsync("root");
+        await root.GotoAsync("policies?edit=*/prod");
+        await root.GetByText("Steps and times").ClickAsync();
+        await root.Locator("#steps").FillAsync("5, 25");
+        await root.Locator("#gate-timeout").FillAsync("900");
+        await ClickAsync(root, "Save the policy");
+        await ShowsAsync(root, "requires none");
+        await root.Locator("#strategy").SelectOptionAsync("canary");
+        await ClickAsync(root, "Save the policy");
+        await ShowsAsync(root, "canary (steps 5%,25%,100%, gate timeout 900 s)");
+        await root.GotoAsync("policies?edit=*/prod");
+        await AccessibilityTests.CheckAsync(root, "policy-with-rollout");
+
+        await _team.OkAsync("eve", "config put orders/prod limit=4");
+        await root.GotoAsync($"reviews/{await _team.ApproveAsync()}");
+        await root.GetByText("Steps and times").ClickAsync();
+        await root.Locator("#bake").FillAsync("1200");
+        await AccessibilityTests.CheckAsync(root, "review-with-rollout");
+        await ClickAsync(root, "Start the rollout");
+        await ShowsAsync(root, "25%");
+
+        var (_, rollout) = await _team.RestAsync("root", "GET", "/v1/rollouts/4");
+        Assert.Contains("\"bakeMs\":1200000,\"timeoutMs\":900000", rollout, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Root_sets_a_policy_and_sees_why_a_delivery_fails()
     {
         var root = await SignInAsync("root");

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Cli.Rollouts;
 using Concord.Client.Approvals;
 
 namespace Concord.Cli.Approvals;
@@ -40,7 +41,9 @@ internal static class PolicyCommands
                 Ink.Strong(policy.Pattern),
                 $"{policy.Approvals}",
                 policy.Approvers.Count > 0 ? Visible.Of(string.Join(", ", policy.Approvers)) : "any",
-                policy.Strategy.Length > 0 ? policy.Strategy : "-",
+                policy.Strategy.Length > 0
+                    ? Visible.Of(RolloutSettingsArguments.Describe(policy.Strategy, policy.Rollout))
+                    : "-",
                 policy.AllowsFlagOff ? "exempt" : "-",
                 policy.RefusesLockOuts ? "refused" : "-",
                 policy.Freezes.Count > 0 ? $"{string.Join(", ", policy.Freezes)} ({policy.TimeZone})" : "-"
@@ -68,6 +71,7 @@ internal static class PolicyCommands
             HelpName = "NAME",
             Description = "The rollout strategy that changes must use, or 'none'",
         };
+        private readonly RolloutSettingsArguments _rollout = new(canClear: true);
         private readonly Option<string[]> _freezes = new("--freeze")
         {
             HelpName = "START..END",
@@ -100,6 +104,7 @@ internal static class PolicyCommands
             Add(_approvals);
             Add(_approvers);
             Add(_strategy);
+            _rollout.All.ToList().ForEach(Add);
             Add(_freezes);
             Add(_zone);
             Add(_flagOff);
@@ -111,6 +116,7 @@ internal static class PolicyCommands
         [
             "concord policy set '*/prod' --approvals 1 --allow-flag-off",
             "concord policy set billing/prod --approvals 2 --approvers role:finance --strategy canary",
+            "concord policy set 'shop-*/prod' --strategy canary --steps 5,25,100 --gate-timeout 15m",
             "concord policy set '*/prod' --freeze 'Fri 16:00..Mon 08:00' --time-zone Europe/Berlin",
         ];
 
@@ -121,6 +127,7 @@ internal static class PolicyCommands
                 Approvals = call.Get(_approvals) is { } count ? int.CreateSaturating(count) : null,
                 Approvers = Items(call.Get(_approvers)),
                 Strategy = call.Get(_strategy) is None ? "" : call.Get(_strategy),
+                Rollout = _rollout.Of(call),
                 Freezes = Items(call.Get(_freezes)),
                 TimeZone = call.Get(_zone),
                 AllowsFlagOff = call.Get(_flagOff),

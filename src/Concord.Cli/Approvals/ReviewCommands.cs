@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
+using Concord.Cli.Rollouts;
 using Concord.Client.Approvals;
 
 namespace Concord.Cli.Approvals;
@@ -195,6 +196,7 @@ internal static class ReviewCommands
             HelpName = "NAME",
             Description = "Roll it out with this strategy. Default: the one that a policy requires, if any",
         };
+        private readonly RolloutSettingsArguments _rollout = new();
 
         public ActionCommand(ReviewAction action, string description, string example)
             : base(action.ToString().ToLowerInvariant(), description)
@@ -207,6 +209,7 @@ internal static class ReviewCommands
                 [
                     _at,
                     _strategy,
+                    .. _rollout.All,
                     _plan,
                     Question.YesOption("Do not ask before services are locked out, or offer the strategy 'restart'"),
                 ],
@@ -229,6 +232,7 @@ internal static class ReviewCommands
                 Plan = call.Get(_plan) ?? "",
                 At = _at.Of(call),
                 Strategy = call.Get(_strategy) ?? "",
+                Rollout = _rollout.Of(call),
             };
             if (_action == ReviewAction.Publish && Question.CanAsk(call))
             {

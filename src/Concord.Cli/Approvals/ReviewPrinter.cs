@@ -1,5 +1,6 @@
 using Concord.Cli.Config;
 using Concord.Cli.Output;
+using Concord.Cli.Rollouts;
 using Concord.Client.Approvals;
 
 namespace Concord.Cli.Approvals;
@@ -103,7 +104,10 @@ internal static class ReviewPrinter
                 review.Problem,
                 review.Freeze,
                 review.IsRollout ? $"It goes out in steps:  concord rollout status {review.Release} --wait" : null,
-                review.Strategy is { } strategy ? $"It is rolled out with the strategy {strategy}." : null,
+                review.Strategy is { } strategy
+                    ? "It is rolled out with the strategy "
+                        + $"{RolloutSettingsArguments.Describe(strategy, review.Rollout)}."
+                    : null,
                 review.PublishAt is { } at
                     ? $"It is scheduled for {Moment.Local(at, clock)}, unless its change is edited."
                     : null,

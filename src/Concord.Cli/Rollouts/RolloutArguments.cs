@@ -13,21 +13,7 @@ internal sealed class RolloutArguments
         "canary (10,50,100 with 5m each; the default), restart (the same, after the restarts that canaries need), "
             + "linear (20% every 5m), all-at-once (watched for 10m) or quick (10,50,100 with 10s each)"
     );
-    private readonly Option<string?> _steps = Text(
-        "--steps",
-        "STEP,…",
-        "Percentages, labels (track=canary), zone:NAME or instance:HOST+HOST. The last step is always 100"
-    );
-    private readonly Option<TimeSpan?> _bake = TimeOption.Create("--bake", "How long all gates must pass in each step");
-    private readonly Option<TimeSpan?> _timeout = TimeOption.Create(
-        "--gate-timeout",
-        "How long canaries may take to apply the release, and a gate may have no data. Default: 2m"
-    );
-    private readonly Option<long?> _tolerate = NumberOption.Create(
-        "--tolerate",
-        "PERCENT",
-        "The share of the canaries that may disconnect or become unhealthy. Default: 0"
-    );
+    private readonly RolloutSettingsArguments _settings = new();
     private readonly Option<string?> _service = Text(
         "--service",
         "NAME",
@@ -55,10 +41,7 @@ internal sealed class RolloutArguments
         Option[] options =
         [
             _strategy,
-            _steps,
-            _bake,
-            _timeout,
-            _tolerate,
+            .. _settings.All,
             _service,
             _prometheus,
             _query,
@@ -72,18 +55,21 @@ internal sealed class RolloutArguments
         Array.ForEach(options, command.Add);
     }
 
-    public RolloutOptions Options(Invocation call) =>
-        new()
+    public RolloutOptions Options(Invocation call)
+    {
+        var settings = _settings.Of(call) ?? new();
+        return new()
         {
             Strategy = call.Get(_strategy) ?? "",
-            Steps = call.Get(_steps)?.Split(',') ?? [],
-            Bake = call.Get(_bake),
-            GateTimeout = call.Get(_timeout),
-            TolerancePercent = int.CreateSaturating(call.Get(_tolerate) ?? 0),
+            Steps = settings.Steps ?? [],
+            Bake = settings.Bake,
+            GateTimeout = settings.GateTimeout,
+            TolerancePercent = settings.TolerancePercent ?? 0,
             Service = call.Get(_service) ?? "",
             Gates = [.. Gates(call)],
             Regions = call.Get(_regions)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
         };
+    }
 
     private IEnumerable<RolloutGate> Gates(Invocation call)
     {

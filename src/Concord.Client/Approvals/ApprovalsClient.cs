@@ -28,6 +28,7 @@ public sealed class ApprovalsClient
         var request = new V1.SetPolicyRequest
         {
             Pattern = pattern,
+            Rollout = edit.Rollout?.ToMessage(),
             Approvers = edit.Approvers is null ? null : new() { Items = { edit.Approvers } },
             Freezes = edit.Freezes is null ? null : new() { Items = { edit.Freezes } },
         };
@@ -121,6 +122,7 @@ public sealed class ApprovalsClient
             Plan = options.Plan,
             AtUnixMs = options.At?.ToUnixTimeMilliseconds() ?? 0,
             Strategy = options.Strategy,
+            Rollout = options.Rollout?.ToMessage(),
         };
         return DetailsAsync(_api.ActOnReviewAsync(request, cancellationToken: cancellationToken));
     }
@@ -152,6 +154,7 @@ public sealed class ApprovalsClient
             policy.TimeZone
         )
         {
+            Rollout = policy.Rollout?.ToRecord(),
             AllowsFlagOff = policy.AllowsFlagOff,
             RefusesLockOuts = policy.RefusesLockOuts,
         };
@@ -181,6 +184,7 @@ public sealed class ApprovalsClient
                 )),
             ],
             Strategy = review.Requirements?.Strategy is { Length: > 0 } strategy ? strategy : null,
+            Rollout = review.Requirements?.Rollout?.ToRecord(),
             Freeze = review.Requirements?.Freeze is { Length: > 0 } freeze ? freeze : null,
         };
 }

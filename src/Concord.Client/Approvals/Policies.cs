@@ -1,3 +1,5 @@
+using Concord.Client.Configs;
+
 namespace Concord.Client.Approvals;
 
 /// <summary>What a change needs before it reaches some environments. All policies that match apply.</summary>
@@ -16,6 +18,9 @@ public sealed record PublishPolicy(
     string TimeZone
 )
 {
+    /// <summary>The defaults and the minimum of the required rollout. Null if they are those of the strategy.</summary>
+    public RolloutSettings? Rollout { get; init; }
+
     /// <summary>Turning a flag off needs no approval and no rollout, and ignores freezes.</summary>
     public bool AllowsFlagOff { get; init; }
 
@@ -31,6 +36,9 @@ public sealed record PolicyEdit
     public IReadOnlyList<string>? Approvers { get; init; }
 
     public string? Strategy { get; init; }
+
+    /// <summary>An empty list or zero clears one setting.</summary>
+    public RolloutSettings? Rollout { get; init; }
 
     public IReadOnlyList<string>? Freezes { get; init; }
 

@@ -36,6 +36,9 @@ public sealed record Review
     /// <summary>The rollout strategy that a policy requires.</summary>
     public string? Strategy { get; init; }
 
+    /// <summary>What the policies change in that strategy.</summary>
+    public RolloutSettings? Rollout { get; init; }
+
     /// <summary>Describes the present freeze.</summary>
     public string? Freeze { get; init; }
 }
@@ -111,4 +114,7 @@ public sealed record ReviewOptions
 
     /// <summary>To publish or schedule: a rollout strategy. Empty means the required one, if any.</summary>
     public string Strategy { get; init; } = "";
+
+    /// <summary>To publish or schedule. Settings start a rollout, also without a strategy.</summary>
+    public RolloutSettings? Rollout { get; init; }
 }

@@ -9,11 +9,28 @@ internal static class RolloutsMapping
         {
             Strategy = options.Strategy,
             Steps = { options.Steps },
-            BakeMs = (long)Math.Ceiling(options.Bake?.TotalMilliseconds ?? 0),
-            TimeoutMs = (long)Math.Ceiling(options.GateTimeout?.TotalMilliseconds ?? 0),
+            BakeMs = MsOf(options.Bake) ?? 0,
+            TimeoutMs = MsOf(options.GateTimeout) ?? 0,
             TolerancePercent = options.TolerancePercent,
             Service = options.Service,
             Gates = { options.Gates.Select(ToMessage) },
+        };
+
+    public static V1.RolloutSettings ToMessage(this RolloutSettings settings) =>
+        V1.RolloutSettings.Of(
+            settings.Steps,
+            MsOf(settings.Bake),
+            MsOf(settings.GateTimeout),
+            settings.TolerancePercent
+        );
+
+    public static RolloutSettings ToRecord(this V1.RolloutSettings settings) =>
+        new()
+        {
+            Steps = settings.Steps?.Items.ToList(),
+            Bake = settings.HasBakeMs ? TimeSpan.FromMilliseconds(settings.BakeMs) : null,
+            GateTimeout = settings.HasTimeoutMs ? TimeSpan.FromMilliseconds(settings.TimeoutMs) : null,
+            TolerancePercent = settings.HasTolerancePercent ? settings.TolerancePercent : null,
         };
 
     public static RolloutProgress ToRecord(this V1.RolloutStatus status) =>
@@ -55,6 +72,8 @@ internal static class RolloutsMapping
             Lost = outcome.Lost,
             RestartPending = outcome.RestartPending,
         };
+
+    private static long? MsOf(TimeSpan? time) => time is { } some ? (long)Math.Ceiling(some.TotalMilliseconds) : null;
 
     private static V1.RolloutSpec.Types.Gate ToMessage(RolloutGate gate)
     {

@@ -266,6 +266,26 @@ public sealed class ReviewTests : IAsyncLifetime
         await _team.OkAsync("pat", "config rollback orders/prod --to 2 -m m");
     }
 
+    [Theory]
+    [InlineData("rollout start orders/prod -m m --bake 20m")]
+    [InlineData("review publish 1 --bake 20m")]
+    [InlineData("review publish 1 --bake 20m --steps 5,25 --at TOMORROW")]
+    public async Task A_rollout_has_its_own_settings_over_those_of_the_policy(string start)
+    {
+        const string Shown = "canary (steps 5%,25%,100%, gate timeout 900 s)";
+        await _team.OkAsync("root", "policy set */prod --strategy canary --steps 5,25 --bake 1h --gate-timeout 15m");
+        await _team.ShowsAsync("root", "policy set */prod --bake 0", Shown);
+        await _team.ShowsAsync("amy", $"review show {await _team.ApproveAsync()}", Shown);
+        await _team.RefusedAsync("pat", "review publish 1 --steps 50", Shown);
+        await _team.RefusedAsync("pat", $"review publish 1 --bake 1m --at {_tomorrow:O}", Shown);
+
+        await _team.OkAsync("pat", start.Replace("TOMORROW", $"{_tomorrow:O}", StringComparison.Ordinal));
+        await TickAsync(0);
+
+        var plan = _team.Service<ConfigStore>().State().Rollout(4)!.Plan;
+        Assert.Equal(("5%,25%,100%", 1_200_000, 900_000), (string.Join(',', plan.Steps), plan.BakeMs, plan.TimeoutMs));
+    }
+
     [Fact]
     public async Task A_laxer_strategy_of_another_target_does_not_replace_that_of_production()
     {
@@ -386,6 +406,8 @@ public sealed class ReviewTests : IAsyncLifetime
                 ("""{"approvers":[null]}""", "approvers"),
                 ("""{"freezes":[null]}""", "freezes"),
                 ("""{"strategy":"fast"}""", "strategy"),
+                ("""{"rollout":{"bakeMs":1000}}""", "strategy"),
+                ("""{"strategy":"quick","rollout":{"steps":[null]}}""", "plan.steps"),
                 ("""{"timeZone":"Mars/Base"}""", "time_zone"),
                 ("""{"timeZone":"Europe"}""", "time_zone"),
             }

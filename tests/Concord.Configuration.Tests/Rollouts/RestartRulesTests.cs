@@ -107,7 +107,10 @@ public sealed class RestartRulesTests
     public void A_policy_for_restarts_accepts_no_other_strategy() =>
         Assert.Equal(
             (true, false),
-            (Rollout.Plan.Satisfies("canary"), RolloutPlan.Named("canary").Satisfies("restart"))
+            (
+                Rollout.Plan.Satisfies(RolloutPlan.Named("canary")),
+                RolloutPlan.Named("canary").Satisfies(RolloutPlan.Named("restart"))
+            )
         );
 
     private static Observation At(int second, Fleet fleet) => new(second * 1000L, 0, fleet, true, []);

@@ -26,10 +26,10 @@ public sealed class RolloutPlanTests
     [Fact]
     public void A_plan_satisfies_a_strategy_only_if_it_is_as_careful()
     {
-        Assert.True(Plan("10,50").Satisfies("canary"));
-        Assert.False(Plan("50").Satisfies("canary"));
-        Assert.False(RolloutPlan.Named("quick").Satisfies("canary"));
-        Assert.False((Plan("10,50") with { TolerancePercent = 1 }).Satisfies("canary"));
+        Assert.True(Plan("10,50").Satisfies(RolloutPlan.Named("canary")));
+        Assert.False(Plan("50").Satisfies(RolloutPlan.Named("canary")));
+        Assert.False(RolloutPlan.Named("quick").Satisfies(RolloutPlan.Named("canary")));
+        Assert.False((Plan("10,50") with { TolerancePercent = 1 }).Satisfies(RolloutPlan.Named("canary")));
     }
 
     [Fact]

@@ -1,8 +1,10 @@
 using System.Net;
+using Concord.Configuration.Storage;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
 using Concord.Tests.Configs.Rest;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.WebConsole;
 
@@ -53,7 +55,14 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
             ("value", "new")
         );
 
-        await visitor.SubmitAsync(page.Form("apps/shop/prod/changes"), null, HttpStatusCode.OK, ("strategy", "canary"));
+        await visitor.SubmitAsync(
+            page.Form("apps/shop/prod/changes"),
+            null,
+            HttpStatusCode.OK,
+            ("strategy", "canary"),
+            ("gate-timeout", "900")
+        );
+        Assert.Equal(900_000, server.Services.GetRequiredService<ConfigStore>().State().Rollout(2)!.Plan.TimeoutMs);
         Assert.Equal("/console/rollouts/2", visitor.Place.AbsolutePath);
         await StoredRegions.AddAsync(server.Services, 2);
         Assert.Contains(

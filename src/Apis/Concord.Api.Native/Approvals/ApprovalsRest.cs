@@ -7,6 +7,7 @@ using Concord.Configuration.Approvals;
 using Concord.Configuration.Reviews;
 using Microsoft.AspNetCore.Http.HttpResults;
 using PublishPolicy = Concord.Api.Native.Rest.Released.PublishPolicy;
+using RolloutSettings = Concord.Configuration.Model.RolloutSettings;
 
 namespace Concord.Api.Native.Approvals;
 
@@ -119,7 +120,10 @@ internal static class ApprovalsRest
             body.Plan ?? "",
             body.At,
             body.Strategy ?? ""
-        );
+        )
+        {
+            Rollout = body.Rollout,
+        };
         return Answer(await access.Reviews(http).ActAsync(review, step, action, http.RequestAborted));
     }
 
@@ -152,7 +156,9 @@ internal sealed record ReviewActionBody(
     string? Author = null,
     [property: Description("The plan that was shown. Default: the change as it was requested.")] string? Plan = null,
     [property: Description("To schedule, such as 2027-03-01T06:00:00Z.")] DateTimeOffset? At = null,
-    [property: Description("A rollout strategy. Default: the required one, if any.")] string? Strategy = null
+    [property: Description("A rollout strategy. Default: the required one, if any.")] string? Strategy = null,
+    [property: Description("Changes the strategy. Default: the settings of the policies.")]
+        RolloutSettings? Rollout = null
 );
 
 internal sealed record ReviewBody(

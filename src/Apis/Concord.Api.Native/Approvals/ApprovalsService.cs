@@ -1,5 +1,6 @@
 using Concord.Api.Native.Configs;
 using Concord.Api.Native.Configs.Rpc;
+using Concord.Api.Native.Rollouts;
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Reviews;
@@ -24,7 +25,8 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             request.Freezes?.Items,
             request.HasTimeZone ? request.TimeZone : null,
             request.HasAllowsFlagOff ? request.AllowsFlagOff : null,
-            request.HasRefusesLockOuts ? request.RefusesLockOuts : null
+            request.HasRefusesLockOuts ? request.RefusesLockOuts : null,
+            Rollout: RolloutMessages.Settings(request.Rollout)
         );
         return Message(await Policies(context).SetAsync(request.Pattern, edit, context.CancellationToken));
     }
@@ -88,7 +90,10 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             request.Plan,
             Time(request.AtUnixMs),
             request.Strategy
-        );
+        )
+        {
+            Rollout = RolloutMessages.Settings(request.Rollout),
+        };
         return Message(
             await Reviews(context).ActAsync(request.Number, request.Action, action, context.CancellationToken)
         );
@@ -113,6 +118,7 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             Approvals = policy.Approvals,
             Approvers = { policy.Approvers },
             Strategy = policy.Strategy,
+            Rollout = RolloutMessages.Settings(policy.Rollout),
             Freezes = { policy.Freezes },
             TimeZone = policy.TimeZone,
             AllowsFlagOff = policy.AllowsFlagOff,
@@ -133,6 +139,7 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
                 }),
             },
             Strategy = requirements.Strategy,
+            Rollout = RolloutMessages.Settings(requirements.Rollout),
             Freeze = requirements.Freeze,
             Review = requirements.Review ?? 0,
             MayPublish = requirements.MayPublish,

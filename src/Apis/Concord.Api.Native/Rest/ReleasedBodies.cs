@@ -164,9 +164,13 @@ internal sealed record PublishPolicy(
 
     public bool RefusesLockOuts { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Model.RolloutSettings? Rollout { get; init; }
+
     public static PublishPolicy Of(Policies.PublishPolicy one) =>
         new(one.Pattern, one.Approvals, one.Approvers, one.Strategy, one.Freezes, one.TimeZone)
         {
+            Rollout = one.Rollout,
             AllowsFlagOff = one.AllowsFlagOff,
             RefusesLockOuts = one.RefusesLockOuts,
         };

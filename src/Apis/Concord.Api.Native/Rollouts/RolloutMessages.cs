@@ -2,6 +2,8 @@ using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Protocol.V1;
 using Concord.Regions.Rollouts;
+using RolloutSettings = Concord.Configuration.Model.RolloutSettings;
+using SettingsMessage = Concord.Protocol.V1.RolloutSettings;
 
 namespace Concord.Api.Native.Rollouts;
 
@@ -23,6 +25,21 @@ internal static class RolloutMessages
                 Restarts = spec.Restarts,
             }
         );
+
+    public static RolloutSettings? Settings(SettingsMessage? message) =>
+        message is null
+            ? null
+            : new(
+                message.Steps?.Items,
+                message.HasBakeMs ? message.BakeMs : null,
+                message.HasTimeoutMs ? message.TimeoutMs : null,
+                message.HasTolerancePercent ? message.TolerancePercent : null
+            );
+
+    public static SettingsMessage? Settings(RolloutSettings? settings) =>
+        settings is null
+            ? null
+            : SettingsMessage.Of(settings.Steps, settings.BakeMs, settings.TimeoutMs, settings.TolerancePercent);
 
     public static RolloutSpec Spec(RolloutPlan plan) =>
         new()

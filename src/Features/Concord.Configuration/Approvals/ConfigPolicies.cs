@@ -76,6 +76,11 @@ public sealed class ConfigPolicies(ConfigStore store)
                 store.Require(Feature.LockOutPolicies);
             }
 
+            if (policy?.Rollout is not null)
+            {
+                store.Require(Feature.RolloutSettings);
+            }
+
             var next = all.Where(one => one.Pattern != pattern).Append(policy).OfType<PublishPolicy>();
             var put = ApprovalRecords.Put([.. next.OrderBy(static one => one.Pattern, StringComparer.Ordinal)]);
             if (put.Value.Length > BytesMax)

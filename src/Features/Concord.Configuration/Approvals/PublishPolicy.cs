@@ -29,6 +29,9 @@ public sealed record PublishPolicy(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RefusesLockOuts { get; init; }
 
+    /// <summary>The defaults and the minimum of the required rollout. Null if they are those of the strategy.</summary>
+    public RolloutSettings? Rollout { get; init; }
+
     /// <summary>The freeze window that contains a time, with its zone. Null if there is none.</summary>
     internal string? FreezeAt(DateTimeOffset time) =>
         Freezes.FirstOrDefault(one => FreezeWindow.Parse(one).Contains(TimeZoneInfo.ConvertTime(time, Zone()).DateTime))
@@ -52,14 +55,37 @@ public sealed record PublishPolicy(
             RefusesLockOuts = edit.RefusesLockOuts ?? RefusesLockOuts,
         };
         next.Check();
-        return next;
+        return next with { Rollout = EditedRollout(next.Strategy, edit.Rollout ?? RolloutSettings.None) };
     }
 
     public override string ToString() =>
-        $"approvals {Approvals}; approvers [{string.Join(", ", Approvers)}]; strategy [{Strategy}]; "
+        $"approvals {Approvals}; approvers [{string.Join(", ", Approvers)}]; "
+        + $"strategy [{Protocol.V1.RolloutText.Of(Strategy, $"{Rollout}")}]; "
         + $"freezes [{string.Join(", ", Freezes)}] {TimeZone}"
         + (AllowsFlagOff ? "; allows flag off" : "")
         + (RefusesLockOuts ? "; refuses lock-outs" : "");
+
+    private RolloutSettings? EditedRollout(string strategy, RolloutSettings edit)
+    {
+        var kept = strategy.Length == 0 ? null : Rollout;
+        var settings = (kept ?? RolloutSettings.None).Edited(edit);
+        if (settings.IsEmpty)
+        {
+            return null;
+        }
+
+        if (strategy.Length == 0)
+        {
+            throw Refusal.Invalid(
+                "The policy has settings for a rollout, but requires none.",
+                "strategy",
+                "Name a strategy too, such as canary, or leave the settings out."
+            );
+        }
+
+        var plan = RolloutPlan.Named(strategy).With(settings);
+        return settings with { Steps = settings.Steps is null ? null : plan.Steps };
+    }
 
     private void Check()
     {
@@ -124,5 +150,6 @@ public sealed record PolicyEdit(
     IReadOnlyList<string>? Freezes = null,
     string? TimeZone = null,
     bool? AllowsFlagOff = null,
-    bool? RefusesLockOuts = null
+    bool? RefusesLockOuts = null,
+    RolloutSettings? Rollout = null
 );

@@ -59,4 +59,7 @@ internal sealed record ReviewEntry(string Step, Actor Actor, DateTimeOffset Time
 
 /// <param name="User">The release is made with the rights that this user has then.</param>
 /// <param name="Author">The name that the request gave.</param>
-internal sealed record ReviewSchedule(DateTimeOffset Time, string User, string Author, string Plan, string Strategy);
+internal sealed record ReviewSchedule(DateTimeOffset Time, string User, string Author, string Plan, string Strategy)
+{
+    public RolloutSettings? Rollout { get; init; }
+}

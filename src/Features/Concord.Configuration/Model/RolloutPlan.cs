@@ -41,6 +41,9 @@ public sealed record RolloutPlan(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Restarts { get; init; }
 
+    /// <summary>What the request has named, so that a policy can give the rest. It is not stored.</summary>
+    internal (string Strategy, RolloutSettings Settings)? Asked { get; init; }
+
     /// <exception cref="ConfigException">There is no such strategy.</exception>
     public static RolloutPlan Named(string strategy) =>
         ByName.GetValueOrDefault(strategy)
@@ -54,35 +57,59 @@ public sealed record RolloutPlan(
     /// <exception cref="ConfigException">A part is not valid.</exception>
     public static RolloutPlan From(string strategy, RolloutPlan given)
     {
-        var named = Named(strategy.Length > 0 ? strategy : "canary");
         RequestText.CheckLength(given.Service, ConfigLimits.AuthorCharacters, "plan.service");
-        if (given.TolerancePercent is < 0 or > 50)
+        if (given.Gates.Count > GatesMax)
         {
-            throw Invalid($"{given.TolerancePercent}% is not a tolerance.", "plan.tolerance_percent", "Give 0 to 50.");
+            throw TooLong("plan");
         }
 
-        if (given.Steps.Count > StepsMax || given.Gates.Count > GatesMax)
+        var settings = RolloutSettings.None.Edited(
+            new(given.Steps, given.BakeMs, given.TimeoutMs, given.TolerancePercent)
+        );
+        var plan = From(strategy, settings, "plan");
+        return plan with
         {
-            throw Invalid($"A rollout has at most {StepsMax} steps and {GatesMax} gates.", "plan", "Leave some out.");
-        }
-
-        return given with
-        {
-            Restarts = given.Restarts || named.Restarts,
-            Steps = given.Steps.Count > 0 ? CheckSteps(given.Steps) : named.Steps,
-            BakeMs = given.BakeMs == 0 ? named.BakeMs : CheckTime(given.BakeMs, "plan.bake_ms"),
-            TimeoutMs = given.TimeoutMs == 0 ? named.TimeoutMs : CheckTime(given.TimeoutMs, "plan.timeout_ms"),
+            Restarts = given.Restarts || plan.Restarts,
+            Service = given.Service,
             Gates = [.. given.Gates.Select(static gate => gate.Checked())],
         };
     }
 
-    /// <summary>True if the plan has the steps of a strategy, and is at least as careful.</summary>
-    public bool Satisfies(string strategy) =>
-        Named(strategy) is var named
-        && Steps.SequenceEqual(named.Steps)
-        && (Restarts || !named.Restarts)
-        && BakeMs >= named.BakeMs
-        && TolerancePercent <= named.TolerancePercent;
+    /// <param name="field">That of the settings in the request.</param>
+    /// <exception cref="ConfigException">The strategy or a setting is not valid.</exception>
+    public static RolloutPlan From(string strategy, RolloutSettings settings, string field) =>
+        Named(strategy.Length > 0 ? strategy : "canary").With(settings, field) with
+        {
+            Asked = (strategy, settings),
+        };
+
+    /// <exception cref="ConfigException">A setting is not valid.</exception>
+    public RolloutPlan With(RolloutSettings settings, string field = "rollout")
+    {
+        if (settings.TolerancePercent is < 0 or > 50)
+        {
+            throw Invalid(
+                $"{settings.TolerancePercent}% is not a tolerance.",
+                $"{field}.tolerance_percent",
+                "Give 0 to 50."
+            );
+        }
+
+        return this with
+        {
+            Steps = settings.Steps is [_, ..] steps ? CheckSteps(steps, field) : Steps,
+            BakeMs = settings.BakeMs is { } bake ? CheckTime(bake, $"{field}.bake_ms") : BakeMs,
+            TimeoutMs = settings.TimeoutMs is { } timeout ? CheckTime(timeout, $"{field}.timeout_ms") : TimeoutMs,
+            TolerancePercent = settings.TolerancePercent ?? TolerancePercent,
+        };
+    }
+
+    /// <summary>True if the plan has the required steps, and is as careful. A timeout passes no gate.</summary>
+    public bool Satisfies(RolloutPlan required) =>
+        Steps.SequenceEqual(required.Steps)
+        && (Restarts || !required.Restarts)
+        && BakeMs >= required.BakeMs
+        && TolerancePercent <= required.TolerancePercent;
 
     public override string ToString() =>
         $"{string.Join(", ", Steps)} with {BakeMs / 1000} s of bake time each{(Restarts ? ", after restarts" : "")}";
@@ -93,9 +120,18 @@ public sealed record RolloutPlan(
     private static RolloutPlan Of(long bakeMs, params string[] steps) =>
         new([.. steps, Everybody], bakeMs, TimeoutMs: 2 * Minute, TolerancePercent: 0, Service: "", Gates: []);
 
-    private static List<string> CheckSteps(IReadOnlyList<string> texts)
+    private static ConfigException TooLong(string field) =>
+        Invalid($"A rollout has at most {StepsMax} steps and {GatesMax} gates.", field, "Leave some out.");
+
+    private static List<string> CheckSteps(IReadOnlyList<string> texts, string field)
     {
-        var steps = texts.Select(RolloutStep.Parse).ToList();
+        // Checked steps are checked again, and have gained the last one.
+        if (texts.Count(static text => text != Everybody) > StepsMax)
+        {
+            throw TooLong(field);
+        }
+
+        var steps = texts.Select(static text => RolloutStep.Parse(text ?? "")).ToList();
         if (steps[^1] is not RolloutStep.Share { Percent: 100 })
         {
             steps.Add(new RolloutStep.Share(100));
@@ -106,7 +142,7 @@ public sealed record RolloutPlan(
             ? [.. steps.Select(static step => step.ToString())]
             : throw Invalid(
                 "The shares of the steps do not grow.",
-                "plan.steps",
+                $"{field}.steps",
                 "Each share includes the earlier steps, and 100 comes last: 10,50,100."
             );
     }

@@ -139,22 +139,22 @@ public sealed class ApprovalPolicy : IChangePolicy
     internal static void RequireRollout(PolicyCheck check, RolloutPlan? plan)
     {
         var context = check.Context;
-        if ((context.Change.Kind == ChangeKind.Adoption && plan is null) || check.Strategy is not { } strategy)
+        if ((context.Change.Kind == ChangeKind.Adoption && plan is null) || check.Rollout is not { } required)
         {
             return;
         }
 
-        if (plan is null || !plan.Satisfies(strategy))
+        if (plan is null || !plan.Satisfies(required.Plan))
         {
             throw Refusal.Of(
                 ConfigErrorCode.RolloutRequired,
-                $"A policy requires a rollout with the strategy {strategy}."
+                $"A policy requires a rollout with the strategy {required}."
                     + (plan is null ? "" : " Other steps, a shorter bake time or more tolerance are not allowed."),
                 check.Review is { } review ? $"Start it with 'concord review publish {review.Number}'."
                     : context.Change.IsPartialUndo ? DraftFirst
                     : context.Change.Kind == ChangeKind.Rollback
                         ? $"Use 'concord review request {Arguments(context.Change)} -m TEXT', and publish that."
-                    : $"Use 'concord rollout start {Arguments(context.Change)} --strategy {strategy} -m TEXT'."
+                    : $"Use 'concord rollout start {Arguments(context.Change)} --strategy {required.Strategy} -m TEXT'."
             );
         }
 

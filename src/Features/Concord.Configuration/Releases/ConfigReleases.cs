@@ -115,7 +115,8 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 store.RequireKnown(request.Rollout);
             }
 
-            var context = last = new ChangeContext(state, planner(state, spelled, actor), request, time.GetUtcNow())
+            var change = planner(state, spelled, actor);
+            var context = last = new ChangeContext(state, change, request.WithDefaults(state, change), time.GetUtcNow())
             {
                 Census = census,
                 MayPassRollouts = store.Has(Feature.PassingRollouts),

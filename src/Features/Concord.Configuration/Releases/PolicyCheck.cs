@@ -33,9 +33,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             .DistinctBy(static actor => actor.User.Length > 0 ? (actor.User, "") : ("", People.Name(actor.Author)))
             .ToList();
 
-    /// <summary>A change has one rollout, so it needs the most careful of the required strategies.</summary>
-    public string? Strategy =>
-        RolloutPlan.Strategies.FirstOrDefault(name => Protections.Any(one => one.Policy.Strategy == name));
+    public RequiredRollout? Rollout => RequiredRollout.Of(Protections);
 
     /// <summary>The open reviews of which the change leaves nothing to publish.</summary>
     public static List<ReviewRecord> ReviewsOf(ChangeContext context)

@@ -1,4 +1,6 @@
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
 
 namespace Concord.Configuration.Releases;
 
@@ -33,4 +35,13 @@ public sealed record ReleaseRequest(
 
     /// <summary>For an adoption: how the release has passed the policies of its own region.</summary>
     public Clearance? OriginClearance { get; init; }
+
+    /// <summary>The policies give the settings that its rollout leaves open.</summary>
+    internal ReleaseRequest WithDefaults(ConfigState state, ChangeSet change) =>
+        Rollout is not null && RequiredRollout.Of(Protection.Of(state, change.Paths)) is { } required
+            ? this with
+            {
+                Rollout = required.Complete(Rollout),
+            }
+            : this;
 }

@@ -23,6 +23,9 @@ public sealed record ReviewAction(
     string Strategy = ""
 )
 {
+    /// <summary>To publish or schedule. Settings start a rollout, also without a strategy.</summary>
+    public RolloutSettings? Rollout { get; init; }
+
     /// <summary>The request comes from applying a directory.</summary>
     internal bool IsFromFiles { get; init; }
 }
@@ -222,23 +225,16 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         CancellationToken cancellation
     )
     {
-        var (review, plan, strategy) = await store.ReadAsync(
+        var (review, plan, rollout) = await store.ReadAsync(
             state =>
             {
                 var view = Find(state, number, action.Author).RequireOpen();
-                return (
-                    view.Record,
-                    PlanToPublish(view, action),
-                    action.Strategy.Length > 0 ? action.Strategy : view.Check.Strategy
-                );
+                return (view.Record, PlanToPublish(view, action), RolloutOf(view, action));
             },
             cancellation
         );
         var guarded = releases.With(new SameReview(number, plan, schedule));
-        var request = new ReleaseRequest(action.Author, review.Message)
-        {
-            Rollout = strategy is null ? null : RolloutPlan.Named(strategy),
-        };
+        var request = new ReleaseRequest(action.Author, review.Message) { Rollout = rollout };
         return await (
             review.RollbackTo > 0
                 ? guarded.RollbackAsync(review.RollbackTo, review.ReleaseTargets(), request, cancellation)
@@ -418,7 +414,10 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         {
             var at = CheckSchedule(view, action);
             plan = PlanToPublish(view, action);
-            review = review with { Schedule = new(at, store.User, action.Author, plan, action.Strategy) };
+            review = review with
+            {
+                Schedule = new(at, store.User, action.Author, plan, action.Strategy) { Rollout = action.Rollout },
+            };
             action = action with { Comment = $"For {at:u}. {action.Comment}".TrimEnd() };
         }
         else if (step == ReviewStep.Withdraw)
@@ -469,6 +468,20 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             ? view.Check.Fingerprint
             : view.RequireSeen(action.Plan);
 
+    /// <summary>Null if all instances get the release at once.</summary>
+    private static RolloutPlan? RolloutOf(ReviewView view, ReviewAction action)
+    {
+        var required = view.Check.Rollout;
+        var strategy = action.Strategy.Length > 0 ? action.Strategy : required?.Strategy;
+        if (strategy is null && action.Rollout is null or { IsEmpty: true })
+        {
+            return null;
+        }
+
+        var plan = RolloutPlan.From(strategy ?? "", action.Rollout ?? RolloutSettings.None, "rollout");
+        return required?.Complete(plan) ?? plan;
+    }
+
     /// <summary>Refuses now what is certain to fail later. Approvals may still come.</summary>
     private DateTimeOffset CheckSchedule(ReviewView view, ReviewAction action)
     {
@@ -480,10 +493,15 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         }
 
         ApprovalPolicy.RequireNoFreeze(view.Check, at);
-        if (action.Strategy.Length > 0)
+        if (action.Rollout is not null)
         {
-            store.RequireKnown(RolloutPlan.Named(action.Strategy));
-            ApprovalPolicy.RequireRollout(view.Check, RolloutPlan.Named(action.Strategy));
+            store.Require(Feature.RolloutSettings);
+        }
+
+        if (RolloutOf(view, action) is { } rollout)
+        {
+            store.RequireKnown(rollout);
+            ApprovalPolicy.RequireRollout(view.Check, rollout);
         }
 
         return at;

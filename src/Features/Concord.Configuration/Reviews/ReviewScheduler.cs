@@ -71,7 +71,10 @@ public sealed partial class ReviewScheduler(
         };
         try
         {
-            var action = new ReviewAction(schedule.Author, Plan: schedule.Plan, Strategy: schedule.Strategy);
+            var action = new ReviewAction(schedule.Author, Plan: schedule.Plan, Strategy: schedule.Strategy)
+            {
+                Rollout = schedule.Rollout,
+            };
             await Reviews(store.For(request)).PublishAsync(number, action, schedule, stopping);
             return null;
         }

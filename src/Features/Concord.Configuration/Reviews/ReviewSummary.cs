@@ -1,6 +1,8 @@
+using System.Text.Json.Serialization;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Protocol.V1;
+using RolloutSettings = Concord.Configuration.Model.RolloutSettings;
 
 namespace Concord.Configuration.Reviews;
 
@@ -68,6 +70,10 @@ public sealed record PolicyRequirements(
     /// <summary>Shared settings may reach thousands of environments. Those that still wait come first.</summary>
     private const int ApprovalsListed = 100;
 
+    /// <summary>What the policies change in the strategy.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RolloutSettings? Rollout { get; init; }
+
     public bool IsApproved => Approvals.All(static one => one.ApprovedBy.Count >= one.Required);
 
     internal static PolicyRequirements Of(PolicyCheck check)
@@ -83,13 +89,17 @@ public sealed record PolicyRequirements(
                 check.ApprovedBy(one)
             ))
             .OrderBy(static one => one.ApprovedBy.Count >= one.Required);
+        var rollout = check.Rollout;
         return new(
             [.. approvals.Take(ApprovalsListed)],
-            check.Strategy ?? "",
+            rollout?.Strategy ?? "",
             check.FreezeAt(check.Context.Time) ?? "",
             check.Review?.Number,
             mayPublish,
             mayPublish && check.Protections.All(one => one.Grants(rights, ConfigurationRight.Emergency))
-        );
+        )
+        {
+            Rollout = rollout?.Settings is { IsEmpty: false } settings ? settings : null,
+        };
     }
 }

@@ -163,12 +163,15 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
         );
     }
 
-    /// <summary>A scope is only two names. An impact is stored only as the public body of a webhook.</summary>
+    /// <summary>
+    /// A scope is only two names. An impact is stored only as the body of a webhook, which is public. The settings of a
+    /// rollout are stored as a request gives them.
+    /// </summary>
     [Fact]
     public void No_body_is_a_stored_record()
     {
         var stored = RecordsOf(typeof(Rollout)).Concat(RecordsOf(typeof(InstanceRecord))).ToList();
-        Type[] impact =
+        Type[] shared =
         [
             typeof(ChangeImpact),
             typeof(ImpactLine),
@@ -176,11 +179,12 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
             typeof(LockOut),
             typeof(MissingGrant),
             typeof(RestartKey),
+            typeof(RolloutSettings),
             typeof(Tally),
         ];
 
         Assert.Contains(typeof(Rollout), stored);
-        Assert.Equal([typeof(Scope)], RecordsOf(typeof(RestDescription)).Intersect(stored).Except(impact));
+        Assert.Equal([typeof(Scope)], RecordsOf(typeof(RestDescription)).Intersect(stored).Except(shared));
 
         static IEnumerable<Type> RecordsOf(Type member) =>
             from context in member.Assembly.GetTypes()

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
+using Concord.WebConsole.Pages.Rollouts;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 
@@ -37,6 +38,7 @@ internal static class PoliciesPage
             Approvals = int.TryParse(visit.Form("approvals"), CultureInfo.InvariantCulture, out var count) ? count : -1,
             Approvers = { Items("approvers") },
             Strategy = visit.Form("strategy"),
+            Rollout = RolloutForm.Read(visit),
             Freezes = { Items("freezes") },
             TimeZone = visit.Form("zone").Trim(),
             AllowsFlagOff = visit.Form("flag-off") == "on",
@@ -74,6 +76,14 @@ internal static class PoliciesPage
             Approvals = policy.Approvals,
             Approvers = new() { Items = { policy.Approvers } },
             Strategy = policy.Strategy,
+
+            // An empty field clears its setting.
+            Rollout = RolloutSettings.Of(
+                policy.Rollout?.Steps?.Items ?? [],
+                policy.Rollout?.BakeMs ?? 0,
+                policy.Rollout?.TimeoutMs ?? 0,
+                policy.Rollout?.TolerancePercent ?? 0
+            ),
             Freezes = new() { Items = { policy.Freezes } },
             TimeZone = policy.TimeZone,
             AllowsFlagOff = policy.AllowsFlagOff,

@@ -57,6 +57,7 @@ internal static class ReviewsPage
             Comment = visit.Form("comment").ReplaceLineEndings("\n"),
             Plan = visit.Form("seen"),
             Strategy = visit.Form(RolloutsPage.StrategyField),
+            Rollout = RolloutForm.Read(visit),
         };
 
         if (request.Action == "publish" && visit.Form("at") is { Length: > 0 } text)

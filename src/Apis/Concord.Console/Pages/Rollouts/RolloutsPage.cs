@@ -34,7 +34,9 @@ internal static class RolloutsPage
         await LockOuts.RequireConfirmedAsync(visit, async () =>
             (await visit.Configs.PublishAsync(new(request) { DryRun = true }, cancellationToken: visit.Aborted)).Impact
         );
-        if (visit.Form(StrategyField) is not { Length: > 0 } strategy)
+        var strategy = visit.Form(StrategyField);
+        var settings = RolloutForm.Read(visit);
+        if (strategy.Length == 0 && settings is null)
         {
             return Link.Release((await visit.Configs.PublishAsync(request, cancellationToken: visit.Aborted)).Release);
         }
@@ -42,7 +44,14 @@ internal static class RolloutsPage
         var start = new StartRolloutRequest
         {
             Publish = request,
-            Plan = new() { Strategy = strategy },
+            Plan = new()
+            {
+                Strategy = strategy,
+                Steps = { settings?.Steps?.Items ?? [] },
+                BakeMs = settings?.BakeMs ?? 0,
+                TimeoutMs = settings?.TimeoutMs ?? 0,
+                TolerancePercent = settings?.TolerancePercent ?? 0,
+            },
         };
         return Address((await Api(visit).StartRolloutAsync(start, cancellationToken: visit.Aborted)).Release);
     }
