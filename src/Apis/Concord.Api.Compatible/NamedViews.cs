@@ -74,7 +74,10 @@ internal sealed partial class NamedViews(
                 .Views.Where(static one => one.View.Layers is { IsComplete: true, Layers.Count: > 0 })
                 .Where(one => !reading.IsShared(one.Query))
                 .ToList();
-            followed = followed.Count <= FollowedViewsMax ? followed : [];
+            followed =
+                followed.Count <= FollowedViewsMax
+                    ? followed.ConvertAll(one => (one.Query with { Parts = reading.PartsOf(one.View) }, one.View))
+                    : [];
             if (isDelivered)
             {
                 followed.ForEach(one => own.NoteRead(one.Query, one.View));
@@ -83,7 +86,14 @@ internal sealed partial class NamedViews(
             var points = followed.ConvertAll(static one =>
                 (one.Query, new ResumePoint(one.View.Revision, one.Query.VersionOf(one.View)))
             );
-            return (new(state.Store.Revision, points, Touches(name, reading)), answer);
+            return (
+                new(
+                    state.Store.Revision,
+                    points,
+                    Touches(name, reading, pollsAll: followed.Count == reading.Views.Count)
+                ),
+                answer
+            );
         }
     }
 
@@ -146,9 +156,9 @@ internal sealed partial class NamedViews(
     [LoggerMessage(10700, LogLevel.Error, "Following releases for the clients of other systems failed")]
     private static partial void LogFollowFailed(ILogger logger, Exception error);
 
-    private static Func<ConfigChange, bool> Touches<T>(IForeignName<T> name, Reading reading)
+    /// <param name="pollsAll">Only a poll tells when its client becomes a canary.</param>
+    private static Func<ConfigChange, bool> Touches<T>(IForeignName<T> name, Reading reading, bool pollsAll)
     {
-        var hasHiddenParts = reading.HasHiddenParts;
         string[] applications =
         [
             .. reading
@@ -159,7 +169,7 @@ internal sealed partial class NamedViews(
         ];
         return change =>
             change.IsReset
-            || (change.MovesRollout && hasHiddenParts)
+            || (change.MovesRollout && !pollsAll)
             || change.Applications.Any(one => applications.Contains(one) || name.DependsOn(one));
     }
 

@@ -32,6 +32,7 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
 {
     private readonly List<(ConfigQuery Query, ResolvedView View)> _views = [];
 
+    private readonly List<(ResolvedView View, NamedPart Part)> _parts = [];
     private readonly HashSet<ConfigQuery> _shared = [];
 
     /// <summary>The environments that the client runs in. It reads what they import as separate documents.</summary>
@@ -43,14 +44,17 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
 
     public IReadOnlyList<(ConfigQuery Query, ResolvedView View)> Views => _views;
 
-    /// <summary>A part was read that the views do not show, so they do not tell when a canary gets it.</summary>
-    public bool HasHiddenParts { get; private set; }
-
-    public bool HasParts { get; private set; }
-
     /// <summary>An index for blocking clients. It changes with each release that can change the answer.</summary>
     public long Revision =>
-        _views.Select(one => published.RevisionForAnyLabels(one.View)).Append(HasParts ? Names.Revision : 0).Max();
+        _views
+            .Select(one => published.RevisionForAnyLabels(one.View))
+            .Concat(_parts.Select(one => published.RevisionOf(one.View, one.Part.Path)))
+            .Append(_parts.Count > 0 ? Names.Revision : 0)
+            .Max();
+
+    /// <summary>The documents that were read by name through a view.</summary>
+    public NamedParts PartsOf(ResolvedView view) =>
+        NamedParts.Of(_parts.Where(one => one.View == view).Select(static one => one.Part));
 
     /// <exception cref="ConfigException">The caller may not read it.</exception>
     public ResolvedView View(ConfigQuery query)
@@ -72,7 +76,6 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
         if (!visible.Allows(view.Access))
         {
             _shared.Add(query);
-            HasHiddenParts = true;
         }
 
         _views.Add((query, view));
@@ -193,7 +196,7 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
     private Answer? Part(ForeignDocument name, ForeignPart part, Asker asker)
     {
         var view = ViewOf(part, asker);
-        (HasParts, HasHiddenParts) = (true, HasHiddenParts || part.Path.IsConditional);
+        _parts.Add((view, new(name.System, part.Path)));
         var (text, access) = answers.Get(
             (view.Key, name.System, name.Format, part.Path, asker.Style),
             (view.Token, Names.Revision),

@@ -168,13 +168,15 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         }
 
         var now = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var key = new SubscriberKey(user, instance.Id, query.Key);
+        var earlier = hub.Reads.Find(key);
         var status = new InstanceStatus(instance, query.Key, version, release, version, release, 0, "", 0)
         {
             User = user,
             PolledUntilUnixMs = now,
+            Parts = query.Parts.Union(earlier?.Status.Parts ?? NamedParts.None),
         };
-        var key = new SubscriberKey(user, instance.Id, query.Key);
-        var since = hub.Reads.Find(key)?.ConnectedUnixMs ?? now;
+        var since = earlier?.ConnectedUnixMs ?? now;
         var read = new ConnectedInstance(status, query.Key.Labels, since, 0, store.MemberName());
         hub.Reads.Keep(key, read, read.AnswerBytes, ReadListedFor, isConnected);
         hub.Pushes.News.Tell();

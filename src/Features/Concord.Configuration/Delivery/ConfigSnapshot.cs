@@ -58,6 +58,9 @@ public sealed class ConfigSnapshot
             .Append(view.Revision)
             .Max();
 
+    /// <summary>The last change of a document for the readers of a view. It need not be a layer of the view.</summary>
+    public long RevisionOf(ResolvedView view, ConfigPath path) => view.Key.StateIn(_state).Head(path)?.Revision ?? 0;
+
     /// <summary>The applications in which the caller may see something, in order.</summary>
     public IEnumerable<string> Applications() => _state.VisibleApplications();
 

@@ -31,6 +31,7 @@ public sealed record ConnectedInstance(
         + (2 * sizeof(char) * Place.Length)
         + (256 * Labels.Count)
         + Status.Reason.Length
+        + (sizeof(char) * Status.Parts.Text.Length)
         + Status.AbsenceReason.Length
         + (64 * (Status.Imports.Count + Status.RestartKeys.Count));
 
@@ -45,6 +46,7 @@ public sealed record ConnectedInstance(
             Host = instance.Host,
             User = Status.User,
             Usage = Status.Usage,
+            Parts = Status.Parts,
             IsRefused = Status.Presence == Presence.Refused,
 
             // A client that cannot report counts as having applied what it was sent.

@@ -89,6 +89,7 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         ListInstancesResponse.Types.Entry Entry(ConnectedInstance one)
         {
             var entry = Messages.Instance(one);
+            entry.NamedParts = one.Status.Parts.Text;
             if (one.Status is { Usage: { } usage, Presence: Presence.Connected })
             {
                 if (usageBytes < ToldBytesMax / 4 && usages.TryAdd(usage, usages.Count + 1))
@@ -281,10 +282,15 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
             }
 
             var key = one.Key;
-            if (!polls.TryGetValue(key, out var other) || other.Status.PolledUntilUnixMs < status.PolledUntilUnixMs)
+            if (polls.TryAdd(key, one))
             {
-                polls[key] = one;
+                continue;
             }
+
+            // A client of another system may poll for several documents of one view.
+            var other = polls[key];
+            var last = other.Status.PolledUntilUnixMs < status.PolledUntilUnixMs ? one : other;
+            polls[key] = last.With(last.Status with { Parts = status.Parts.Union(other.Status.Parts) });
         }
 
         foreach (var one in polls.Values)

@@ -62,6 +62,9 @@ public sealed record InstanceStatus(
     /// <inheritdoc cref="ViewSubscription.Usage"/>
     internal ByteString? Usage { get; init; }
 
+    /// <inheritdoc cref="ConfigQuery.Parts"/>
+    internal NamedParts Parts { get; init; } = NamedParts.None;
+
     /// <param name="rights">The rights of the caller; null may see everything.</param>
     public static InstanceStatus Of(ViewSubscription subscription, ConfigRights? rights = null)
     {
@@ -96,6 +99,7 @@ public sealed record InstanceStatus(
             RestartMode = subscription.RestartMode,
             LockedOutBy = subscription.IsRefused ? subscription.Key.Staged : 0,
             Usage = subscription.Usage,
+            Parts = subscription.Query.Parts,
         };
         return rights is null || current.Layers.Access.IsGrantedTo(rights) ? status : status.WithoutContent(rights);
     }

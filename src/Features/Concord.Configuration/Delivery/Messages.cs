@@ -316,6 +316,7 @@ public static class Messages
                 RestartKeys = [.. entry.RestartKeys],
                 RestartMode = entry.RestartMode,
                 Usage = usage,
+                Parts = new(entry.NamedParts),
                 Imports =
                 [
                     .. entry

@@ -62,7 +62,7 @@ public sealed class ViewSubscription(
     public long HeldBytes =>
         EmptyBytes
         + (LabelBytes * Labels.Count)
-        + (sizeof(char) * ((2L * Labels.Text.Length) + (_sentVersion?.Length ?? 0)))
+        + (sizeof(char) * ((2L * Labels.Text.Length) + query.Parts.Text.Length + (_sentVersion?.Length ?? 0)))
         + (
             sizeof(char)
             * (Instance.Id.Length + Instance.Host.Length + Instance.Client.Length + Instance.Workload.Length)

@@ -20,7 +20,7 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     private readonly List<Operation> _writes = [];
     private readonly Dictionary<ViewKey, ResolvedView> _views = [];
     private long _viewBytesLeft = Math.Min(8 << 20, ProcessLimits.MemoryBytes / 128);
-    private readonly Dictionary<ViewKey, ViewEffect> _effects = [];
+    private readonly Dictionary<object, ViewEffect> _effects = [];
     private long _effectBytesLeft = Math.Min(8 << 20, ProcessLimits.MemoryBytes / 128);
     private readonly Dictionary<Scope, bool> _goesBack = [];
     private readonly List<string> _warnings = [];
@@ -59,6 +59,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// no environment, because they may leave keys to the environments.
     /// </summary>
     public IReadOnlyList<Scope> Affected => field ??= [.. AffectedScopes.Of(before, After, change.Documents)];
+
+    /// <summary>The foreign documents that may change. Their clients get values that no merged view shows.</summary>
+    internal ReachedDocuments Foreign => field ??= new(this);
 
     /// <summary>The changed keys of all documents.</summary>
     /// <exception cref="ConfigException">They exceed <see cref="ConfigLimits.DifferenceCharacters"/>.</exception>
@@ -130,33 +133,18 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
         ReachedViews.Of(this).Select(EffectOn).Where(static one => one.Changes.Count > 0);
 
     /// <summary>All stages share the result. Only a change of many megabytes is compared more than once.</summary>
-    public ViewEffect EffectOn(ViewKey key)
-    {
-        if (!_effects.TryGetValue(key, out var effect))
-        {
-            effect = EffectiveDiff.Of(ResolvedView.Of(Baseline, key), ViewAfter(key));
-            var bytes = EffectBytes + (sizeof(char) * effect.Changes.Sum(static one => one.Characters));
-            if (_effectBytesLeft > 0 && (_effectBytesLeft -= bytes) > 0)
-            {
-                _effects.Add(key, effect);
-            }
-        }
+    public ViewEffect EffectOn(ViewKey key) =>
+        _effects.GetValueOrDefault(key) ?? Keep(key, EffectiveDiff.Of(ResolvedView.Of(Baseline, key), ViewAfter(key)));
 
-        return effect;
-    }
+    /// <inheritdoc cref="EffectOn(ViewKey)"/>
+    public ViewEffect EffectOn(ForeignView document) =>
+        _effects.GetValueOrDefault(document) ?? Keep(document, EffectiveDiff.Of(document, Baseline, After));
 
     /// <summary>Null for a view that is too large to merge. That must not fail the release that shrinks it.</summary>
-    internal ViewEffect? TryEffectOn(ViewKey key)
-    {
-        try
-        {
-            return EffectOn(key);
-        }
-        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.TooLarge)
-        {
-            return null;
-        }
-    }
+    internal ViewEffect? TryEffectOn(ViewKey key) => UnlessTooLarge(() => EffectOn(key));
+
+    /// <inheritdoc cref="TryEffectOn(ViewKey)"/>
+    internal ViewEffect? TryEffectOn(ForeignView document) => UnlessTooLarge(() => EffectOn(document));
 
     /// <inheritdoc cref="GoingBack.Holds"/>
     internal bool GoesBackIn(Scope scope) =>
@@ -199,6 +187,29 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     /// <summary>Tells the publisher something that does not prevent the change.</summary>
     public void Warn(string text) => _warnings.Add(text);
+
+    private static ViewEffect? UnlessTooLarge(Func<ViewEffect> compare)
+    {
+        try
+        {
+            return compare();
+        }
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.TooLarge)
+        {
+            return null;
+        }
+    }
+
+    private ViewEffect Keep(object key, ViewEffect effect)
+    {
+        var bytes = EffectBytes + (sizeof(char) * effect.Changes.Sum(static one => one.Characters));
+        if (_effectBytesLeft > 0 && (_effectBytesLeft -= bytes) > 0)
+        {
+            _effects.Add(key, effect);
+        }
+
+        return effect;
+    }
 
     private List<KeyDifference> Compare()
     {

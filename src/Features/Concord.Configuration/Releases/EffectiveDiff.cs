@@ -50,6 +50,9 @@ public static class EffectiveDiff
             .In(scope, before, after)
             .Any(key => Of(ResolvedView.Of(before, key), ResolvedView.Of(after, key)).Changes.Count > 0);
 
+    public static ViewEffect Of(ForeignView document, ConfigState before, ConfigState after) =>
+        Of(document.Resolve(before), document.Resolve(after));
+
     public static ViewEffect Of(ResolvedView before, ResolvedView after)
     {
         var changes = Compare(before, after).OrderBy(static one => one.Key, KeyText.ByteOrder).ToList();

@@ -38,16 +38,20 @@ internal static class ReachedViews
     /// <summary>True if the view has a planned layer, which has no release yet, or other layers than before.</summary>
     public static bool IsReached(ChangeContext context, ViewKey key)
     {
-        var after = ViewLayers.Of(context.After, key).Layers;
-        return after.Any(static layer => layer.Head.Release == 0)
-            || !after.SequenceEqual(ViewLayers.Of(context.Baseline, key).Layers);
+        var after = ViewLayers.Of(context.After, key);
+        return IsPlanned(after) || IsReached(ViewLayers.Of(context.Baseline, key), after);
     }
+
+    public static bool IsReached(ViewLayers before, ViewLayers after) =>
+        IsPlanned(after) || !after.Layers.SequenceEqual(before.Layers);
 
     /// <summary>APP/ENV[/NAME+NAME][@labels], for people.</summary>
     public static string NameOf(ViewKey key) =>
         $"{key.Application}/{key.Environment}"
         + (key.Names is [ConfigNames.DefaultName] ? "" : "/" + string.Join('+', key.Names))
         + (key.Labels.IsEmpty ? "" : "@" + key.Labels.Text);
+
+    private static bool IsPlanned(ViewLayers view) => view.Layers.Any(static layer => layer.Head.Release == 0);
 
     /// <summary>
     /// All configurations together, then the default one alone and with each other one. Those that steer traffic are

@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Merging;
 
@@ -28,9 +29,9 @@ public sealed record ReleasePreview(
     {
         var groups = new List<(List<PreviewedView> Views, List<KeyDifference> Changes)>();
         var (views, characters, isTruncated, isRestricted) = (0, 0L, false, false);
-        foreach (var (key, instances) in Reached(context))
+        foreach (var (view, effect) in Reached(context))
         {
-            if (context.TryEffectOn(key) is not { } change)
+            if (effect is not { } change)
             {
                 isTruncated = true;
             }
@@ -38,10 +39,7 @@ public sealed record ReleasePreview(
             {
                 isRestricted = true;
             }
-            else if (
-                change.Changes.Count > 0
-                && !TryAdd(new(ReachedViews.NameOf(key), instances), [.. change.Changes.Select(SecretDiffs.Masked)])
-            )
+            else if (change.Changes.Count > 0 && !TryAdd(view, [.. change.Changes.Select(SecretDiffs.Masked)]))
             {
                 isTruncated = true;
                 break;
@@ -73,8 +71,31 @@ public sealed record ReleasePreview(
         }
     }
 
+    /// <summary>The views, and then the foreign documents that get something else. Their readers count there.</summary>
+    private static IEnumerable<(PreviewedView View, ViewEffect? Effect)> Reached(ChangeContext context)
+    {
+        var readers = context.Followed.Documents;
+        var documents = context.Foreign.All.Union(readers.Keys).Where(context.Foreign.NeedsOwnPreview).ToList();
+        var counted = documents.SelectMany(one => readers.GetValueOrDefault(one) ?? []).ToHashSet();
+        foreach (var key in Views(context))
+        {
+            var instances = context.Followed.Reached.GetValueOrDefault(key)?.Where(one => !counted.Contains(one));
+            yield return (new(ReachedViews.NameOf(key), Count(instances)), context.TryEffectOn(key));
+        }
+
+        foreach (var one in documents)
+        {
+            // Spring's clients are listed with the files that they read, and not with the whole answer.
+            var instances = one.Part is null ? null : Count(readers.GetValueOrDefault(one));
+            yield return (new(context.Foreign.NameOf(one), instances), context.TryEffectOn(one));
+        }
+
+        int? Count(IEnumerable<CountedInstance>? instances) =>
+            context.Census is null ? null : instances?.Count(static one => !one.IsRefused) ?? 0;
+    }
+
     /// <summary>Connected instances add their own views, such as those with the labels of several overlays.</summary>
-    private static IEnumerable<(ViewKey Key, int? Instances)> Reached(ChangeContext context)
+    private static IEnumerable<ViewKey> Views(ChangeContext context)
     {
         var instances = context.Followed.Reached;
         var followed = instances
@@ -82,8 +103,6 @@ public sealed record ReleasePreview(
             .ToLookup(static key => key.Application);
         return from scopes in ReachedViews.ScopesOf(context).GroupBy(static scope => scope.Application)
             from key in scopes.SelectMany(scope => ReachedViews.Of(context, scope)).Union(followed[scopes.Key])
-            select (key, context.Census is null ? null : (int?)Connected(key));
-
-        int Connected(ViewKey key) => instances.GetValueOrDefault(key)?.Count(static one => !one.IsRefused) ?? 0;
+            select key;
     }
 }

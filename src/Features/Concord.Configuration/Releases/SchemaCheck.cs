@@ -12,7 +12,11 @@ namespace Concord.Configuration.Releases;
 /// <param name="Layer">The configuration that sets the key; null if the key is missing.</param>
 public sealed record ViewViolation(ViewKey View, SchemaViolation Violation, ConfigPath? Layer)
 {
-    public string ViewName => ReachedViews.NameOf(View);
+    public string ViewName
+    {
+        get => field ?? ReachedViews.NameOf(View);
+        init;
+    }
 
     /// <summary>It is equal for the views of an environment that inherit the same mistake.</summary>
     internal (string, string, string, ConfigPath?) Identity =>
@@ -37,9 +41,20 @@ internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> ma
     /// <summary>The views in which a secret was not checked.</summary>
     public int RestrictedViews { get; private set; }
 
-    public List<ViewViolation> Of(ConfigState state, ResolvedView view)
+    public List<ViewViolation> Of(ConfigState state, ResolvedView view) =>
+        Check(state, view, IsComplete(state, view.Key), []);
+
+    /// <summary>Its clients may take required keys from other documents, and they fill in placeholders.</summary>
+    public List<ViewViolation> Of(ConfigState state, ForeignView document)
     {
-        var unknown = view.Problems.Select(static problem => problem.Key).ToHashSet(KeyText.Identity);
+        var view = document.Resolve(state);
+        var open = view.Settings.Where(static one => one.Value.Contains("${", StringComparison.Ordinal));
+        return Check(state, view, isComplete: false, open.Select(static one => one.Key));
+    }
+
+    private List<ViewViolation> Check(ConfigState state, ResolvedView view, bool isComplete, IEnumerable<string> open)
+    {
+        var unknown = view.Problems.Select(static problem => problem.Key).Concat(open).ToHashSet(KeyText.Identity);
         var settings = new List<FlatSetting>(view.Settings.Count);
         var secrets = ViewSecrets.Of(view);
         var opened = secrets?.Only(mayOpen).Open(state);
@@ -61,7 +76,7 @@ internal sealed class SchemaCheck(ConfigSchema schema, Func<ConfigPath, bool> ma
         return
         [
             .. _checker
-                .Check(settings, IsComplete(state, view.Key), unknown)
+                .Check(settings, isComplete, unknown)
                 .Select(one => new ViewViolation(
                     view.Key,
                     one,

@@ -5,7 +5,7 @@ using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
 
-/// <summary>No view that a release changes may get a new violation of its application's schema.</summary>
+/// <summary>No view or foreign document that a release changes may get a new violation of its schema.</summary>
 public sealed class SchemaValidator : IChangeValidator
 {
     /// <summary>An error travels in a gRPC trailer, which proxies limit to a few kilobytes.</summary>
@@ -36,9 +36,38 @@ public sealed class SchemaValidator : IChangeValidator
                         RefuseOrWarn(context, view.Key, Refusal(context.Visibility.In(view.Key), view, violations));
                     }
                 }
+
+                // A shared file is checked where it wins in an importer's stack. Elsewhere the importer overrides it.
+                foreach (var document in context.Foreign.Of(scopes).Where(one => one.View.Application == scopes.Key))
+                {
+                    Validate(context, check, document);
+                }
             }
         }
     }
+
+    /// <summary>Only the changed values count that the check of the view has not seen.</summary>
+    private static void Validate(ChangeContext context, SchemaCheck check, ForeignView document)
+    {
+        var changed = ReachedDocuments
+            .Hidden(context.EffectOn(document), context.EffectOn(document.View))
+            .Where(one => one.New is not null && !IsUnparsed(context, one.Path))
+            .SelectMany(static one => KeyText.Upwards(one.Key))
+            .ToHashSet(KeyText.Identity);
+        var violations = changed.Count == 0 ? [] : check.Of(context.After, document);
+        violations.RemoveAll(one => !changed.Contains(one.Violation.Key));
+        if (violations.Count > 0)
+        {
+            var view = document.Resolve(context.After);
+            var name = context.Visibility.MaySeeAll(view) ? context.Foreign.NameOf(document) : violations[0].ViewName;
+            var named = violations.ConvertAll(one => one with { ViewName = name });
+            RefuseOrWarn(context, view.Key, Refusal(context.Visibility, view, named));
+        }
+    }
+
+    /// <summary>A migration keeps a file as a text if Concord cannot read its keys.</summary>
+    private static bool IsUnparsed(ChangeContext context, ConfigPath path) =>
+        path.IsSection && context.After.Head(path)?.Format == ConfigFormat.Text;
 
     /// <summary>A schema often comes with the release that fits it, and must not prevent undoing that.</summary>
     private static void RefuseOrWarn(ChangeContext context, ViewKey view, ConfigException refusal)

@@ -11,7 +11,15 @@ public sealed record ConfigQuery(ViewKey Key, InstanceIdentity? Instance = null)
     /// <summary>The caller gets the types of values, so a release that turns "1" into 1 is a change for it.</summary>
     public bool IsTyped { get; init; }
 
-    public string VersionOf(ResolvedView view) => IsTyped ? view.TypedVersion : view.Version;
+    /// <summary>A client of another system gets these documents instead of the merged view.</summary>
+    public NamedParts Parts { get; init; } = NamedParts.None;
+
+    /// <summary>A canary of parts has its own version, because its view may equal the stable one.</summary>
+    public string VersionOf(ResolvedView view)
+    {
+        var version = IsTyped ? view.TypedVersion : view.Version;
+        return view.Key.Staged == 0 || Parts.IsEmpty ? version : $"{version}{view.Key.Staged:x8}";
+    }
 }
 
 /// <summary>An instance, as it describes itself.</summary>

@@ -141,7 +141,10 @@ public sealed class ResolvedView
     }
 
     internal static ResolvedView Of(ConfigState state, ViewSelection selection) =>
-        Merge(selection.Key.StateIn(state), selection.Key, selection.Layers, null, null, withoutHidden: false);
+        Of(state, selection.Key, selection.Layers);
+
+    internal static ResolvedView Of(ConfigState state, ViewKey key, ViewLayers layers) =>
+        Merge(key.StateIn(state), key, layers, null, null, withoutHidden: false);
 
     /// <summary>The view with the values of its secrets; this object if it has none. It keeps the version of the masks,
     /// because people could test guesses against a hash of the values.</summary>

@@ -116,6 +116,16 @@ public sealed class ViewLayers
         && _layers.Exists(layer => layer.Head.Path == path && layer.Head.Release > 0)
         && Access.IsShared(rights, path);
 
+    /// <summary>Other layers for the same readers, as the clients of other systems stack them.</summary>
+    internal ViewLayers With(IEnumerable<Layer> layers)
+    {
+        var other = new ViewLayers(_key) { _importer = _importer };
+        other._layers.AddRange(layers);
+        other._scopes.UnionWith(_scopes);
+        other._imports.AddRange(_imports);
+        return other;
+    }
+
     /// <summary>A service that has only shared settings needs no empty document of its own.</summary>
     internal bool IsServedByImports(string name) =>
         name == ConfigNames.DefaultName && _imports.Count > 0 && !_hasOwnHeads && !_isUnknownEnvironment;

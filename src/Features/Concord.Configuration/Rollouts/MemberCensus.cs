@@ -65,9 +65,15 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             var after = At(group.Key.Key, release);
             var asked = paths.SelectMany(static path => path.Selector.Items).Select(static one => (one.Key, one.Value));
             HashSet<(string, string)> labels = [.. ViewLayers.Of(state, after).AskedLabels, .. asked];
-            foreach (var part in group.GroupBy(one => (Labels: one.Labels.Only(labels), one.Query.IsTyped)))
+            foreach (
+                var part in group.GroupBy(one => (Labels: one.Labels.Only(labels), one.Query.IsTyped, one.Query.Parts))
+            )
             {
-                var query = new ConfigQuery(after.With(part.Key.Labels)) { IsTyped = part.Key.IsTyped };
+                var query = new ConfigQuery(after.With(part.Key.Labels))
+                {
+                    IsTyped = part.Key.IsTyped,
+                    Parts = part.Key.Parts,
+                };
                 changes[query] = _changes.TryGetValue(query, out var known) ? known : Changes(state, query, paths);
                 if (changes[query] is { } isChanged)
                 {
@@ -100,6 +106,14 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         var after = query.Key;
         try
         {
+            if (!query.Parts.IsEmpty && release > 1)
+            {
+                var effect = EffectiveDiff.Of(ViewOf(At(after, release - 1)).Stored, ViewOf(after).Stored);
+                return PartChanges.AreIn(state, query.Parts, At(after, release - 1), after, effect)
+                    ? static _ => true
+                    : null;
+            }
+
             if (ViewLayers.Of(state, after).Release != release)
             {
                 return null;
@@ -157,6 +171,9 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         var workload = rollout is { Plan.Restarts: true } ? instance.WorkloadIn(one.Query.Key) : null;
         var mayRecover = workload is not null && rollout!.State == RolloutState.Aborted && !one.IsSilent;
         var hasRelease = isActive ? view.Key.Staged == release : view.Release == release;
+
+        // A section for another profile is no layer of the view, so it does not raise the view's release.
+        hasRelease |= !isActive && !one.Query.Parts.IsEmpty && one.Group.View.Version.VerifiedAt >= revision;
         var version = one.Query.VersionOf(view);
         var (uptake, reason) = report switch
         {

@@ -35,12 +35,29 @@ internal sealed class FollowedViews
     /// <summary>A key has only the labels that select an overlay, before the change or after it.</summary>
     public Dictionary<ViewKey, List<CountedInstance>> Reached { get; } = [];
 
+    /// <summary>The clients of other systems, by the reached documents that they read.</summary>
+    public Dictionary<ForeignView, List<CountedInstance>> Documents { get; } = [];
+
     /// <summary>All instances that follow a fixed release. A key has no labels.</summary>
     public List<IGrouping<ViewKey, CountedInstance>> Fixed { get; } = [];
 
     /// <summary>The view without labels and release, with the application's name for its environment.</summary>
     public ViewKey Newest(ViewKey asked) =>
         new(asked.Application, _context.After.Spelled(asked.Application, asked.Environment), asked.Names, Labels.Empty);
+
+    private void AddDocuments(IGrouping<ViewKey, CountedInstance> view)
+    {
+        foreach (
+            var same in view.Where(static one => !one.Parts.IsEmpty && !one.IsRefused).GroupBy(static one => one.Parts)
+        )
+        {
+            foreach (var document in _context.Foreign.ReadBy(view.Key, same.Key))
+            {
+                Documents.TryAdd(document, []);
+                Documents[document].AddRange(same);
+            }
+        }
+    }
 
     private void AddReached(IGrouping<ViewKey, CountedInstance> family)
     {
@@ -51,6 +68,7 @@ internal sealed class FollowedViews
             .ToList();
         foreach (var same in family.GroupBy(one => selectors.Count == 0 ? plain : ViewFor(one.View.Labels)))
         {
+            AddDocuments(same);
             if (Reached.TryGetValue(same.Key, out var known))
             {
                 known.AddRange(same);

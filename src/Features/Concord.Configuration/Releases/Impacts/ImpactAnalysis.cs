@@ -70,6 +70,11 @@ internal sealed class ImpactAnalysis(ChangeContext context)
             Try(() => AddFollowed(view, instances));
         }
 
+        foreach (var (document, instances) in context.Followed.Documents)
+        {
+            Try(() => AddForeign(document, instances));
+        }
+
         foreach (var family in context.Followed.Fixed)
         {
             Try(() => AddFixed(family));
@@ -138,6 +143,15 @@ internal sealed class ImpactAnalysis(ChangeContext context)
         var paths = effect.Before.Layers.Concat(effect.After.Layers).Select(static layer => layer.Head.Path);
         var written = paths.Where(static path => path.Name != FlagDocuments.Name).SelectMany(path => WrittenKeys[path]);
         return [.. written.Distinct(KeyText.Identity)];
+    }
+
+    private void AddForeign(ForeignView document, List<CountedInstance> instances)
+    {
+        var effect = context.EffectOn(document);
+        if (effect.Changes.Count > 0 || !effect.IsVisibleTo(context.Visibility))
+        {
+            _served.AddRange(instances.Select(one => (one, MayList(one.View))));
+        }
     }
 
     private void AddFixed(IGrouping<ViewKey, CountedInstance> family)

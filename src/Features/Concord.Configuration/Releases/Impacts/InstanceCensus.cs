@@ -33,6 +33,9 @@ public sealed record CountedInstance(ViewKey View)
     /// <summary>For <see cref="Model.ReadKeys"/>.</summary>
     public ByteString? Usage { get; init; }
 
+    /// <inheritdoc cref="ConfigQuery.Parts"/>
+    public NamedParts Parts { get; init; } = NamedParts.None;
+
     public Restarter Restarter { get; init; }
 
     public bool CanBeCanary { get; init; } = true;
