@@ -35,6 +35,10 @@ public sealed class IncidentModelTests
         Assert.All(kinds, kind => Assert.Contains(kind, done));
     }
 
+    /// <summary>A release passes a rollout that has other imports, and locks out only its canary.</summary>
+    [Fact]
+    public Task A_lock_out_of_a_canary_is_foreseen() => RunAsync(7293, 1, IncidentBug.None);
+
     [Theory]
     [SystemTest]
     [MemberData(nameof(Parts))]

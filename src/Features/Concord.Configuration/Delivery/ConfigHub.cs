@@ -22,6 +22,8 @@ public sealed class ConfigHub : IDisposable
     /// <summary>One timer serves all connections. They began at different times, so heartbeats are spread.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan IdleCheckInterval = TimeSpan.FromMilliseconds(20);
+
     private readonly TimeProvider _time;
     private readonly ViewGroups _groups;
     private readonly Lock _lock = new();
@@ -30,6 +32,7 @@ public sealed class ConfigHub : IDisposable
         new() { AllowSynchronousContinuations = false }
     );
     private readonly ITimer _timer;
+    private volatile Task _refreshing = Task.CompletedTask;
     private bool _isStopping;
     private long _revision;
 
@@ -213,9 +216,22 @@ public sealed class ConfigHub : IDisposable
     /// <summary>Refreshes the views that a change has outdated. The next change need not wait for the task.</summary>
     internal Task RefreshAsync(ConfigChange change)
     {
-        var refreshing = _groups.RefreshAsync(change);
+        var refreshing = _refreshing = _groups.RefreshAsync(change);
         Volatile.Write(ref _revision, Math.Max(Revision, change.Revision));
         return refreshing;
+    }
+
+    /// <summary>Lets other work wait until the senders are idle, so that it does not take their processors.</summary>
+    internal async Task WhenSentAsync(long revision, TimeSpan limit)
+    {
+        var since = _time.GetTimestamp();
+        using var timer = new PeriodicTimer(IdleCheckInterval, _time);
+        while (IsBusy() && _time.GetElapsedTime(since) < limit)
+        {
+            await timer.WaitForNextTickAsync();
+        }
+
+        bool IsBusy() => Revision < revision || !_refreshing.IsCompleted || _queue.Reader.TryPeek(out _);
     }
 
     /// <summary>Asks the processes of these workloads to stop, if they need a restart and allow it.</summary>

@@ -205,7 +205,11 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
                     .All.Where(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
                     .Select(static one => one.Counted()),
             silent
-        );
+        )
+        {
+            WhenDelivered = revision =>
+                hub.ConnectionCount > LargeFleet ? hub.WhenSentAsync(revision, TimeLimit) : Task.CompletedTask,
+        };
     }
 
     /// <summary>

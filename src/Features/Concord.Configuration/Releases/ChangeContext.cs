@@ -108,6 +108,9 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// </summary>
     internal ChangeContext? Stable { get; init; }
 
+    /// <summary>This change as the canaries get it, for each rollout that it passes.</summary>
+    internal List<ChangeContext> ForCanaries { get; } = [];
+
     /// <summary>Null if no instances are counted. A new one voids the <see cref="Impact"/>.</summary>
     public InstanceCensus? Census
     {

@@ -90,7 +90,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
         if (later is not null)
         {
-            plan = plan with { Impact = await ImpactAfterCommitAsync(last!, later, cancellation) };
+            plan = plan with { Impact = await ImpactAfterCommitAsync(last!, later, revision, cancellation) };
         }
 
         var outcome = new ReleaseOutcome(plan, revision) { Notes = last!.Warnings };
@@ -164,11 +164,13 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
     private async Task<ChangeImpact> ImpactAfterCommitAsync(
         ChangeContext context,
         Task<InstanceCensus> census,
+        long revision,
         CancellationToken cancellation
     )
     {
         store.Context?.ReleasePermit();
         context.Census = await census;
+        await context.Census.WhenDelivered(revision);
         try
         {
             return await store.RunAsync(WorkClass.ConfigRead, _ => context.Impact, cancellation);

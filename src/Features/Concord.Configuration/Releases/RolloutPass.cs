@@ -33,6 +33,7 @@ internal static class RolloutPass
         };
         RequireSameEffect(context, canaries, rollout);
         RequireValid(canaries, rollout);
+        context.ForCanaries.Add(canaries);
 
         // A new import may join the views of two rollouts.
         var sources = canaries.Affected.Select(scope => RolloutPolicy.SourcesOf(canaries, scope).ToList()).ToList();

@@ -85,6 +85,11 @@ internal sealed class ImpactAnalysis(ChangeContext context)
             Try(() => _denials.AddRange(_search.OfRoles(scope)));
         }
 
+        foreach (var canaries in context.ForCanaries)
+        {
+            Try(() => AddStaged(canaries));
+        }
+
         foreach (var view in _restorations.IsPossible ? ReachedViews.Of(context) : [])
         {
             Try(() => _restorations.Add(context.EffectOn(view)));
@@ -152,6 +157,28 @@ internal sealed class ImpactAnalysis(ChangeContext context)
         {
             _served.AddRange(instances.Select(one => (one, MayList(one.View))));
         }
+    }
+
+    /// <summary>
+    /// A rollout may stage other imports, with which the change needs other rights. That concerns all instances,
+    /// because the rollout will reach them.
+    /// </summary>
+    private void AddStaged(ChangeContext canaries)
+    {
+        canaries.Census = context.Census;
+        var search = new LockOutSearch(canaries);
+        var known = _denials.Where(static one => one.IsNew).Select(Subject).ToHashSet();
+        var found = canaries
+            .Followed.Reached.SelectMany(one => search.Among(one.Key, one.Value))
+            .Concat(canaries.Affected.SelectMany(search.OfRoles))
+            .Where(one => one.IsNew && !known.Contains(Subject(one)))
+            .ToList();
+        var replaced = found.Select(Subject).ToHashSet();
+        _denials.RemoveAll(one => replaced.Contains(Subject(one)));
+        _denials.AddRange(found);
+
+        static (ViewKey View, string? Role, string? User) Subject(Denial one) =>
+            (one.View, one.Role, one.Instances is [var first, ..] ? first.User : null);
     }
 
     private void AddFixed(IGrouping<ViewKey, CountedInstance> family)

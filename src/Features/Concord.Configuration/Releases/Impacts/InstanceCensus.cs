@@ -9,7 +9,11 @@ namespace Concord.Configuration.Releases.Impacts;
 public sealed record InstanceCensus(
     Func<Func<ViewKey, bool>, IEnumerable<CountedInstance>> Of,
     IReadOnlyList<string> Silent
-);
+)
+{
+    /// <summary>Completes when this member has sent a revision to its instances.</summary>
+    public Func<long, Task> WhenDelivered { get; init; } = static _ => Task.CompletedTask;
+}
 
 /// <summary>Who starts an instance again whenever its settings change.</summary>
 public enum Restarter
