@@ -197,7 +197,10 @@ internal sealed class IncidentChecks(
         {
             var (old, written) = ledger.Releases[release];
             var expected = old.Since(written)
-                .Where(one => (keys.Length == 0 || keys.Contains(one.Key)) && _before.Documents[one] == written[one]);
+                .Where(one =>
+                    (keys.Length == 0 || keys.Any(key => UnitOf(key) == UnitOf(one.Key)))
+                    && _before.Documents[one] == written[one]
+                );
 
             // An emptied group or list is a key of its own.
             Check(
@@ -207,6 +210,9 @@ internal sealed class IncidentChecks(
         }
 
         static bool IsValue(Fact fact) => fact.Key != "db";
+
+        // A list is reverted as a whole.
+        static string UnitOf(string key) => key.StartsWith("imports:", StringComparison.Ordinal) ? "imports" : key;
     }
 
     private void CheckSecrets()
