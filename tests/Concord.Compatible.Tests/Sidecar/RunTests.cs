@@ -90,6 +90,21 @@ public sealed class RunTests : SidecarHost
         Assert.Equal(3, (await run).ExitCode);
     }
 
+    [Fact]
+    public async Task After_a_late_failure_the_list_shows_the_release_that_the_program_has_returned_to()
+    {
+        await Host.PublishAsync("orders/prod", """{"v":"good"}""");
+        var program = $"until [ -e {PathOf("fail-")}$v ]; do sleep 0.05; done; exit 3";
+        _ = RunAsync("run", [.. "--restart --watch-time 1h --start-time 0 -- sh -c".Split(' '), program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        await Host.PublishAsync("orders/prod", """{"v":"bad"}""");
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
+
+        Write("fail-bad", "");
+
+        await Host.UntilPrintsAsync("config instances orders/prod", "rejected 2, keeps 1");
+    }
+
     [Theory]
     [InlineData("--restart", false)]
     [InlineData("--restart --pace", true)]

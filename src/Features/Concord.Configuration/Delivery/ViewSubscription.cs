@@ -35,6 +35,9 @@ public sealed class ViewSubscription(
     private volatile ApplyReport? _report;
     private long _changed;
     private volatile ApplyReport? _lastApplied;
+
+    /// <summary>What a program returns to if it fails after it has applied a release.</summary>
+    private volatile ApplyReport? _appliedBefore;
     private volatile string? _refusal;
     private volatile bool _hasEnded;
     private volatile SentSecrets? _secrets;
@@ -69,7 +72,8 @@ public sealed class ViewSubscription(
         )
         + (sizeof(char) * RestartKeys.Sum(static key => key.Length))
         + BytesOf(_report)
-        + BytesOf(_lastApplied);
+        + BytesOf(_lastApplied)
+        + BytesOf(_appliedBefore);
 
     public long ConnectedUnixMs { get; internal set; } = connectedUnixMs;
 
@@ -231,7 +235,13 @@ public sealed class ViewSubscription(
         _report = report;
         if (report.Applied)
         {
+            var isRestart = Instance.ProgramRestarts != default && report.Version != _lastApplied?.Version;
+            _appliedBefore = isRestart ? _lastApplied : _appliedBefore;
             _lastApplied = report;
+        }
+        else if (Instance.ProgramRestarts != default && report.Version == _lastApplied?.Version)
+        {
+            _lastApplied = _appliedBefore;
         }
 
         return report;
