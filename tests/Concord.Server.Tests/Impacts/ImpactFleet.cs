@@ -11,7 +11,9 @@ using Concord.Tests.WebConsole;
 
 namespace Concord.Tests.Impacts;
 
-/// <summary>A server with access control, and instances of <c>shop/prod</c>. Each user has a role of its name.</summary>
+/// <summary>
+/// A server with access control, and instances of <c>shop/prod</c>. Each user has a role of its name.
+/// </summary>
 public abstract class ImpactFleet : SecretServers, IAsyncLifetime
 {
     private readonly List<IAsyncDisposable> _owned = [];
