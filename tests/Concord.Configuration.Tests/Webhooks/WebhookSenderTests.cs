@@ -137,7 +137,7 @@ public sealed class WebhookSenderTests : IAsyncDisposable
             Hooks.AddAsync(hook with { Format = "wecom" }, true, _cancellation)
         );
 
-        Assert.Contains("Webhooks for wecom", error?.Message, StringComparison.Ordinal);
+        Assert.Contains("Webhooks in this format cannot be used", error?.Message, StringComparison.Ordinal);
     }
 
     private Task<string> AddAsync() =>
