@@ -6,6 +6,7 @@
 Each has access control, and importers of one shared application. Each importer has its own role and user, and instances
 that follow it by server-sent events. Variables: IMPORTERS (1000), INSTANCES (10000), ROUNDS (10). Prints Markdown.
 """
+
 import base64
 import contextlib
 import http.client
@@ -38,7 +39,7 @@ def encoded(text: str) -> str:
 
 def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
+        return int(listener.getsockname()[1])
 
 
 def await_all(selector: selectors.BaseSelector, streams: set[socket.socket], mark: bytes) -> list[float]:

@@ -126,7 +126,11 @@ internal sealed class ProgramFollower : IAsyncDisposable
                 return false;
             }
 
-            (_former, _applied, _verdict) = (_applied, settings, (settings, null));
+            // A release that passes the rollout leaves the stable settings as the ones to return to.
+            var staysCanary = _applied is { IsStaged: true } && settings.IsStaged;
+            _former = staysCanary ? _former ?? _applied : _applied;
+            _applied = settings;
+            _verdict = (settings, null);
             Save();
         }
         catch (CommandException error)

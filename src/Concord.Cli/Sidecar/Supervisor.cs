@@ -89,7 +89,8 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
         try
         {
             // Staged settings that are replaced may have been aborted, so a late failure must not bring them back.
-            await ReplaceAsync(variables, _isCanary ? null : _good, settings.IsStaged, stop);
+            var stable = settings.IsStaged ? _former : null;
+            await ReplaceAsync(variables, _isCanary ? stable : _good, settings.IsStaged, stop);
             _good = variables;
             return true;
         }

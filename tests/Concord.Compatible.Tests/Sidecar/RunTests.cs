@@ -91,6 +91,24 @@ public sealed class RunTests : SidecarHost
     }
 
     [Fact]
+    public async Task A_late_failure_of_a_canary_rejects_also_after_a_release_has_passed_the_rollout()
+    {
+        await Host.PublishAsync("orders/prod", """{"v":"good"}""");
+        var program = $"until [ -e {PathOf("fail-")}$v ]; do sleep 0.05; done; exit 3";
+        _ = RunAsync("run", [.. "--restart --start-time 0 -- sh -c".Split(' '), program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        await Host.StartRolloutAsync("v=bad");
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
+        await Host.UntilPrintsAsync("config put orders/prod other=1", "Draft saved");
+        await Host.UntilPrintsAsync("config publish orders/prod -m other", "is published");
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 3");
+
+        Write("fail-bad", "");
+
+        await Host.UntilPrintsAsync("rollout status 2", "sh exited with code 3");
+    }
+
+    [Fact]
     public async Task After_a_late_failure_the_list_shows_the_release_that_the_program_has_returned_to()
     {
         await Host.PublishAsync("orders/prod", """{"v":"good"}""");

@@ -56,9 +56,10 @@ public sealed class ProgramPacerTests
         _programs.Add(new("shop/prod", "crash-1", ProgramState.Down));
         Assert.Equal([_programs[0]], Run(ProgramPacer.StallMs + 10_000));
 
-        _programs[3] = _programs[3] with { Id = "crash-2" };
+        _programs[3] = new("shop/prod", "crash-2", ProgramState.Ready);
         Set(0, ProgramState.Down);
         Assert.Empty(Run(10_000));
+        _programs[3] = new("shop/prod", "crash-3", ProgramState.Down);
         Set(0, ProgramState.Ready);
         Assert.Equal([_programs[1]], Run(RoundMs));
     }

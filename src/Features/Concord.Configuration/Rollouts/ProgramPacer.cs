@@ -125,7 +125,8 @@ internal sealed class ProgramPacer
                     _holders.Remove(one.Id);
                 }
 
-                if (one.State != ProgramState.Down)
+                // A new process has the newest settings, so it is never queued.
+                if (one.State == ProgramState.Queued || (one.State == ProgramState.Ready && !_hasStalled))
                 {
                     _haveServed.Add(one.Id);
                 }
