@@ -139,6 +139,7 @@ internal sealed class MarkedServer(AdapterHost host) : IAsyncDisposable
             "config publish shop-xxapp/prod -m xxhidden",
             "config env-keys shop --add xxvalue",
             "config pin shop-xxapp/prod 1",
+            "config share shop-xxapp --with xxhidden",
             "policy set shop-xxapp/prod --approvals 1"
         );
         await host.PipeAsync(

@@ -73,6 +73,8 @@ internal static partial class Samples
         - RPC Identities/RevokeRight {"role":"r","right":"read","target":"shop/prod"}
         RPC Identities/ListTokens
         RPC Overview/ListFleet {"withRegistry":true}
+        RPC Sharing/ListShares
+        - RPC Sharing/SetShare {"application":"shop","with":"nobody","shared":true}
         RPC Overview/ListFleet {"application":"shop","withRegistry":true,"withImporters":true}
         RPC Overview/FindUses {"application":"shop","key":"plain"}
         - RPC Registry/Register {"put":{"instance":{"service":"shop","id":"new"} } }
