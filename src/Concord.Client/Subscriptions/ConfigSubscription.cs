@@ -220,6 +220,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     public ValueTask DisposeAsync() => _stream.RemoveAsync(this);
 
     /// <summary>Reports for <see cref="ConfigSubscriptionOptions.OnBehalfOf"/>. A repetition sends nothing.</summary>
+    /// <remarks><see cref="SettingsSnapshot.Retry"/> tells when a rejection must be dropped.</remarks>
     internal void ReportOnBehalf(SettingsSnapshot snapshot, string? rejection)
     {
         lock (_gate)
@@ -613,6 +614,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
             Release = snapshot.Release,
             Outcome = rejection is null ? Outcome.Applied : Outcome.Rejected,
             Reason = rejection ?? "",
+            Retry = snapshot.Retry,
             Usage = Equals(_keys.Usage, _sentUsage) ? null : _keys.Usage,
             ChangedKeys = { _keys.ChangedKeys },
             RestartKeys = { _keys.RestartKeys },

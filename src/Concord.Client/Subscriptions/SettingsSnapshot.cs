@@ -53,6 +53,20 @@ public sealed class SettingsSnapshot
     /// <summary>This process is a canary: the release is being rolled out, and may be taken back.</summary>
     public bool IsStaged { get; private init; }
 
+    /// <summary>
+    /// The store revision of the newest <c>concord config retry</c> that concerns the view, or 0. A retry brings a new
+    /// snapshot with the same <see cref="Version"/>, also to a process that subscribes afterwards.
+    /// </summary>
+    /// <remarks>
+    /// A subscriber with <see cref="ConfigSubscriptionOptions.OnBehalfOf"/> stores the highest number that it has seen
+    /// together with its rejection, so that both survive a restart. When <see cref="ConfigSubscription.Current"/> has a
+    /// <b>higher</b> number, it drops the rejection and tries again. It must do so before it calls
+    /// <see cref="ConfigSubscription.ReportOnBehalf"/> with that snapshot, because the report counts as the outcome of
+    /// the retry. Until then it reports nothing, and the servers list it as trying again. Without a rejection, the
+    /// number means nothing.
+    /// </remarks>
+    internal long Retry { get; private init; }
+
     internal static SettingsSnapshot From(V1.EffectiveConfiguration full)
     {
         var settings = new Dictionary<string, string>(full.Settings.Count, StringComparer.Ordinal);
@@ -72,6 +86,7 @@ public sealed class SettingsSnapshot
         {
             Masks = MasksOf(full.Settings).ToDictionary(),
             IsStaged = full.Staged,
+            Retry = full.Retry,
         };
     }
 
@@ -105,6 +120,8 @@ public sealed class SettingsSnapshot
         {
             Masks = masks,
             IsStaged = delta.Staged,
+            // A member that is behind must not make a retry count twice.
+            Retry = delta.Version == Version ? Math.Max(Retry, delta.Retry) : delta.Retry,
         };
     }
 
