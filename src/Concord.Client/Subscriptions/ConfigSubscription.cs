@@ -55,6 +55,8 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// <summary>What each report says about keys. Its usage is sent once for each connection and change.</summary>
     private V1.WatchConfigRequest.Types.Report _keys = new();
     private V1.KeyUsage? _sentUsage;
+    private V1.WatchConfigRequest.Types.PodReport? _pods;
+    private bool _podsDue;
 
     /// <summary>
     /// The last decision, with the reason of a rejection. A snapshot is reported only after the decision.
@@ -236,6 +238,45 @@ public sealed class ConfigSubscription : IAsyncDisposable
         _stream.Wake();
     }
 
+    /// <summary>
+    /// Reports the pods of <see cref="ConfigSubscriptionOptions.OnBehalfOf"/>. Call it in each pass that has settings,
+    /// before <see cref="ReportOnBehalf"/>, and also while there is no verdict yet. A repetition sends nothing. Passes
+    /// should be one to five seconds apart: the gate "healthy" waits ten seconds for the news that a pod is stopping.
+    /// </summary>
+    /// <param name="snapshot">The newest settings, also if they are rejected.</param>
+    /// <param name="wanted">The replicas of the workload, or the nodes of a DaemonSet.</param>
+    /// <param name="pods">
+    /// The pods that were made with the settings of <paramref name="snapshot"/>, ready or not. Leave out those with
+    /// other settings, those that are terminating (deletionTimestamp), and those that have ended (Succeeded, Failed).
+    /// So the list is empty when a replacement begins. Pass all: this method counts, sorts and cuts them.
+    /// </param>
+    internal void ReportPods(SettingsSnapshot snapshot, int wanted, IReadOnlyCollection<V1.Pods.Types.Pod> pods)
+    {
+        var sorted = pods.OrderBy(static pod => pod.Ready).ThenBy(static pod => pod.Name, StringComparer.Ordinal);
+        var report = new V1.WatchConfigRequest.Types.PodReport
+        {
+            Subscription = Number,
+            Version = snapshot.Version,
+            Pods = new()
+            {
+                Listed = { sorted.Take(V1.PodLimits.Listed) },
+                Ready = pods.Count(static pod => pod.Ready),
+                Wanted = wanted,
+            },
+        };
+        lock (_gate)
+        {
+            if (report.Equals(_pods))
+            {
+                return;
+            }
+
+            (_pods, _podsDue) = (report, true);
+        }
+
+        _stream.Wake();
+    }
+
     /// <summary>Reports for <see cref="ConfigSubscriptionOptions.ProgramRestarts"/>, unless nothing is new.</summary>
     /// <param name="snapshot">The last one that the program has tried.</param>
     internal void ReportProgram(SettingsSnapshot snapshot, string? rejection, RestartMode mode)
@@ -265,8 +306,21 @@ public sealed class ConfigSubscription : IAsyncDisposable
                 (_subscribedOn, _askAgainAt, _sentUsage) = (connection, null, null);
                 // A new report follows the answer to the request.
                 _reportDue = false;
+                _podsDue = _pods is not null;
                 due.Add(new V1.WatchConfigRequest { Subscribe = SubscribeRequest_NeedsGate(instance) });
                 return null;
+            }
+
+            if (_podsDue && _state.Connected)
+            {
+                // An older server would take a report without a verdict for a rejection. It knows no number -1.
+                _podsDue = false;
+                due.Add(
+                    new V1.WatchConfigRequest
+                    {
+                        Report = new() { Subscription = -1, Pods = _pods },
+                    }
+                );
             }
 
             if (_reportDue && !_holdReports && _verdict is { } verdict)
