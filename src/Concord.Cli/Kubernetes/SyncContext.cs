@@ -13,5 +13,8 @@ internal sealed record SyncContext(
     TimeProvider Time
 )
 {
+    /// <summary>Namespace loops and workloads report here. Its methods say when.</summary>
+    public SyncHealth Health { get; } = new(Time);
+
     public Task TickAsync(CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(1), Time, stop);
 }
