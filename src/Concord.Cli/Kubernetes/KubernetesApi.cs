@@ -1,5 +1,8 @@
 using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
@@ -27,9 +30,12 @@ internal sealed class KubernetesApi : IDisposable
     private readonly string? _tokenFile;
 
     /// <param name="account">A directory with <c>token</c> and <c>ca.crt</c>. Null behind a proxy.</param>
-    public KubernetesApi(Uri server, string? account)
+    /// <param name="isDirect">Ignores HTTPS_PROXY, as is always done for this host.</param>
+    /// <param name="socket">A Unix socket that takes the place of the server's address.</param>
+    public KubernetesApi(Uri server, string? account, bool isDirect = false, string? socket = null)
     {
-        var handler = OutgoingHttp.Handler();
+        var handler = OutgoingHttp.Handler(socket is null ? null : (_, stop) => ConnectAsync(socket, stop));
+        handler.UseProxy = !isDirect && !server.IsLoopback;
         handler.EnableMultipleHttp2Connections = true;
         // Without pings, a watch on a dead connection looks like one without changes.
         handler.KeepAlivePingDelay = handler.KeepAlivePingTimeout = TimeSpan.FromSeconds(15);
@@ -39,6 +45,10 @@ internal sealed class KubernetesApi : IDisposable
             var trust = handler.SslOptions.CertificateChainPolicy!;
             trust.TrustMode = X509ChainTrustMode.CustomRootTrust;
             trust.CustomTrustStore.ImportFromPemFile(Path.Combine(account, "ca.crt"));
+            var anchors = trust.CustomTrustStore;
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+                errors == SslPolicyErrors.None
+                || (errors == SslPolicyErrors.RemoteCertificateChainErrors && Reaches(chain!, anchors));
         }
 
         _http = new(handler) { BaseAddress = server, Timeout = CallTime };
@@ -115,6 +125,32 @@ internal sealed class KubernetesApi : IDisposable
 
     public void Dispose() => _http.Dispose();
 
+    /// <summary>.NET wants a self-signed root. Kubernetes' own programs trust each certificate of ca.crt.</summary>
+    private static bool Reaches(X509Chain chain, X509Certificate2Collection anchors)
+    {
+        const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
+        return chain
+            .ChainElements.TakeWhile(static link =>
+                link.ChainElementStatus.All(static one => (one.Status & ~NoRoot) == 0)
+            )
+            .Any(link => anchors.Any(one => one.RawDataMemory.Span.SequenceEqual(link.Certificate.RawDataMemory.Span)));
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(string path, CancellationToken stop)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), stop);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     private static string With(string path, string query) =>
         $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{query}";
 
@@ -160,7 +196,12 @@ internal sealed class KubernetesApi : IDisposable
             when (error is HttpRequestException or IOException or JsonException or OperationCanceledException)
         {
             stop.ThrowIfCancellationRequested();
-            var reason = error is OperationCanceledException ? "It timed out." : error.GetBaseException().Message;
+            var reason = error.GetBaseException() switch
+            {
+                _ when error is OperationCanceledException => "It timed out.",
+                AuthenticationException => "Its certificate has expired, is for another name, or is not from ca.crt.",
+                var cause => cause.Message,
+            };
             throw new KubernetesException(null, $"A call to Kubernetes at {_http.BaseAddress} failed. {reason}");
         }
     }

@@ -74,6 +74,7 @@ internal sealed class LeaderLease(SyncContext context, string space, string name
         }
         catch (KubernetesException error)
         {
+            context.Health.ReportLease(isReached: false);
             if (_problem != error.Message)
             {
                 context.Log.Warn(_problem = error.Message);
@@ -96,6 +97,7 @@ internal sealed class LeaderLease(SyncContext context, string space, string name
             _renewedAt = null;
             if (context.Time.GetElapsedTime(_seen.At).TotalSeconds < DurationSeconds)
             {
+                context.Health.ReportLease(isReached: true);
                 return false;
             }
         }
@@ -120,6 +122,7 @@ internal sealed class LeaderLease(SyncContext context, string space, string name
             _renewedAt = null;
         }
 
+        context.Health.ReportLease(isReached: true);
         return _renewedAt is not null;
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
+using Concord.Cli.Sidecar;
 
 namespace Concord.Cli.Kubernetes;
 
@@ -20,7 +21,7 @@ internal sealed class SyncKubernetesCommand : CliCommand
     private readonly Option<string?> _server = new("--api-server")
     {
         HelpName = "URL",
-        Description = "The API server, or 'kubectl proxy'. Default: that of the pod",
+        Description = "The API server. Default: that of the pod, or else that of kubectl's present context",
     };
     private readonly Option<string?> _account = new("--service-account-dir")
     {
@@ -37,6 +38,11 @@ internal sealed class SyncKubernetesCommand : CliCommand
         HelpName = "NAME",
         Description = "Ends the host of each workload, WORKLOAD.NAMESPACE, to tell Kubernetes clusters apart",
     };
+    private readonly Option<string?> _metrics = new("--listen-metrics")
+    {
+        HelpName = "[IP]:PORT",
+        Description = "Serves /livez, /readyz and /metrics there, without authentication. Default: off",
+    };
     private readonly Option<TimeSpan?> _startTime = TimeOption.Create(
         "--start-time",
         "How long all pods must stay ready before a release is applied. Default: 10s",
@@ -49,12 +55,15 @@ internal sealed class SyncKubernetesCommand : CliCommand
 
     public SyncKubernetesCommand()
         : base("kubernetes", "Give annotated Deployments and StatefulSets their settings as Secrets, until Ctrl-C.") =>
-        Array.ForEach<Option>([_namespaces, _server, _account, _lease, _cluster, _startTime, _collectInterval], Add);
+        Array.ForEach<Option>(
+            [_namespaces, _server, _account, _lease, _cluster, _metrics, _startTime, _collectInterval],
+            Add
+        );
 
     public override IReadOnlyList<string> Examples { get; } =
     [
         "concord sync kubernetes --namespace shop --namespace billing",
-        "concord sync kubernetes --api-server http://127.0.0.1:8001 --namespace shop=orders/prod",
+        "concord sync kubernetes --namespace shop=orders/prod --listen-metrics 127.0.0.1:8081",
     ];
 
     protected override ExitCode WhenInterrupted => ExitCode.Ok;
@@ -79,17 +88,59 @@ internal sealed class SyncKubernetesCommand : CliCommand
             throw new CommandException(ExitCode.Usage, $"--lease is '{call.Get(_lease)}'.", "Write NAMESPACE/NAME.");
         }
 
-        using var api = Connect(call);
+        var log = new SidecarLog(call.ErrorScreen);
+        using var port = call.Get(_metrics) is { } address ? new HealthPort(address) : null;
+        var server = call.Get(_server) ?? ServerOfPod(call.Host);
+        if (server is null && call.Get(_account) is not null)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                "--api-server is missing, and this is not a pod.",
+                "Add it, or leave out --service-account-dir to use kubectl's context."
+            );
+        }
+
+        await using var proxy = server is null ? await KubectlProxy.StartAsync(log, stop) : null;
+        using var api = server is null
+            ? new KubernetesApi(new("http://localhost"), null, socket: proxy!.Socket)
+            : Connect(call, server);
         var context = new SyncContext(
             call,
             api,
-            new(call.ErrorScreen),
+            log,
             call.Get(_cluster),
             call.Get(_startTime) ?? TimeSpan.FromSeconds(10),
             call.Get(_collectInterval) ?? TimeSpan.FromMinutes(10),
             call.Host.Time
         );
         var lease = new LeaderLease(context, leaseName[0], leaseName[1]);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        List<Task> tasks = [];
+        if (port is not null)
+        {
+            log.Note($"Probes and metrics are at http://{port.Address}.");
+            tasks.Add(port.ServeAsync(context.Health, end.Token));
+        }
+
+        if (proxy is not null)
+        {
+            tasks.Add(proxy.WatchAsync(end.Token));
+        }
+
+        tasks.Add(ElectAsync(context, lease, spaces, end.Token));
+        await Task.WhenAny(tasks);
+        await end.CancelAsync();
+        await Task.WhenAll(tasks);
+        return ExitCode.Ok;
+    }
+
+    private static async Task ElectAsync(
+        SyncContext context,
+        LeaderLease lease,
+        NamespaceGrant[] spaces,
+        CancellationToken stop
+    )
+    {
         try
         {
             while (true)
@@ -103,7 +154,7 @@ internal sealed class SyncKubernetesCommand : CliCommand
             throw new CommandException(
                 error.Status is null ? ExitCode.Unavailable : ExitCode.Failure,
                 error.Message,
-                "Check --api-server, --lease and the rights of the ServiceAccount."
+                "Check --api-server, --lease and the rights of the ServiceAccount, or of kubectl's user."
             );
         }
     }
@@ -115,7 +166,9 @@ internal sealed class SyncKubernetesCommand : CliCommand
         CancellationToken stop
     )
     {
-        context.Log.Note($"Serving the namespaces {string.Join(", ", spaces.Select(static one => one.Name))}.");
+        var names = Array.ConvertAll(spaces, static one => one.Name);
+        context.Health.Lead(names);
+        context.Log.Note($"Serving the namespaces {string.Join(", ", names)}.");
         using var term = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task[] tasks =
         [
@@ -134,23 +187,24 @@ internal sealed class SyncKubernetesCommand : CliCommand
         }
         finally
         {
+            context.Health.StandBy();
             await lease.ReleaseAsync();
         }
     }
 
-    private static string ServerOfPod(CliHost host) =>
+    private static string? ServerOfPod(CliHost host) =>
         host.Variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } address
         && ushort.TryParse(host.Variable("KUBERNETES_SERVICE_PORT"), CultureInfo.InvariantCulture, out var port)
             ? new UriBuilder("https", address, port).ToString()
-            : throw new CommandException(
-                ExitCode.Usage,
-                "--api-server is missing, and this is not a pod.",
-                "Run 'kubectl proxy', and add --api-server http://127.0.0.1:8001."
-            );
+            : null;
 
-    private KubernetesApi Connect(Invocation call)
+    /// <summary>Clusters name it in NO_PROXY by its network, which .NET does not understand.</summary>
+    private static bool IsOfPod(Uri server, CliHost host) =>
+        ServerOfPod(host) is { } own
+        && (server == new Uri(own) || $"{server.Host}.".StartsWith("kubernetes.default.", StringComparison.Ordinal));
+
+    private KubernetesApi Connect(Invocation call, string text)
     {
-        var text = call.Get(_server) ?? ServerOfPod(call.Host);
         if (
             !Uri.TryCreate($"{text.TrimEnd('/')}/", UriKind.Absolute, out var server)
             || server is not ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true })
@@ -165,7 +219,11 @@ internal sealed class SyncKubernetesCommand : CliCommand
 
         try
         {
-            return new(server, server.Scheme == "https" ? call.Get(_account) ?? PodAccount : null);
+            return new(
+                server,
+                server.Scheme == "https" ? call.Get(_account) ?? PodAccount : null,
+                IsOfPod(server, call.Host)
+            );
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {

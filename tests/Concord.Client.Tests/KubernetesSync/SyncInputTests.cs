@@ -19,6 +19,9 @@ public sealed class SyncInputTests
     [InlineData("--namespace shop --namespace shop=a", "shop twice")]
     [InlineData("--namespace shop --lease name", "NAMESPACE/NAME")]
     [InlineData("--namespace shop --api-server nonsense", "--api-server is 'nonsense'")]
+    [InlineData("--namespace shop --listen-metrics 8081", "--listen-metrics is '8081'")]
+    [InlineData("--namespace shop --listen-metrics host:1", "--listen-metrics is 'host:1'")]
+    [InlineData("--namespace shop --service-account-dir account", "--api-server is missing")]
     public async Task A_wrong_option_is_explained(string options, string expected)
     {
         var run = await new CliStart { Endpoint = "http://127.0.0.1:1" }.RunAsync(

@@ -2,12 +2,18 @@ using Concord.Tests.Rules;
 
 namespace Concord.IntegrationTests.Pages;
 
-/// <summary>One journey, because the start of a control plane costs more than any of its steps.</summary>
+/// <summary>Few journeys, because the start of a control plane costs more than any of its steps.</summary>
 [SystemTest]
 public sealed class KubernetesSyncTests
 {
     [Fact]
-    public async Task Workloads_follow_releases_through_bad_settings_failovers_and_outages()
+    public Task Workloads_follow_releases_through_bad_settings_failovers_and_outages() =>
+        RunAsync("kubernetes-sync.sh");
+
+    [Fact]
+    public Task The_sync_runs_with_the_context_of_kubectl_and_answers_probes() => RunAsync("kubectl-context.sh");
+
+    private static async Task RunAsync(string name)
     {
         string[] programs =
         [
@@ -24,10 +30,10 @@ public sealed class KubernetesSyncTests
         ];
         Assert.SkipUnless(programs.All(PageMachine.Has), $"needs {string.Join(", ", programs)}");
         Assert.SkipUnless(await PageMachine.IsPossibleAsync(), "this system lets nobody make namespaces");
-        var script = Repository.Read("tests/Concord.IntegrationTests/Pages/kubernetes-sync.sh");
+        var script = Repository.Read($"tests/Concord.IntegrationTests/Pages/{name}");
         using var machine = new PageMachine();
 
-        var (exitCode, output) = await machine.RunAsync([new("kubernetes-sync.sh", 1, "sh", [script], [])]);
+        var (exitCode, output) = await machine.RunAsync([new(name, 1, "sh", [script], [])]);
 
         Assert.True(exitCode == 0, output);
         TestContext.Current.TestOutputHelper!.WriteLine(output);

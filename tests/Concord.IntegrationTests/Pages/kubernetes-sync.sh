@@ -59,6 +59,8 @@ chart 'sync.namespaces={shop,books=db/prod},sync.tokenSecret=t,sync.flags.start-
   sed 's/replicas: 2/replicas: 0/' | kubectl create -f -
 mapfile -t arguments < <(kubectl get deployment concord-sync -o json |
   jq -r '.spec.template.spec | select(.automountServiceAccountToken).containers[0] | .command[1:][], .args[]')
+# The replicas share this host.
+arguments=("${arguments[@]/=:8081/=127.0.0.1:0}")
 mkdir account
 cp "$kube/ca.crt" account
 kubectl create token concord-sync >account/token

@@ -179,6 +179,7 @@ public sealed partial class MonitoringFilesTests
     [GeneratedRegex(@"Concord[A-Z]\w+")]
     private static partial Regex AlertName();
 
-    [GeneratedRegex(@"\w+\{job=[^}]*\}")]
+    /// <summary>Those of the members. The sync's job has an exact name.</summary>
+    [GeneratedRegex(@"\w+\{job=~[^}]*\}")]
     private static partial Regex Selector();
 }

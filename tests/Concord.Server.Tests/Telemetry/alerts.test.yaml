@@ -328,3 +328,50 @@ tests:
             exp_annotations:
               summary: Backups keep failing.
               runbook: docs/operate/alerts.md#concordbackupfailing
+
+  # The sync's job has a fixed name, so namespaces tell the cases apart.
+  - interval: 1m
+    input_series:
+      - series: concord_sync_leader{job="kubernetes-sync",namespace="ok",instance="a"}
+        values: 1x20
+      - series: up{job="kubernetes-sync",namespace="ok",instance="b"}
+        values: 0x20
+      - series: concord_sync_leader{job="kubernetes-sync",namespace="standby",instance="a"}
+        values: 0x20
+      - series: up{job="kubernetes-sync",namespace="down",instance="a"}
+        values: 0x20
+    alert_rule_test:
+      - alertname: ConcordSyncDown
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kubernetes-sync, namespace: standby}
+            exp_annotations: &no-replica
+              summary: No replica of the Kubernetes sync is active.
+              runbook: docs/operate/alerts.md#concordsyncdown
+          - exp_labels: {severity: critical, job: kubernetes-sync, namespace: down}
+            exp_annotations: *no-replica
+
+  - interval: 1m
+    input_series:
+      - series: concord_sync_workloads{job="kubernetes-sync",workload_namespace="ok",state="applied"}
+        values: 3x20
+      - series: concord_sync_disconnected_workloads{job="kubernetes-sync",workload_namespace="ok"}
+        values: 0x10 3x9
+      - series: concord_sync_workloads{job="kubernetes-sync",workload_namespace="shop",state="failing"}
+        values: 1x20
+      - series: concord_sync_workloads{job="kubernetes-sync",workload_namespace="books",state="failing"}
+        values: 0x20
+      - series: concord_sync_disconnected_workloads{job="kubernetes-sync",workload_namespace="books"}
+        values: 1x20
+    alert_rule_test:
+      - alertname: ConcordSyncFailing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kubernetes-sync, workload_namespace: shop}
+            exp_annotations:
+              summary: Workloads in shop get no new settings.
+              runbook: docs/operate/alerts.md#concordsyncfailing
+          - exp_labels: {severity: warning, job: kubernetes-sync, workload_namespace: books}
+            exp_annotations:
+              summary: Workloads in books get no new settings.
+              runbook: docs/operate/alerts.md#concordsyncfailing

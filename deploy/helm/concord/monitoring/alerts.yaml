@@ -165,3 +165,27 @@ groups:
         annotations:
           summary: "Backups keep failing."
           runbook: docs/operate/alerts.md#concordbackupfailing
+
+  # For 'concord sync kubernetes --listen-metrics'. Its replicas have a job of their own.
+  - name: concord-sync
+    rules:
+      - alert: ConcordSyncDown
+        expr: |-
+          max by (namespace, job) (concord_sync_leader{job="kubernetes-sync"} or 0 * up{job="kubernetes-sync"}) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No replica of the Kubernetes sync is active."
+          runbook: docs/operate/alerts.md#concordsyncdown
+
+      - alert: ConcordSyncFailing
+        expr: |-
+          sum by (namespace, job, workload_namespace) (
+            concord_sync_workloads{job="kubernetes-sync",state="failing"}
+            or concord_sync_disconnected_workloads{job="kubernetes-sync"}
+          ) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Workloads in {{ $labels.workload_namespace }} get no new settings."
+          runbook: docs/operate/alerts.md#concordsyncfailing

@@ -1,6 +1,6 @@
 {{- $labels := .Values.monitoring.labels }}
-{{- range $component, $suffix := dict "server" "" "gateway" "-gateway" }}
-{{- if and $.Values.monitoring.podMonitor (or (eq $component "server") $.Values.gateway.enabled) }}
+{{- range $component, $suffix := dict "server" "" "gateway" "-gateway" "sync" "-sync" }}
+{{- if and $.Values.monitoring.podMonitor (or (eq $component "server") (get $.Values $component | default dict).enabled) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -27,7 +27,8 @@ metadata:
   {{- with $labels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   {{- $members := printf "job=%q,namespace=%q" (include "concord.name" .) .Release.Namespace }}
-  {{- .Files.Get "monitoring/alerts.yaml" | replace `job=~".*concord.*"` $members | nindent 2 }}
+  {{- $sync := printf `job="%s-sync",namespace=%q` (include "concord.name" .) .Release.Namespace }}
+  {{- .Files.Get "monitoring/alerts.yaml" | replace `job=~".*concord.*"` $members | replace `job="kubernetes-sync"` $sync | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---

@@ -32,7 +32,7 @@ spec:
           labelSelector:
             matchLabels: {{- $selector | nindent 14 }}
       containers:
-        - {{ include "concord.container" (list . "sync" $sync (printf "lease: %s/%s" .Release.Namespace $name)) | indent 10 | trim }}
+        - {{ include "concord.container" (list . "sync" $sync (printf "{ lease: %s/%s, listen-metrics: ':8081' }" .Release.Namespace $name)) | indent 10 | trim }}
           command:
             - /app/concord
             - sync
@@ -49,6 +49,16 @@ spec:
             - { name: CONCORD_CACERT, value: /etc/concord/ca.crt }
             {{- end }}
             {{- end }}
+          ports:
+            - { name: metrics, containerPort: 8081 }
+          livenessProbe:
+            httpGet: { path: /livez, port: metrics }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: metrics }
+            periodSeconds: 5
+            timeoutSeconds: 5
           volumeMounts:
             - { name: files, mountPath: /etc/concord, readOnly: true }
       volumes:
