@@ -7,9 +7,12 @@ const Shop = z.looseObject({ size: z.int().positive() });
 const client = new Client({ host: "node", timeoutMs: 60_000 });
 const opened = {};
 const changes = [];
+const tries = [];
+let isRepaired = false;
 
 async function onChange({ size, password }) {
-  if (size === 13) throw new Error(`cannot connect with ${password}`);
+  tries.push(size);
+  if (size === 13 && !isRepaired) throw new Error(`cannot connect with ${password}`);
   changes.push(size);
 }
 
@@ -24,6 +27,10 @@ const commands = {
   evaluate: (...question) => [opened.flags.isEnabled(...question), opened.flags.variant(...question)],
   size: () => opened.shop.value.size,
   changes: () => changes,
+  tries: () => tries,
+  repair() {
+    isRepaired = true;
+  },
   async register(service, environment) {
     opened[environment] = await client.register(service, "http://[::1]:81", { environment, ttlSeconds: 6 });
   },

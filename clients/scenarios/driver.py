@@ -12,7 +12,8 @@ class Shop(pydantic.BaseModel, strict=True, extra="allow"):
 
 
 def on_change(shop):
-    if shop.size == 13:
+    tries.append(shop.size)
+    if shop.size == 13 and "repaired" not in facts:
         raise RuntimeError(f"cannot connect with {shop.password}")
     changes.append(shop.size)
 
@@ -32,6 +33,10 @@ def run(command):
             return opened["shop"].value.size
         case ["changes"]:
             return changes
+        case ["tries"]:
+            return tries
+        case ["repair"]:
+            facts.add("repaired")
         case ["register", service, environment]:
             opened[environment] = client.register(service, "http://[::1]:81", environment=environment, ttl=6)
         case ["discover", service, environment]:
@@ -43,7 +48,7 @@ def run(command):
 
 
 client = concord.Client(host="python", timeout=60)
-opened, changes = {}, []
+opened, changes, tries, facts = {}, [], [], set()
 for line in sys.stdin:
     try:
         result = run(json.loads(line))

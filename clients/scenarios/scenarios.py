@@ -158,6 +158,23 @@ class Scenarios(unittest.TestCase):
         clients.do("size", gives=2)
         clients.do("changes", gives=[2])
 
+    def test_a_retry_makes_those_that_have_rejected_try_once_more(self):
+        retry = f"config retry {self.scope} --wait"
+        self.publish(size=1)
+        clients = self.subscribe()
+        self.publish(size=13, password="correct-horse")
+        until(lambda: self.listed("state"), ["rejected"] * 2)
+
+        self.assertIn("0 applied, 2 rejected", self.cluster.run(retry, exit_code=1))
+        clients.do("tries", gives=[13, 13])
+
+        clients.do("repair")
+        self.assertIn("2 applied, 0 rejected", self.cluster.run(retry))
+        self.assertIn("No connected instance has rejected", self.cluster.run(retry))
+        self.publish(size=2)
+        clients.until("size", 2)
+        clients.do("tries", gives=[13, 13, 13, 2])
+
     def test_a_rollout_reaches_its_canary_and_is_cached_only_when_it_completes(self):
         self.publish(size=1)
         clients = self.subscribe()

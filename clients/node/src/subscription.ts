@@ -25,6 +25,7 @@ export interface SubscribeOptions<T> extends ViewOptions {
 interface Answer extends Omit<Snapshot, "settings"> {
   id: string;
   staged?: boolean;
+  retry?: number;
   settings?: Settings;
   problems?: string[];
 }
@@ -138,7 +139,7 @@ export class Subscription<T> extends Worker {
     });
   }
 
-  async #take({ id, version, release, revision, staged, settings, problems }: Answer): Promise<void> {
+  async #take({ id, version, release, revision, staged, retry, settings, problems }: Answer): Promise<void> {
     this.#query.from = id;
     if (this.#applied && this.#applied.version === version) {
       this.#applied = { ...this.#applied, release, revision };
@@ -148,10 +149,13 @@ export class Subscription<T> extends Worker {
       problems?.forEach((problem) => this.warn(problem));
       await this.#apply({ version, release, revision, settings }).catch((error: RejectedError) => {
         this.#rejected = { version, release, reason: describe(error.cause).slice(0, reasonMax).toWellFormed() };
+        // After a later retry, the answer has the settings again.
+        this.#query.retry = retry ?? 0;
         throw error;
       });
     }
     this.#rejected = undefined;
+    this.#query.retry = undefined;
     // A staged release may still be taken back.
     if (this.#applied && !staged) await this.#cache?.save(this.#applied);
   }

@@ -231,6 +231,7 @@ internal sealed class ConfigTable(ViewOrder? order = null) : IDisposable
             Revision = delta.Revision,
             Version = delta.Version,
             Staged = delta.Staged,
+            Retry = delta.Retry,
             Problems = { delta.Problems },
         };
     }

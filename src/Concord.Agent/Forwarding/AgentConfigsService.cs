@@ -168,6 +168,9 @@ internal sealed class AgentConfigsService(
     public override Task<PublishResponse> Rollback(RollbackRequest request, ServerCallContext context) =>
         upstream.PassInTurnAsync(options => _servers.RollbackAsync(request, options), context);
 
+    public override Task<RetryResponse> Retry(RetryRequest request, ServerCallContext context) =>
+        upstream.PassInTurnAsync(options => _servers.RetryAsync(request, options), context);
+
     public override Task<SearchResponse> Search(SearchRequest request, ServerCallContext context) =>
         upstream.PassInTurnAsync(options => _servers.SearchAsync(request, options), context);
 

@@ -41,6 +41,7 @@ internal static class ConfigCommands
             new UsageCommand(),
             new WatchCommand(),
             new InstancesCommand(),
+            new RetryCommand(),
             new ImportCommand(),
             new ExportCommand()
         );

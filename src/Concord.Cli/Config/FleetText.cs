@@ -36,6 +36,10 @@ internal static class FleetText
                 $"queued to restart with {instance.SentRelease}{kept}",
                 Palette.Changed
             ),
+            ReleaseStatus.Pending when entry.HasRetry => new(
+                $"trying {instance.SentRelease} again{kept}",
+                Palette.Changed
+            ),
             ReleaseStatus.Rejected => new(
                 $"rejected {instance.RejectedRelease}{kept}: {Visible.Of(instance.Reason)}",
                 Palette.Removed

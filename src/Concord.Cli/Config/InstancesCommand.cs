@@ -83,7 +83,7 @@ internal sealed class InstancesCommand : CliCommand
         }
     }
 
-    private static TableView TableOf(Invocation call, IReadOnlyList<V1.FleetInstance> instances)
+    internal static TableView TableOf(Invocation call, IReadOnlyList<V1.FleetInstance> instances)
     {
         var hasHealth = instances.Any(static one => one.Registered is not null);
         var table = new TableView([

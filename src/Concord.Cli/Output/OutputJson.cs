@@ -61,6 +61,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(ShareList))]
 [JsonSerializable(typeof(ShareResult))]
 [JsonSerializable(typeof(InstanceList))]
+[JsonSerializable(typeof(RetryJson))]
 [JsonSerializable(typeof(ConfigurationDraft))]
 [JsonSerializable(typeof(ConfigurationDiff))]
 [JsonSerializable(typeof(PublishedRelease))]

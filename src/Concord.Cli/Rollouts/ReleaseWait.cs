@@ -139,6 +139,7 @@ internal sealed class ReleaseWait
                 "It is still published. "
                     + $"Correct it, or take it back with 'concord config revert {release} -m REASON'."
             );
+            screen.Hint("If the cause was temporary:  concord config retry APP/ENV");
         }
         else if (!IsSettled(outcome))
         {

@@ -44,6 +44,7 @@ internal sealed class ProgramFollower : IAsyncDisposable
         );
         _subscription.Changed += _ => Wake();
         _subscription.Renewed += _ => Wake();
+        _subscription.RetryAsked += _ => Wake();
         _subscription.Paced += mayRestart =>
         {
             _permit?.Hear(mayRestart);
@@ -62,7 +63,9 @@ internal sealed class ProgramFollower : IAsyncDisposable
         while (true)
         {
             var newest = _subscription.Received!;
-            if (newest.Version == _verdict.Settings.Version)
+            var isRetry = _verdict.Rejection is not null && newest.Retry > _verdict.Settings.Retry;
+            var needsVerdict = newest.Version != _verdict.Settings.Version || isRetry;
+            if (!needsVerdict)
             {
                 Renew(newest);
             }
@@ -71,7 +74,7 @@ internal sealed class ProgramFollower : IAsyncDisposable
             {
                 await FallBackAsync(failure, stop);
             }
-            else if (newest.Version != _verdict.Settings.Version)
+            else if (needsVerdict)
             {
                 if (await TryApplyAsync(newest, stop))
                 {

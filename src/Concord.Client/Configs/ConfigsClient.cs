@@ -437,6 +437,30 @@ public sealed class ConfigsClient
     }
 
     /// <summary>
+    /// Asks every subscriber that has rejected its newest settings to try them once more, also those of importers. The
+    /// others notice nothing. It needs the right to publish there.
+    /// </summary>
+    /// <param name="environment">"default" reaches all environments.</param>
+    public async Task<RetryResult> RetryAsync(
+        string application,
+        string environment,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var request = new V1.RetryRequest { Application = application, Environment = environment };
+        var response = await _configs
+            .RetryAsync(request, cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
+        return new()
+        {
+            Asked = response.Asked,
+            Unable = response.Unable,
+            Instances = [.. response.Instances.Select(ConfigsMapping.ToRecord)],
+            Silent = [.. response.Silent],
+        };
+    }
+
+    /// <summary>
     /// Null if the configuration or release is missing. An unknown application or environment is probably misspelt, so
     /// it stays an error, with the suggestion of the server.
     /// </summary>

@@ -121,6 +121,9 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// <summary>The leader's answer to a queued program: true if it may restart, false if it must wait.</summary>
     internal event Action<bool>? Paced;
 
+    /// <summary>Raised when the same settings have come with a higher <see cref="SettingsSnapshot.Retry"/>.</summary>
+    internal event Action<SettingsSnapshot>? RetryAsked;
+
     internal int Number { get; }
 
     private TimeProvider Time => _client.TimeProvider;
@@ -349,7 +352,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
         switch (message.EventCase)
         {
             case V1.WatchConfigResponse.EventOneofCase.Full:
-                OnSnapshot(SettingsSnapshot.From(message.Full), endpoint);
+                OnSnapshot(SettingsSnapshot.From(message.Full, _received), endpoint);
                 break;
             case V1.WatchConfigResponse.EventOneofCase.Delta:
                 OnDelta(message.Delta, endpoint);
@@ -453,6 +456,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
         }
 
         var sameContent = _received?.Version == snapshot.Version;
+        var isRetry = sameContent && snapshot.Retry > _received!.Retry;
         var fits = _options.TryHold?.Invoke(snapshot) ?? true;
         _received = fits ? snapshot : null;
         ChangeState(state =>
@@ -467,10 +471,17 @@ public sealed class ConfigSubscription : IAsyncDisposable
         if (!fits)
         {
             // The report needs only the version.
-            snapshot = SettingsSnapshot.From(new() { Version = snapshot.Version, Release = snapshot.Release });
+            snapshot = SettingsSnapshot.From(
+                new()
+                {
+                    Version = snapshot.Version,
+                    Release = snapshot.Release,
+                    Retry = snapshot.Retry,
+                }
+            );
             Reject(snapshot, "The settings are too large for this process. Shorten them, or give it more memory.");
         }
-        else if (!sameContent || _current is null || _judgesAgain)
+        else if (!sameContent || _current is null || _judgesAgain || (isRetry && _state.RejectedReason is not null))
         {
             _judgesAgain = false;
             Decide(snapshot);
@@ -491,10 +502,18 @@ public sealed class ConfigSubscription : IAsyncDisposable
             else if (_options.OnBehalfOf is not null && _verdict is { } old && old.Snapshot.Version != snapshot.Version)
             {
                 // Without its version, the old verdict cannot count for a later release of the same content.
-                _verdict = (SettingsSnapshot.From(new() { Release = old.Snapshot.Release }), old.Rejection);
+                _verdict = (
+                    SettingsSnapshot.From(new() { Release = old.Snapshot.Release, Retry = old.Snapshot.Retry }),
+                    old.Rejection
+                );
             }
 
             _reportDue = true;
+        }
+
+        if (isRetry)
+        {
+            Raise(RetryAsked, snapshot);
         }
 
         _first.TrySetResult(snapshot);

@@ -67,7 +67,8 @@ public sealed class SettingsSnapshot
     /// </remarks>
     internal long Retry { get; private init; }
 
-    internal static SettingsSnapshot From(V1.EffectiveConfiguration full)
+    /// <param name="before">The last snapshot of the subscription.</param>
+    internal static SettingsSnapshot From(V1.EffectiveConfiguration full, SettingsSnapshot? before = null)
     {
         var settings = new Dictionary<string, string>(full.Settings.Count, StringComparer.Ordinal);
         foreach (var setting in full.Settings)
@@ -86,7 +87,7 @@ public sealed class SettingsSnapshot
         {
             Masks = MasksOf(full.Settings).ToDictionary(),
             IsStaged = full.Staged,
-            Retry = full.Retry,
+            Retry = before?.RetryAfter(full.Version, full.Retry) ?? full.Retry,
         };
     }
 
@@ -120,8 +121,7 @@ public sealed class SettingsSnapshot
         {
             Masks = masks,
             IsStaged = delta.Staged,
-            // A member that is behind must not make a retry count twice.
-            Retry = delta.Version == Version ? Math.Max(Retry, delta.Retry) : delta.Retry,
+            Retry = RetryAfter(delta.Version, delta.Retry),
         };
     }
 
@@ -153,6 +153,9 @@ public sealed class SettingsSnapshot
         message.Problems.Add(Problems);
         return message;
     }
+
+    /// <summary>A member that is behind must not make a retry count twice.</summary>
+    private long RetryAfter(string version, long retry) => version == Version ? Math.Max(Retry, retry) : retry;
 
     private static HashSet<string> NullsOf(IEnumerable<V1.Setting> settings) =>
         settings.Where(setting => setting.IsNull).Select(setting => setting.Key).ToHashSet(StringComparer.Ordinal);

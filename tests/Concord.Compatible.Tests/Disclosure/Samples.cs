@@ -54,6 +54,7 @@ internal static partial class Samples
         RPC Configs/GetEffective {"view":{{Shop}},"secrets":"SECRET_ACCESS_MASK","render":"FORMAT_JSON"}
         RPC Configs/GetEffective {"view":{{Shop}},"secrets":"SECRET_ACCESS_REVEAL"}
         RPC Configs/GetEffective {"view":{"application":"shop","environment":"prod","release":1} }
+        RPC Configs/Retry {{Shop}}
         RPC Configs/Search {"text":"xx"}
         RPC ConfigEnvironments/CompareEnvironments {"columns":[{{Other}},{{Shop}},{{Test}}]}
         RPC ConfigEnvironments/PromoteSettings {"application":"shop","from":"test","to":"prod","dryRun":true}

@@ -108,6 +108,33 @@ public sealed class RunTests : SidecarHost
         await Host.UntilPrintsAsync("rollout status 2", "sh exited with code 3");
     }
 
+    [Theory]
+    [InlineData("--restart")]
+    [InlineData("--restart --pace")]
+    public async Task A_retry_starts_the_program_once_more_and_only_after_a_rejection(string options)
+    {
+        await Host.PublishAsync("orders/prod", """{"v":"old"}""");
+        Write("works-old", "");
+        var program = $"echo $v >>{PathOf("out")}; [ -e {PathOf("works-")}$v ] && exec sleep 600";
+        _ = RunAsync("run", [.. options.Split(' '), "--start-time", "2s", "--", "sh", "-c", program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        await Host.PublishAsync("orders/prod", """{"v":"new"}""");
+        await Host.UntilPrintsAsync("config instances orders/prod", "rejected 2");
+
+        await Host.UntilPrintsAsync("config retry orders/prod", "Asked 1 instance");
+        await UntilAsync("out", "old\nnew\nold\nnew\nold\n");
+        await Host.UntilPrintsAsync("config instances orders/prod", "rejected 2");
+        Write("works-new", "");
+        await Host.UntilPrintsAsync("config retry orders/prod", "Asked 1 instance");
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
+        await Host.UntilPrintsAsync("config retry orders/prod", "No connected instance");
+
+        Write("works-last", "");
+        await Host.PublishAsync("orders/prod", """{"v":"last"}""");
+        await UntilAsync("out", "last");
+        Assert.Equal("old\nnew\nold\nnew\nold\nnew\nlast\n", Read("out"));
+    }
+
     [Fact]
     public async Task After_a_late_failure_the_list_shows_the_release_that_the_program_has_returned_to()
     {

@@ -160,6 +160,11 @@ internal static class WaysInData
         }),
         ["concord.v1.SecretKeys/ProtectHistory"] = ("p", static _ => new ProtectHistoryRequest { Id = Shop }),
         ["concord.v1.Configs/DiscardDraft"] = ("e", static _ => new DiscardDraftRequest { Id = Shop }),
+        ["concord.v1.Configs/Retry"] = ("p", static _ => new RetryRequest
+        {
+            Application = "shop",
+            Environment = "prod",
+        }),
         ["concord.v1.Configs/Diff"] = ("ep", static _ => new DiffRequest { Targets = { ShopTarget } }),
         ["concord.v1.Configs/Publish"] = ("p", static _ => new PublishRequest
         {

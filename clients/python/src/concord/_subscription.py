@@ -40,6 +40,7 @@ class Subscription(Worker, Generic[T]):
     _first: Snapshot | None = None
     _changed: Sequence[str] = ()
     _rejected: dict[str, object] | None = None
+    _retry = 0
     _on_change: Callable[[T], object] | None = None
 
     def __init__(
@@ -127,6 +128,8 @@ class Subscription(Worker, Generic[T]):
         applied = self._applied and {"version": self._applied.version, "release": self._applied.release}
         report = {"applied": applied, "rejected": self._rejected}
         query = {**self._query, "from": self._position}
+        if self._rejected:
+            query["retry"] = self._retry  # After a later retry, the answer has the settings again.
         if self._changed:
             try:
                 body = {**report, "changed": self._changed}
@@ -150,6 +153,7 @@ class Subscription(Worker, Generic[T]):
             except RejectedError as error:
                 reason = _describe(error.__cause__)[:_REASON_MAX]
                 self._rejected = {"version": answer["version"], "release": answer["release"], "reason": reason}
+                self._retry = answer.get("retry", 0)
                 raise
         self._rejected = None
         # A staged release may still be taken back.

@@ -36,6 +36,8 @@ internal static class RestDescription
         ["secrets"] = "For people: mask hides secrets; reveal shows them, and is recorded in the audit log.",
         ["key"] = "Only this key and the keys below it; write ':' or '.' between the parts.",
         ["release"] = "Return the state after this release. Default: the current state.",
+        ["retry"] =
+            "With a rejection: the 'retry' of the rejected answer, or 0. A later retry sends the settings again.",
         ["from"] = "The release to compare from; without it and 'to', what is published.",
         ["to"] = "The release to compare with; without it and 'from', the drafts.",
         ["number"] = "The number of the release.",

@@ -48,6 +48,7 @@ internal static class MethodTable
             ["Configs/Explain"] = ConfigRead | Forwarded,
             ["Configs/Watch"] = Subscription | Forwarded,
             ["Configs/ListInstances"] = ConfigRead | Forwarded,
+            ["Configs/Retry"] = ConfigEdit | Forwarded,
             ["Configs/Search"] = Read | Searches | Forwarded,
             ["ConfigEnvironments/CompareEnvironments"] = ConfigRead,
             ["ConfigEnvironments/PromoteSettings"] = ConfigEdit,

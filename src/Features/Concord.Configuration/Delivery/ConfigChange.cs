@@ -15,7 +15,8 @@ public sealed class ConfigChange
     {
         Revision = revision;
         MovesRollout = heads.Any(RolloutKeys.IsMarker);
-        heads = [.. heads.Where(static head => !RolloutKeys.IsMarker(head))];
+        IsRetry = heads.Any(RetryMarkers.IsMarker);
+        heads = [.. heads.Where(static head => !RolloutKeys.IsMarker(head) && !RetryMarkers.IsMarker(head))];
         Paths = [.. heads.Select(ConfigKeys.PathOfHead).OfType<ConfigPath>()];
         Applications = Paths.Select(static path => path.Application).ToHashSet();
         _scopes = [.. Paths.Select(static path => new Scope(path.Application, path.Environment))];
@@ -50,6 +51,9 @@ public sealed class ConfigChange
 
     /// <summary>The canaries of some rollout have changed. Readers without an identity are not affected.</summary>
     public bool MovesRollout { get; }
+
+    /// <summary>Somebody has asked for a retry. No settings have changed.</summary>
+    public bool IsRetry { get; }
 
     /// <summary>False if the settings of the view have certainly not changed.</summary>
     public bool Touches(ViewSelection view) => IsReset || view.Layers.Scopes.Overlaps(_scopes);

@@ -218,6 +218,9 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
     /// </summary>
     public Task<Others> OthersAsync() => OthersAsync(IsFresh);
 
+    /// <summary>As <see cref="OthersAsync()"/>, without reusing a finished answer.</summary>
+    internal Task<Others> NewestOthersAsync() => OthersAsync(TimeSpan.Zero);
+
     private Task<Others> OthersAsync(TimeSpan age)
     {
         lock (_lock)

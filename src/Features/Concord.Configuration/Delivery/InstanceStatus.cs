@@ -56,6 +56,9 @@ public sealed record InstanceStatus(
 
     public RestartMode RestartMode { get; init; }
 
+    /// <summary>That of its rejection, also while it tries again. Null without one, or if it cannot retry.</summary>
+    public long? Retry { get; init; }
+
     /// <summary>The rollout whose release it was refused, or 0. Only the refusing member knows that.</summary>
     internal long LockedOutBy { get; init; }
 
@@ -74,6 +77,15 @@ public sealed record InstanceStatus(
         var sent = subscription.SentVersion ?? "";
         var sentRelease = sent == version ? current.Release : subscription.SentRelease;
         var last = subscription.IsSilent ? new(sent, sentRelease, true, "", 0) : subscription.LastApplied;
+        var rejection = report is { Applied: false } ? report : null;
+        var retry = subscription.Key.Release == 0 ? rejection?.Retry : null;
+        if (rejection?.IsOutdatedBy(current.Retry) == true)
+        {
+            // It is pending until it reports again, even if it had applied these settings before they failed.
+            last = last?.Version == rejection.Version ? null : last;
+            rejection = null;
+        }
+
         var status = new InstanceStatus(
             subscription.Instance,
             subscription.Key,
@@ -83,8 +95,8 @@ public sealed record InstanceStatus(
             last is null ? 0
                 : last.Version == version ? current.Release
                 : last.Release,
-            report is { Applied: false } ? report.Release : 0,
-            report is { Applied: false } ? report.Reason : "",
+            rejection?.Release ?? 0,
+            rejection?.Reason ?? "",
             report?.TimeUnixMs ?? 0
         )
         {
@@ -97,6 +109,7 @@ public sealed record InstanceStatus(
             Imports = current.Layers.FoundImports,
             RestartKeys = subscription.RestartKeys,
             RestartMode = subscription.RestartMode,
+            Retry = retry,
             LockedOutBy = subscription.IsRefused ? subscription.Key.Staged : 0,
             Usage = subscription.Usage,
             Parts = subscription.Query.Parts,

@@ -13,7 +13,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
     /// <summary>The connection, and the request context that its subscription keeps.</summary>
     private const int ConnectionBytes = 1536;
 
-    private readonly PollConnection _connection = new();
+    private readonly PollConnection _connection = new(hearsRetries: poll.Report?.Rejected?.Retry is not null);
     private readonly SubscriberKey? _key = query.Instance is { } named ? new(store.User, named.Id, query.Key) : null;
 
     public async Task<WatchEvent.Full> RunAsync(CancellationToken cancellation)
@@ -73,7 +73,11 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
 
     private async Task WaitAsync(ViewSubscription subscription, CancellationToken cancellation)
     {
-        if (poll.Wait == TimeSpan.Zero || subscription.SentVersion != poll.Known.Version)
+        if (
+            poll.Wait == TimeSpan.Zero
+            || subscription.SentVersion != poll.Known.Version
+            || poll.RetriesFor(subscription.SentRetry)
+        )
         {
             _connection.End();
         }

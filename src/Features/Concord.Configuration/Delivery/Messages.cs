@@ -147,6 +147,7 @@ public static class Messages
             Release = view.Release,
             Revision = view.Revision,
             Staged = view.IsStaged,
+            Retry = view.Retry,
             Version = view.Version,
             Problems = { view.ProblemTexts() },
         };
@@ -242,7 +243,7 @@ public static class Messages
     public static ListInstancesResponse.Types.Entry Instance(ConnectedInstance instance)
     {
         var status = instance.Status;
-        return new()
+        ListInstancesResponse.Types.Entry entry = new()
         {
             Instance = new()
             {
@@ -281,6 +282,12 @@ public static class Messages
             RestartMode = status.RestartMode,
             Imports = { status.Imports.Select(static one => $"{one.Application}/{one.Name}") },
         };
+        if (status.Retry is { } retry)
+        {
+            entry.Retry = retry;
+        }
+
+        return entry;
     }
 
     /// <summary>Reads an instance from the answer of another member.</summary>
@@ -315,6 +322,7 @@ public static class Messages
                 DueRelease = entry.DueRelease,
                 RestartKeys = [.. entry.RestartKeys],
                 RestartMode = entry.RestartMode,
+                Retry = entry.HasRetry ? entry.Retry : null,
                 Usage = usage,
                 Parts = new(entry.NamedParts),
                 Imports =

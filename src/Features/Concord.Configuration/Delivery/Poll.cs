@@ -8,6 +8,9 @@ public sealed record Poll(ResumePoint Known, TimeSpan Wait)
     public TimeSpan Linger { get; init; } = TimeSpan.FromSeconds(10);
 
     public InstanceReport? Report { get; init; }
+
+    /// <summary>True if the poller has rejected its newest settings before this retry, and knows retries.</summary>
+    public bool RetriesFor(long retry) => Report?.Rejected?.IsOutdatedBy(retry) == true;
 }
 
 /// <summary>The whole state of an instance, so repeating it is harmless.</summary>

@@ -3,13 +3,15 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Delivery;
 
 /// <summary>The connection of one long poll. Its first event is the present view, and its second one ends it.</summary>
-internal sealed class PollConnection : WatchConnection
+internal sealed class PollConnection(bool hearsRetries = false) : WatchConnection
 {
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private WatchEvent.Full? _newest;
     private volatile bool _hasEnded;
 
     public override string Protocol => "http";
+
+    public override bool HearsRetries => hearsRetries;
 
     /// <summary>Completes with the first event.</summary>
     public Task Answered => _answered.Task;

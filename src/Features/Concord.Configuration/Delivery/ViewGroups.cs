@@ -110,6 +110,7 @@ internal sealed class ViewGroups(
             group.Refresh is not null
             || group.HasFailed
             || change.MovesRollout
+            || change.IsRetry
             || change.Applications.Contains(group.Key.Application)
             || change.Touches(group.View.Selection);
     }
@@ -220,7 +221,9 @@ internal sealed class ViewGroups(
         var (before, after) = (from.Published.View, to.Published.View);
         changed(
             part.FindAll(one =>
-                before.IsStaged != after.IsStaged || one.Query.VersionOf(before) != one.Query.VersionOf(after)
+                before.IsStaged != after.IsStaged
+                || one.Query.VersionOf(before) != one.Query.VersionOf(after)
+                || (before.Retry < after.Retry && one.Connection.HearsRetries)
             )
         );
         _ = RefreshIfOutdatedAsync(to);

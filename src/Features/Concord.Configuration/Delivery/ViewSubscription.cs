@@ -6,7 +6,14 @@ using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 namespace Concord.Configuration.Delivery;
 
 /// <summary>What an instance did with a version.</summary>
-public sealed record ApplyReport(string Version, long Release, bool Applied, string Reason, long TimeUnixMs);
+public sealed record ApplyReport(string Version, long Release, bool Applied, string Reason, long TimeUnixMs)
+{
+    /// <summary>The <see cref="ResolvedView.Retry"/> that came with the version. Null if the client knows none.</summary>
+    public long? Retry { get; init; }
+
+    /// <summary>True for a rejection that this retry has asked the instance to reconsider.</summary>
+    public bool IsOutdatedBy(long retry) => !Applied && Retry < retry;
+}
 
 /// <summary>
 /// One view that one stream follows. Only the version that was sent last is kept for it. If a client is slow, it later
@@ -96,6 +103,8 @@ public sealed class ViewSubscription(
 
     public long SentRelease { get; private set; }
 
+    internal long SentRetry { get; private set; }
+
     /// <summary>The last report of the instance.</summary>
     public ApplyReport? Report => _report;
 
@@ -146,7 +155,10 @@ public sealed class ViewSubscription(
         var mayRepeat =
             report.Version.Length == 0
             || (Instance.ProgramRestarts != default && !report.Applied && report.Version == _report?.Version);
-        if (mayRepeat && (report.Release, report.Applied) == (_report?.Release, _report?.Applied))
+        if (
+            mayRepeat
+            && (report.Release, report.Applied, report.Retry) == (_report?.Release, _report?.Applied, _report?.Retry)
+        )
         {
             Keep(report);
         }
@@ -172,7 +184,7 @@ public sealed class ViewSubscription(
         var mayQuoteUnknown =
             connection is not PollConnection && report.Applied is { } used && _secrets?.Knows(used) == false;
         last = Keep(mayQuoteUnknown ? Hidden(last) : last);
-        if ((last.Version, last.Applied) != (before?.Version, before?.Applied))
+        if ((last.Version, last.Applied, last.Retry) != (before?.Version, before?.Applied, before?.Retry))
         {
             Connection.Told(last);
         }
@@ -206,7 +218,8 @@ public sealed class ViewSubscription(
         // New settings void the request for a restart. The leader repeats it if it is still needed.
         var restartNews = Interlocked.Exchange(ref _restartNews, null);
         var version = query.VersionOf(published.View);
-        if (_isAnswered && _sentVersion == version && _sentStaged == published.View.IsStaged)
+        var isRetry = connection.HearsRetries && published.View.Retry > SentRetry;
+        if (_isAnswered && _sentVersion == version && _sentStaged == published.View.IsStaged && !isRetry)
         {
             return restartNews;
         }
@@ -222,6 +235,7 @@ public sealed class ViewSubscription(
         _sentVersion = version;
         _sentStaged = published.View.IsStaged;
         SentRelease = published.View.Release;
+        SentRetry = published.View.Retry;
         return next;
     }
 

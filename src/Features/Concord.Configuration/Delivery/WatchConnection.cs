@@ -40,6 +40,9 @@ public abstract class WatchConnection
     /// </summary>
     public virtual bool CarriesReports => false;
 
+    /// <summary>True if a retry sends the view again. The clients of other systems would take that for a change.</summary>
+    public virtual bool HearsRetries => CarriesReports;
+
     public IReadOnlyList<ViewSubscription> Subscriptions => _subscriptions;
 
     /// <summary>When something was written last, as a timestamp of the hub's clock.</summary>

@@ -28,6 +28,7 @@ internal static class WatchEventProto
             Release = delta.View.Release,
             Revision = delta.View.Revision,
             Staged = delta.View.IsStaged,
+            Retry = delta.View.Retry,
             Set = { delta.Changes.Set.Select(Messages.Setting) },
             Removed = { delta.Changes.Removed },
             Problems = { delta.View.ProblemTexts() },

@@ -147,6 +147,11 @@ public static class WatchEventText
         {
             json.WriteBoolean("staged", true);
         }
+
+        if (view.Retry > 0)
+        {
+            json.WriteNumber("retry", view.Retry);
+        }
     }
 
     private static void Nulls(Utf8JsonWriter json, IEnumerable<ResolvedSetting> settings) =>

@@ -90,6 +90,9 @@ public sealed class ResolvedView
 
     public long Revision => Layers.Revision;
 
+    /// <summary>A subscriber that has rejected these settings with a lower number tries them once more.</summary>
+    public long Retry => Layers.Retry;
+
     /// <summary>It has a change that is being rolled out, and may be taken back.</summary>
     public bool IsStaged => Layers.IsStaged;
 

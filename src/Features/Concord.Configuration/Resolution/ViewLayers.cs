@@ -79,6 +79,9 @@ public sealed class ViewLayers
     /// <summary>A rollout has given the view one of its configurations, or taken one away.</summary>
     public bool IsStaged { get; private set; }
 
+    /// <summary>The newest retry in its scopes. It is 0 for a fixed release, and before <see cref="WithRetry"/>.</summary>
+    public long Retry { get; private set; }
+
     /// <param name="now">The state is not kept: it holds all keys and values of the store, and layers live as long as
     /// somebody follows the view.</param>
     internal static ViewLayers Of(ConfigState now, ViewKey key)
@@ -108,6 +111,13 @@ public sealed class ViewLayers
         {
             return null;
         }
+    }
+
+    /// <summary>A separate step, because a release lists the layers of each importer several times.</summary>
+    internal ViewLayers WithRetry(ConfigState state)
+    {
+        Retry = _key.Release == 0 ? RetryMarkers.Newest(state, _scopes) : 0;
+        return this;
     }
 
     /// <summary>True if a share gives the caller this layer. What is only planned opens nothing.</summary>

@@ -81,7 +81,7 @@ public sealed class ViewSelection
     {
         public static Variant Of(ConfigState state, ViewKey key)
         {
-            var layers = ViewLayers.Of(state, key);
+            var layers = ViewLayers.Of(state, key).WithRetry(state);
             return new(key.With(key.Labels.Only(layers.AskedLabels)), layers);
         }
 

@@ -11,6 +11,7 @@ namespace Concord.Configuration.Storage;
 /// order.
 /// <code>
 /// /concord/config/heads/APP/ENV/NAME[@labels]              which release the configuration is at (ConfigHead)
+/// /concord/config/heads/APP/ENV/~retry                     empty: written by each retry (RetryMarkers)
 /// /concord/config/contents/APP/ENV/NAME[@labels]/RELEASE   its document in that release (ReleaseContent)
 /// /concord/config/drafts/APP/ENV/NAME[@labels]             what the next release may make of it (DraftRecord)
 /// /concord/config/releases/RELEASE                         who, when, why and what (ReleaseRecord)

@@ -136,6 +136,7 @@ internal static class SubscriberEndpoints
     private static async Task PollAsync(
         [AsParameters] SubscriberRequest request,
         string? wait,
+        long? retry,
         ConfigAccess access,
         LeaderMonitor leader,
         TimeProvider time
@@ -144,7 +145,7 @@ internal static class SubscriberEndpoints
         var (http, query, leaderLost) = (request.Http, request.Query(), leader.Lost);
         var poll = new Poll(request.Known(), RegistryRest.Wait(wait ?? DefaultWait))
         {
-            Report = await ReadReportAsync(http, time),
+            Report = WithRetry(await ReadReportAsync(http, time), retry),
         };
         if (poll.Report is not null && query.Instance is null)
         {
@@ -180,7 +181,7 @@ internal static class SubscriberEndpoints
         var view = answer.View;
         var id = new ResumePoint(view.Revision, query.VersionOf(view));
         http.Response.Headers.CacheControl = "no-store";
-        if (id.Version == poll.Known.Version)
+        if (id.Version == poll.Known.Version && !poll.RetriesFor(view.Retry))
         {
             var unchanged = new PollBody(
                 $"{id}",
@@ -201,6 +202,13 @@ internal static class SubscriberEndpoints
         Encoding.UTF8.GetBytes(start, http.Response.BodyWriter);
         return SharedMessage.WriteAsync(http.Response.BodyWriter, members, call, http.RequestAborted).AsTask();
     }
+
+    /// <summary>It is a parameter, because older members refuse unknown fields of a report.</summary>
+    private static InstanceReport? WithRetry(InstanceReport? report, long? retry) =>
+        retry < 0
+            ? throw Invalid($"{retry} is not the number of a retry.", "retry", "Copy it from the answer, or give 0.")
+        : report is { Rejected: { } rejected } ? report with { Rejected = rejected with { Retry = retry } }
+        : report;
 
     private static async Task<InstanceReport?> ReadReportAsync(HttpContext http, TimeProvider time) =>
         (await RestRequests.JsonAsync(http.Request, RestJson.Default.ReportBody, http.RequestAborted, new())).ToModel(

@@ -1,6 +1,7 @@
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
+using Concord.Configuration.Overview;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
@@ -332,6 +333,9 @@ public sealed class ConfigsService(
             Total = view.Settings.Count,
         };
     }
+
+    public override Task<RetryResponse> Retry(RetryRequest request, ServerCallContext context) =>
+        new ConfigRetries(access.Store(context.GetHttpContext()), fleet).RetryAsync(request, context.CancellationToken);
 
     public override async Task<ListInstancesResponse> ListInstances(
         ListInstancesRequest request,

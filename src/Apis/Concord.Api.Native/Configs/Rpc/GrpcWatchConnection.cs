@@ -198,7 +198,10 @@ internal sealed class GrpcWatchConnection(
             report.Outcome == WatchConfigRequest.Types.Outcome.Applied,
             Cut(report.Reason, ConfigLimits.ReasonCharacters),
             time.GetUtcNow().ToUnixTimeMilliseconds()
-        );
+        )
+        {
+            Retry = report.HasRetry ? report.Retry : null,
+        };
 
     private static InstanceIdentity? Identity(Instance? instance) =>
         instance is null

@@ -19,6 +19,15 @@ internal static class InstancesPage
             await ShowAsync(visit, await EnvironmentHead.ReadAsync(visit))
         );
         pages.Get("instances", static visit => ShowAsync(visit, null));
+        pages.Post("apps/{app}/{env}/instances", RetryAsync);
+    }
+
+    private static async Task RetryAsync(Visit visit)
+    {
+        var request = new RetryRequest { Application = visit.Route("app"), Environment = visit.Route("env") };
+        var retry = await visit.Configs.RetryAsync(request, cancellationToken: visit.Aborted);
+        var place = Shared.Link.Environment(request.Application, request.Environment);
+        await visit.GoTo(FormattableString.Invariant($"{place}/instances?asked={retry.Asked}"));
     }
 
     private static async Task ShowAsync(Visit visit, EnvironmentHead? head)

@@ -18,7 +18,11 @@ public sealed record Need(
     string Application = "",
     string Environment = "",
     string Text = ""
-);
+)
+{
+    /// <summary>Instances of its environment have rejected a release, and can be asked to try again.</summary>
+    public bool CanRetry { get; init; }
+}
 
 /// <summary>The kinds of needs, in the order in which they are shown.</summary>
 public enum NeedKind
@@ -185,6 +189,9 @@ internal static class HomePage
             one.View.Application,
             one.View.Environment,
             text
-        );
+        )
+        {
+            CanRetry = trouble.Example.State == "rejected",
+        };
     }
 }
