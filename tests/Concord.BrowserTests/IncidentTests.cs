@@ -166,6 +166,15 @@ public sealed class IncidentTests : IAsyncLifetime
         await RunAsAsync("olga", "config put payments/prod mode=invalid");
         await RunAsAsync("olga", "rollout abort 6 -m \"Retries overload the bank\"");
         await RunAsAsync("olga", "config publish payments/prod -m \"Strict mode\" --emergency \"Fraud wave\"");
+        await JobAsync(olga, "ask the instances to try again", 1, async () =>
+        {
+            await ClickAsync(Button(olga, "Try again"));
+            await Expect(olga.Locator("main")).ToContainTextAsync("Asked 3 instances to try again");
+            await Wait.UntilAsync(
+                () => _fleets[2].Instances.All(static one => one.Received.Count(static mode => mode == "invalid") == 2),
+                "each has tried once more"
+            );
+        });
         await JobAsync(olga, "see the changes of the last hour", 1, async () =>
         {
             await Expect(olga.Locator("#now")).ToContainTextAsync("3 instances rejected release 9");

@@ -88,6 +88,7 @@ internal sealed class RetryCommand : CliCommand
 
         var table = new TableView([
             new("INSTANCE"),
+            new("PID", KeepWidth: true, Right: true, Dispensable: true),
             new("CONFIGURATION"),
             new("ASKED", KeepWidth: true),
             new("REASON"),
@@ -96,6 +97,7 @@ internal sealed class RetryCommand : CliCommand
         {
             table.Row([
                 Ink.Strong(Visible.Of(one.Instance.Host)),
+                one.Instance.ProcessId == 0 ? "" : $"{one.Instance.ProcessId}",
                 Visible.Of(InstanceJson.ViewOf(one.ToRecord().View)),
                 one.HasRetry ? "yes" : "no",
                 one.RejectedRelease > 0 ? $"rejected {one.RejectedRelease}: {Visible.Of(one.Reason)}" : "still trying",
@@ -111,6 +113,7 @@ internal sealed class RetryCommand : CliCommand
 
         if (retry.Unable > 0)
         {
+            call.Screen.Flush();
             var advice = "Restart them, or update their client if it is older than 0.5.";
             PublishReport.Warn(call, [$"Instances that cannot retry: {retry.Unable}. {advice}"]);
         }

@@ -160,6 +160,55 @@ public sealed class LiveOptionsTests : IDisposable
     }
 
     [Fact]
+    public async Task Each_retry_validates_once_more_even_if_a_member_is_behind()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("Pricing:Discount", "0.1"));
+        var builder = _test.Builder(server.Endpoint);
+        var isRepaired = new TaskCompletionSource();
+        builder
+            .Services.AddOptions<Pricing>()
+            .BindConfiguration("Pricing")
+            .Validate(one => one.Discount == 0.1m || isRepaired.Task.IsCompleted)
+            .ValidateOnStart();
+        using var host = await StartAsync(builder);
+        var fired = new Signal<Pricing>();
+        using var registration = host.Services.GetRequiredService<IOptionsMonitor<Pricing>>().OnChange(fired.Add);
+        server.Publish(("Pricing:Discount", "0.2"));
+        var version = (await server.NextAsync(static one => one.Report?.Release == 2)).Report.Version;
+        Retry(7);
+        Assert.Equal(Outcome.Rejected, (await server.NextAsync(static one => one.Report?.Retry == 7)).Report.Outcome);
+        isRepaired.SetResult();
+
+        Retry(0);
+        Retry(7);
+        // Its release number shows that the client has handled the messages before it.
+        Retry(7, release: 3);
+        var unchanged = await server.NextAsync(static one => one.Report?.Release == 3);
+        Retry(8, release: 3);
+        var repaired = await server.NextAsync(static one => one.Report?.Retry == 8);
+        Retry(9, release: 3);
+        await server.NextAsync(static one => one.Report?.Retry == 9);
+
+        Assert.Equal((Outcome.Rejected, Outcome.Applied), (unchanged.Report.Outcome, repaired.Report.Outcome));
+        Assert.Equal(1, fired.Count);
+
+        void Retry(long retry, long release = 2) =>
+            server.SendRaw(number =>
+                new()
+                {
+                    Subscription = number,
+                    Delta = new()
+                    {
+                        FromVersion = version,
+                        Version = version,
+                        Release = release,
+                        Retry = retry,
+                    },
+                }
+            );
+    }
+
+    [Fact]
     public async Task Options_that_only_a_scoped_snapshot_uses_are_protected_from_their_first_use_on()
     {
         await using var server = await FakeConfigServer.StartAsync(("Pricing:Discount", "0.1"));

@@ -109,6 +109,26 @@ public sealed class RenderTests : SidecarHost
         Assert.Contains("password='(secret)'", run.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_retry_runs_the_check_once_more_and_only_after_a_rejection()
+    {
+        await Host.PublishAsync("orders/prod", """{"v":1}""");
+        var check = $"cat $CONCORD_FILE >>{PathOf("checked")}; [ ! -e {PathOf("broken")} ]";
+        _ = RunAsync("render", "--to", PathOf("a.env"), "--check", check);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        var broken = Write("broken", "");
+        await Host.PublishAsync("orders/prod", """{"v":2}""");
+        await Host.UntilPrintsAsync("config instances orders/prod", "rejected 2");
+        File.Delete(broken);
+
+        await Host.UntilPrintsAsync("config retry orders/prod --wait", "1 applied");
+        await Host.UntilPrintsAsync("config retry orders/prod", "No connected instance");
+
+        await Host.PublishAsync("orders/prod", """{"v":3}""");
+        await UntilAsync("a.env", "3");
+        Assert.Equal("v='1'\nv='2'\nv='2'\nv='3'\n", Read("checked"));
+    }
+
     [Theory]
     [InlineData("mv file d/a.env")]
     [InlineData("mount --bind file d/a.env")]
