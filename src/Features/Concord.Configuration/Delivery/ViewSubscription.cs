@@ -8,7 +8,7 @@ namespace Concord.Configuration.Delivery;
 /// <summary>What an instance did with a version.</summary>
 public sealed record ApplyReport(string Version, long Release, bool Applied, string Reason, long TimeUnixMs)
 {
-    /// <summary>The <see cref="ResolvedView.Retry"/> that came with the version. Null if the client knows none.</summary>
+    /// <summary>The <see cref="ResolvedView.Retry"/> of its settings. Null if the client knows none.</summary>
     public long? Retry { get; init; }
 
     /// <summary>True for a rejection that this retry has asked the instance to reconsider.</summary>

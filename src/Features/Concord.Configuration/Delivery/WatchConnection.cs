@@ -40,7 +40,7 @@ public abstract class WatchConnection
     /// </summary>
     public virtual bool CarriesReports => false;
 
-    /// <summary>True if a retry sends the view again. The clients of other systems would take that for a change.</summary>
+    /// <summary>True if a retry sends the view again. Other clients would take that for a change.</summary>
     public virtual bool HearsRetries => CarriesReports;
 
     public IReadOnlyList<ViewSubscription> Subscriptions => _subscriptions;

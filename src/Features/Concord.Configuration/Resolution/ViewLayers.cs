@@ -79,7 +79,7 @@ public sealed class ViewLayers
     /// <summary>A rollout has given the view one of its configurations, or taken one away.</summary>
     public bool IsStaged { get; private set; }
 
-    /// <summary>The newest retry in its scopes. It is 0 for a fixed release, and before <see cref="WithRetry"/>.</summary>
+    /// <summary>The newest retry in its scopes. 0 for a fixed release, and before <see cref="WithRetry"/>.</summary>
     public long Retry { get; private set; }
 
     /// <param name="now">The state is not kept: it holds all keys and values of the store, and layers live as long as
