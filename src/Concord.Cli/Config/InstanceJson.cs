@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 using Concord.Client.Configs;
 using V1 = Concord.Protocol.V1;
 
@@ -82,6 +83,13 @@ internal sealed record InstanceJson
 
     public required DateTimeOffset? Reported { get; init; }
 
+    /// <summary>Only for a Kubernetes workload: its pods that are ready with its newest settings.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ReadyPods { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? WantedPods { get; init; }
+
     public DateTimeOffset? LastContact { get; init; }
 
     /// <summary>Null unless the registry has the instance.</summary>
@@ -96,6 +104,8 @@ internal sealed record InstanceJson
         {
             Health = one.Registered?.Health,
             RestartKeys = one.Subscriber.RestartKeys,
+            ReadyPods = one.Subscriber.Pods?.Ready,
+            WantedPods = one.Subscriber.Pods?.Wanted,
         };
         return one.State is not ("lost" or "refused")
             ? json

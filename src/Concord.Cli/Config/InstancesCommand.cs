@@ -86,6 +86,7 @@ internal sealed class InstancesCommand : CliCommand
     internal static TableView TableOf(Invocation call, IReadOnlyList<V1.FleetInstance> instances)
     {
         var hasHealth = instances.Any(static one => one.Registered is not null);
+        var hasPods = instances.Any(static one => one.Subscriber?.Pods is not null);
         var table = new TableView([
             new("INSTANCE"),
             new("PID", KeepWidth: true, Right: true, Dispensable: true),
@@ -94,6 +95,7 @@ internal sealed class InstancesCommand : CliCommand
             new("CONNECTED", KeepWidth: true),
             new("SERVER", Dispensable: true),
             .. hasHealth ? (Column[])[new("HEALTH", KeepWidth: true)] : [],
+            .. hasPods ? (Column[])[new("READY", KeepWidth: true)] : [],
         ]);
         foreach (var one in instances)
         {
@@ -106,6 +108,7 @@ internal sealed class InstancesCommand : CliCommand
                 instance is null ? "" : Moment.Since(instance.Connected, call.Host.Time),
                 Visible.Of(instance?.Server ?? ""),
                 .. hasHealth ? (Ink[])[one.Registered?.Health ?? ""] : [],
+                .. hasPods ? (Ink[])[V1.PodText.Of(one.Subscriber)] : [],
             ]);
         }
 

@@ -46,7 +46,8 @@ internal static class RolloutWait
 
     private static string Applied(RolloutInstances counts) =>
         $"{counts.Applied - counts.RestartPending} applied"
-        + (counts.RestartPending > 0 ? $", {counts.RestartPending} restart pending" : "");
+        + (counts.RestartPending > 0 ? $", {counts.RestartPending} restart pending" : "")
+        + (counts.WantedPods > 0 ? $", {Protocol.V1.PodText.Of(counts.ReadyPods, counts.WantedPods)} ready" : "");
 
     private static string? Progress(RolloutProgress rollout) =>
         rollout switch

@@ -78,6 +78,12 @@ public sealed record RolloutInstances(int Applied, int Pending, int Rejected, in
 
     /// <summary>Those of the applied ones that use some values only after a restart.</summary>
     public int RestartPending { get; init; }
+
+    /// <summary>The pods of the canaries that are ready with the release.</summary>
+    public int ReadyPods { get; init; }
+
+    /// <summary>0 if no canary is a Kubernetes workload.</summary>
+    public int WantedPods { get; init; }
 }
 
 /// <param name="Findings">The first five.</param>

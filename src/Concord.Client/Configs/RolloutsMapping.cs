@@ -106,6 +106,8 @@ internal static class RolloutsMapping
         {
             Delivered = counts.Delivered,
             RestartPending = counts.RestartPending,
+            ReadyPods = counts.ReadyPods,
+            WantedPods = counts.WantedPods,
         };
 
     private static GateProgress ToRecord(V1.RolloutStatus.Types.Gate gate) =>

@@ -54,6 +54,17 @@ public sealed class RemoteGateTests
     }
 
     [Theory]
+    [InlineData("true", GateVerdict.NoData)]
+    [InlineData("false", GateVerdict.Pass)]
+    public void A_partial_answer_of_VictoriaMetrics_is_no_data(string isPartial, GateVerdict verdict)
+    {
+        var answer = JsonElement.Parse(
+            $$"""{"isPartial": {{isPartial}}, "data": {"resultType":"scalar","result":[1,"0"]} }"""
+        );
+        Assert.Equal(verdict, PrometheusGate.Judge(new("", "up", Max: 1), answer).Verdict);
+    }
+
+    [Theory]
     [InlineData("null")]
     [InlineData("[true]")]
     [InlineData("""{"pass":"true","data":1}""")]

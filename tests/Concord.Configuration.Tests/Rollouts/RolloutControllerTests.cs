@@ -192,6 +192,40 @@ public sealed class RolloutControllerTests
         Assert.Equal(end, Run(200));
     }
 
+    [Theory]
+    [InlineData("old", 60, RolloutState.Completed)]
+    [InlineData("new", 5, RolloutState.Completed)]
+    [InlineData("new", 15, RolloutState.Aborted)]
+    [InlineData("10.0.0.7", 15, RolloutState.Aborted)]
+    public void Only_a_present_pod_that_stays_critical_fails(string critical, int seconds, RolloutState end)
+    {
+        _fleet.RemoveRange(1, 9);
+        _fleet[0] = _fleet[0] with { Pods = new(2, 2, [new("new", ["10.0.0.7"], true), new("other", [], true)]) };
+        _registered.AddRange(new([critical], [], "", false, new(critical, "", [])), new(["other"], [], "", true, null));
+        Start("instance:h0");
+        Run(seconds);
+        _registered.RemoveAt(0);
+        Assert.Equal(end, Run(200));
+    }
+
+    [Theory]
+    [InlineData("2:0 2:1 2:2", RolloutState.Completed)]
+    [InlineData("2:0 2:1 2:2 3:0 3:1 3:2", RolloutState.Completed)]
+    [InlineData("2:0 2:1 2:0 2:1 2:0", RolloutState.Aborted)]
+    public void The_timeout_begins_again_with_each_further_pod(string releasesAndReadyPods, RolloutState end)
+    {
+        _fleet[0] = _fleet[0] with { Uptake = Uptake.Pending };
+        Start("100");
+        foreach (var state in releasesAndReadyPods.Split(' '))
+        {
+            _fleet[0] = _fleet[0] with { PodsRelease = state[0] - '0', Pods = new(state[2] - '0', 3, []) };
+            Run(45);
+        }
+
+        _fleet[0] = _fleet[0] with { Uptake = Uptake.Applied };
+        Assert.Equal(end, Run(30));
+    }
+
     [Fact]
     public void A_step_waits_briefly_for_a_silent_member()
     {

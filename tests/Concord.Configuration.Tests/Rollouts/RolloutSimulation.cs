@@ -1,3 +1,4 @@
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Rollouts;
@@ -26,6 +27,9 @@ public enum RolloutBug
     NewcomersInherit,
     AbortRestartsNobody,
     SharesCountOverTheFleet,
+    ReplacedPodsAreListed,
+    ReadyPodsAreNotSeen,
+    FlappingIsProgress,
 }
 
 internal sealed class RolloutViolationException(string message) : Exception(message);
@@ -37,8 +41,16 @@ internal sealed class RolloutViolationException(string message) : Exception(mess
 /// Raft is one ordered store: members lag behind it, and proposals arrive late or never.
 /// </summary>
 /// <param name="restarts">The key is read only at start, and some good releases are aborted by a person.</param>
-internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts) : IAsyncDisposable
+/// <param name="pods">
+/// Each instance is a workload of three slow pods, under the default timeout. A release that crashes makes them flap.
+/// </param>
+internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts, bool pods) : IAsyncDisposable
 {
+    private const int Replicas = 3;
+    private const int PodSeconds = 45;
+
+    /// <summary>How long a replaced pod stays registered as critical.</summary>
+    private const int StopSeconds = 30;
     private const long Release = 2;
     private const int BakeSeconds = 4;
     private const int SecondsMax = 1_000;
@@ -133,9 +145,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
         await _centre.PublishAsync("shop/default", "shop/prod");
         await _centre.PutAsync("shop/prod", "mode=new");
         string[] steps = _random.Next(2) == 0 ? ["10", "50"] : ["zone:b", "20", "70"];
+        var timeoutSeconds = restarts ? 90 : SecondsMax;
         var plan = RolloutPlan.From(
             restarts ? "restart" : "",
-            new(steps, BakeSeconds * 1000, (restarts ? 90 : SecondsMax) * 1000, 0, "", [])
+            new(steps, BakeSeconds * 1000, pods ? 0 : timeoutSeconds * 1000, 0, "", [])
         );
         await _centre.Releases.PublishAsync(
             [ConfigCentre.Target("shop/prod")],
@@ -314,7 +327,8 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
         instance.WasCanary |= view.IsStaged;
         instance.Revision = Math.Max(instance.Revision, view.Revision);
         instance.Uses = restarts ? instance.Uses ?? isNew : isNew;
-        if (!restarts && Shows(instance, Effect.Crashes))
+        instance.ChangedAt ??= isNew ? _now : null;
+        if (!restarts && !pods && Shows(instance, Effect.Crashes))
         {
             (instance.HasCrashed, instance.At) = (true, null);
         }
@@ -424,7 +438,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
             where answering.Contains(one.At!) || bug == RolloutBug.MissingCountsAsApplied
             let uptake = Shows(one, Effect.IsRejected) ? Uptake.Rejected
             : one.Life == Life.Starting ? Uptake.Unreported
-            : one.HasChange ? Uptake.Applied
+            : one.HasChange && (!pods || ReadyPods(one) == Replicas) ? Uptake.Applied
             : one.At?.State.Rollout(Release) is { State: RolloutState.Aborted } ? Uptake.Superseded
             : Uptake.Pending
             select new Subscriber(
@@ -436,17 +450,40 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
             )
             {
                 Workload = restarts ? one.Workload : null,
+                Pods = pods ? PodsOf(one) : null,
+                PodsRelease = bug == RolloutBug.FlappingIsProgress ? _now : 0,
                 NeedsRestart = NeedsRestart(one) && one.Life != Life.Starting && bug != RolloutBug.RestartIsNotAwaited,
                 RestartMode = one.Life == Life.Stopping ? RestartMode.Stopping : RestartMode.OnRequest,
             };
         var registered =
             from one in _instances
             let failure = Shows(one, Effect.MakesUnhealthy) ? new Finding(one.Id, "", []) : null
-            select new RegisteredInstance([one.Host], [], one.Zone, failure is null, failure);
+            select new RegisteredInstance([pods ? PodName(one) : one.Host], [], one.Zone, failure is null, failure);
+        registered = registered.Concat(
+            from one in _instances
+            let age = _now - one.ChangedAt
+            where pods && age / PodSeconds is > 0 and <= Replicas && age % PodSeconds < StopSeconds
+            select new RegisteredInstance([$"{one.Host}-old"], [], one.Zone, false, new(one.Id, "DOWN", []))
+        );
         var fleet = new Fleet(Release, leader.State.Canaries(Release), [.. subscribers], [.. registered]);
         var clock = leader.ClockOffsetMs + (1000L * _now);
         return new(clock, clock, fleet, answering.Count == _members.Count, []);
     }
+
+    private static string PodName(Instance one) => $"{one.Host}-{(one.HasChange ? "new" : "old")}";
+
+    private int ReadyPods(Instance one)
+    {
+        var started = (_now - one.ChangedAt ?? 0) / PodSeconds;
+        return Shows(one, Effect.Crashes) ? started % Replicas : Math.Min(started, Replicas);
+    }
+
+    private WorkloadPods PodsOf(Instance one) =>
+        new(
+            bug == RolloutBug.ReadyPodsAreNotSeen ? 0 : ReadyPods(one),
+            Replicas,
+            [new(PodName(one), bug == RolloutBug.ReplacedPodsAreListed ? [$"{one.Host}-old"] : [], true)]
+        );
 
     private async Task CommitAsync(TransactionOperation transaction)
     {
@@ -527,6 +564,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts)
         public Member? At { get; set; }
         public long Release { get; set; }
         public bool HasChange { get; set; }
+        public int? ChangedAt { get; set; }
 
         public long Revision { get; set; }
         public long ServedFrom { get; set; }

@@ -17,6 +17,13 @@ public sealed class RolloutSimulationTests
     [SystemTest]
     public Task Canaries_restart_in_a_thousand_rollouts() => RunAsync(1_000, RolloutBug.None, restarts: true);
 
+    [Fact]
+    public Task Slow_pods_are_replaced_under_the_same_faults() => RunAsync(6, RolloutBug.None, pods: true);
+
+    [Fact]
+    [SystemTest]
+    public Task Pods_are_replaced_in_a_hundred_rollouts() => RunAsync(100, RolloutBug.None, pods: true);
+
     [Theory]
     [InlineData(RolloutBug.WritesWithoutComparing, "a step runs twice")]
     [InlineData(RolloutBug.NewLeaderEndsTheStep, "a step is cut short")]
@@ -32,17 +39,25 @@ public sealed class RolloutSimulationTests
     [InlineData(RolloutBug.AllRestartAtOnce, "two instances restart at once", true)]
     [InlineData(RolloutBug.NewcomersInherit, "gets the release early", true)]
     [InlineData(RolloutBug.AbortRestartsNobody, "stays on the values", true)]
-    public async Task A_deliberate_bug_is_found(RolloutBug bug, string violation, bool restarts = false)
+    [InlineData(RolloutBug.ReplacedPodsAreListed, "a good release is aborted. The gate 'healthy'", false, true)]
+    [InlineData(RolloutBug.ReadyPodsAreNotSeen, "a good release is aborted. The gate 'applied'", false, true)]
+    [InlineData(RolloutBug.FlappingIsProgress, "it does not end", false, true)]
+    public async Task A_deliberate_bug_is_found(
+        RolloutBug bug,
+        string violation,
+        bool restarts = false,
+        bool pods = false
+    )
     {
-        var found = await Assert.ThrowsAsync<RolloutViolationException>(() => RunAsync(200, bug, restarts));
+        var found = await Assert.ThrowsAsync<RolloutViolationException>(() => RunAsync(200, bug, restarts, pods));
         Assert.Contains(violation, found.Message, StringComparison.Ordinal);
     }
 
-    private static async Task RunAsync(int seeds, RolloutBug bug, bool restarts = false)
+    private static async Task RunAsync(int seeds, RolloutBug bug, bool restarts = false, bool pods = false)
     {
         for (var seed = 0; seed < seeds; seed++)
         {
-            await using var simulation = new RolloutSimulation(seed, bug, restarts);
+            await using var simulation = new RolloutSimulation(seed, bug, restarts, pods);
             await simulation.RunAsync();
         }
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using Concord.Client;
 using Concord.Configuration.Storage;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
@@ -38,6 +39,44 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
                 page
             );
         }
+    }
+
+    [Fact]
+    public async Task A_workload_shows_its_pods()
+    {
+        await using var own = new RestServer();
+        await own.InitializeAsync();
+        using var visitor = new Visitor(own.Url);
+        await own.ReleaseAsync("shop/prod", "yaml", "mode: old\n");
+        await using var client = new ConcordClient(TestClients.Options(own.Url));
+        var workload = new Protocol.V1.Instance
+        {
+            Id = "web",
+            Host = "web.default",
+            Client = "concord-sync/0.5.0",
+        };
+        var web = client.Subscribe(new("shop", "prod"), new() { OnBehalfOf = workload });
+        web.ReportOnBehalf(await web.WaitForServerAsync(TestContext.Current.CancellationToken), null);
+        await RunAsync("config put shop/prod mode=new");
+        await ShowsAsync("apps/shop/prod/changes", ".impact", "The first step of a rollout replaces all pods");
+
+        await RunAsync("rollout start shop/prod -m m");
+        await Wait.UntilAsync(() => web.Current!.Release == 2, "it is a canary");
+        web.ReportPods(web.Current!, 3, [new() { Name = "a", Ready = true }, new() { Name = "b", Ready = true }]);
+        await ShowsAsync("rollouts/2", "[aria-current=step]", "2 of 3 pods ready");
+        await ShowsAsync("rollouts/2", "[aria-label=Canaries]", "2 of 3 pods ready");
+
+        async Task RunAsync(string command) =>
+            Assert.Equal(0, (await new CliStart { Endpoint = $"{own.Url}" }.RunAsync(command.Split(' '))).ExitCode);
+
+        Task ShowsAsync(string page, string part, string text) =>
+            Wait.UntilAsync(
+                async () =>
+                    (await visitor.OpenAsync(page))
+                        .QuerySelector(part)
+                        ?.TextContent.Contains(text, StringComparison.Ordinal) == true,
+                $"{page} shows: {text}"
+            );
     }
 
     [Fact]

@@ -74,6 +74,8 @@ internal static class RolloutMessages
                 Applied = rollout.Instances.Applied,
                 Delivered = rollout.Instances.Delivered,
                 RestartPending = rollout.Instances.RestartPending,
+                ReadyPods = rollout.Instances.ReadyPods,
+                WantedPods = rollout.Instances.WantedPods,
                 Pending = rollout.Instances.Pending,
                 Rejected = rollout.Instances.Rejected,
                 Disconnected = rollout.Instances.Disconnected,

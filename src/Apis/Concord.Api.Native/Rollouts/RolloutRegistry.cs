@@ -55,6 +55,16 @@ internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals si
         foreach (var endpoint in one.Record.Endpoints)
         {
             yield return endpoint.Host;
+
+            // The pod of a StatefulSet registers as POD.SERVICE.NAMESPACE.svc.cluster.local.
+            if (
+                endpoint.Host.Contains(".svc", StringComparison.Ordinal)
+                && endpoint.Host.Split('.') is [var pod, _, _, "svc", ..]
+            )
+            {
+                yield return pod;
+            }
+
             if (one.Id.EndsWith($"-{endpoint.Port}", StringComparison.Ordinal))
             {
                 yield return one.Id[..one.Id.LastIndexOf('-')];

@@ -6,6 +6,9 @@ public static class PodLimits
     /// <summary>About 30 KiB with usual names. Further pods are only counted.</summary>
     public const int Listed = 500;
 
+    /// <summary>More than a cluster of Kubernetes can run.</summary>
+    public const int Counted = 1_000_000;
+
     /// <summary>One of IPv4 and one of IPv6.</summary>
     public const int Addresses = 2;
 

@@ -33,6 +33,7 @@ public sealed record ConnectedInstance(
         + Status.Reason.Length
         + (sizeof(char) * Status.Parts.Text.Length)
         + Status.AbsenceReason.Length
+        + (Status.Pods?.Bytes ?? 0)
         + (64 * (Status.Imports.Count + Status.RestartKeys.Count));
 
     public ConnectedInstance With(InstanceStatus status) => new(status, Labels, ConnectedUnixMs, Number, Server);

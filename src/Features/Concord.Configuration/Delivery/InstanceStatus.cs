@@ -59,6 +59,9 @@ public sealed record InstanceStatus(
     /// <summary>That of its rejection, also while it tries again. Null without one, or if it cannot retry.</summary>
     public long? Retry { get; init; }
 
+    /// <inheritdoc cref="ViewSubscription.PodsWith"/>
+    public WorkloadPods? Pods { get; init; }
+
     /// <summary>The rollout whose release it was refused, or 0. Only the refusing member knows that.</summary>
     internal long LockedOutBy { get; init; }
 
@@ -110,6 +113,7 @@ public sealed record InstanceStatus(
             RestartKeys = subscription.RestartKeys,
             RestartMode = subscription.RestartMode,
             Retry = retry,
+            Pods = subscription.PodsWith(version),
             LockedOutBy = subscription.IsRefused ? subscription.Key.Staged : 0,
             Usage = subscription.Usage,
             Parts = subscription.Query.Parts,

@@ -74,6 +74,13 @@ public sealed class KeyReports(ConfigStore store, InstanceChangeSignal news)
         news.Tell();
     }
 
+    /// <param name="version">The version of the view that the pods have.</param>
+    public void Take(ViewSubscription subscription, string version, WorkloadPods pods)
+    {
+        subscription.TakePods(version, pods);
+        news.Tell();
+    }
+
     /// <summary>A fleet reports the same keys at the same moment, so the last result is kept.</summary>
     private IEnumerable<string> DeclaredAmong(ViewSubscription subscription, IReadOnlyList<string> changed)
     {

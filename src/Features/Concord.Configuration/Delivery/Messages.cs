@@ -280,6 +280,7 @@ public static class Messages
             DueRelease = status.DueRelease,
             RestartKeys = { status.RestartKeys },
             RestartMode = status.RestartMode,
+            Pods = status.Pods?.ToMessage(),
             Imports = { status.Imports.Select(static one => $"{one.Application}/{one.Name}") },
         };
         if (status.Retry is { } retry)
@@ -323,6 +324,7 @@ public static class Messages
                 RestartKeys = [.. entry.RestartKeys],
                 RestartMode = entry.RestartMode,
                 Retry = entry.HasRetry ? entry.Retry : null,
+                Pods = entry.Pods is null ? null : WorkloadPods.From(entry.Pods),
                 Usage = usage,
                 Parts = new(entry.NamedParts),
                 Imports =

@@ -48,6 +48,7 @@ public sealed class ViewSubscription(
     private volatile string? _refusal;
     private volatile bool _hasEnded;
     private volatile SentSecrets? _secrets;
+    private volatile ReportedPods? _pods;
     private bool _sentStaged;
     private WatchEvent? _restartNews;
 
@@ -78,6 +79,7 @@ public sealed class ViewSubscription(
             * (Instance.Id.Length + Instance.Host.Length + Instance.Client.Length + Instance.Workload.Length)
         )
         + (sizeof(char) * RestartKeys.Sum(static key => key.Length))
+        + (_pods?.Bytes ?? 0)
         + BytesOf(_report)
         + BytesOf(_lastApplied)
         + BytesOf(_appliedBefore);
@@ -133,6 +135,18 @@ public sealed class ViewSubscription(
 
     /// <summary>Shared and counted by <see cref="KeyReports"/>. Null if it is unknown.</summary>
     internal ByteString? Usage { get; set; }
+
+    /// <summary>
+    /// Null unless it is a Kubernetes workload. Pods that were reported for another version are about to be replaced,
+    /// so they do not count.
+    /// </summary>
+    internal WorkloadPods? PodsWith(string version) =>
+        _pods is not { } last ? null
+        : last.Version == version ? last.Pods
+        : new(0, last.Pods.Wanted, []);
+
+    internal void TakePods(string version, WorkloadPods pods) =>
+        _pods = new(version, pods, pods.Bytes + (sizeof(char) * version.Length));
 
     /// <param name="news">A <see cref="WatchEvent.Restart"/> or a <see cref="WatchEvent.Queued"/>.</param>
     internal void TellOfRestart(WatchEvent news) => Volatile.Write(ref _restartNews, news);
@@ -263,4 +277,6 @@ public sealed class ViewSubscription(
 
     private static long BytesOf(ApplyReport? report) =>
         report is null ? 0 : sizeof(char) * (report.Version.Length + report.Reason.Length);
+
+    private sealed record ReportedPods(string Version, WorkloadPods Pods, long Bytes);
 }

@@ -28,6 +28,10 @@ public sealed record ChangeImpact
 
     public Tally Workloads { get; init; } = Tally.None;
 
+    /// <summary>Workloads that are the only instance of their environment. The API has them only in the lines.</summary>
+    [JsonIgnore]
+    public Tally SoleWorkloads { get; init; } = Tally.None;
+
     public Tally FlagsOn { get; init; } = Tally.None;
 
     public IReadOnlyList<KilledFlag> KilledFlags { get; init; } = [];
@@ -58,6 +62,7 @@ public sealed record ChangeImpact
             MoreRestartKeys = RestartInstances > 0,
             Programs = Programs.WithoutNames(),
             Workloads = Workloads.WithoutNames(),
+            SoleWorkloads = SoleWorkloads.WithoutNames(),
             FlagsOn = FlagsOn.WithoutNames(),
             KilledFlags = [.. KilledFlags.Select(static one => one with { Name = "" })],
             RestoredSecrets = RestoredSecrets.WithoutNames(),

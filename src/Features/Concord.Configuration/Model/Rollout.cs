@@ -111,6 +111,14 @@ public sealed record InstanceCounts(int Applied, int Pending, int Rejected, int 
     /// <summary>Those of the applied ones that use some values only after a restart.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int RestartPending { get; init; }
+
+    /// <summary>The pods of the canaries that are ready with the release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int ReadyPods { get; init; }
+
+    /// <summary>0 if no canary is a Kubernetes workload.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int WantedPods { get; init; }
 }
 
 /// <param name="Summary">The value and the limit in words.</param>

@@ -121,7 +121,12 @@ internal static class FleetList
         foreach (var same in rows.GroupBy(static row => KeyOf(row.Subscriber!.Status)))
         {
             // Several instances on one host cannot be told apart, so each shows the worst of them.
-            var own = byHost[same.Key.Host].Where(one => one.Serves(same.Key.Environment)).ToList();
+            var own = same.Select(static row => row.Subscriber!.Status)
+                .SelectMany(static one => one.Pods?.Hosts.Select(pod => $"{one.View.Application}/{pod}") ?? [])
+                .Prepend(same.Key.Host)
+                .SelectMany(host => byHost[host])
+                .Where(one => one.Serves(same.Key.Environment))
+                .ToList();
             var shown = own.Find(static one => one.IsCritical) ?? own.FirstOrDefault();
             joined.UnionWith(own);
             foreach (var row in same)

@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -13,8 +14,17 @@ internal static class DefaultGates
     public static GateReading Authorized(Fleet fleet) =>
         Rejections("authorized", fleet, fleet.Rejecting[true], "got locked out, without the right to read the release");
 
-    public static GateReading Applied(Fleet fleet, bool isOverdue) =>
-        Count("applied", fleet, fleet.Counts.Pending, 0, FailIf(isOverdue), "did not answer the release");
+    public static GateReading Applied(Fleet fleet, bool isOverdue)
+    {
+        var counts = fleet.Counts;
+        var gate = Count("applied", fleet, counts.Pending, 0, FailIf(isOverdue), "did not answer the release");
+        return counts.WantedPods == 0
+            ? gate
+            : gate with
+            {
+                Summary = $"{gate.Summary}; {PodText.Of(counts.ReadyPods, counts.WantedPods)} ready",
+            };
+    }
 
     public static GateReading Connected(Fleet fleet, int limit, bool isOverdue) =>
         Count("connected", fleet, fleet.Counts.Disconnected, limit, FailIf(isOverdue), "disconnected");
@@ -28,12 +38,22 @@ internal static class DefaultGates
             return new(HealthName, GateVerdict.NoData, null, limit, "a connected canary has lost its registration");
         }
 
-        return failures.Count <= limit && !fleet.Watched.Any(static one => one.IsHealthy)
-            ? new(HealthName, GateVerdict.NoData, null, limit, "no canary has a healthy registration")
-            : Count(HealthName, fleet, failures.Count, limit, GateVerdict.Fail, "became unhealthy") with
-            {
-                Findings = [.. failures.Take(Finding.KeptMax)],
-            };
+        if (failures.Count <= limit && !fleet.Watched.Any(static one => one.IsHealthy))
+        {
+            return new(HealthName, GateVerdict.NoData, null, limit, "no canary has a healthy registration");
+        }
+
+        var gate = Count(HealthName, fleet, failures.Count, limit, GateVerdict.Fail, "became unhealthy");
+        return gate with
+        {
+            Findings = [.. failures.Take(Finding.KeptMax)],
+
+            // One workload has many registrations, so they are no share of the canaries.
+            Summary =
+                fleet.Counts.WantedPods == 0
+                    ? gate.Summary
+                    : $"{failures.Count} of the canaries' registrations became unhealthy (limit {limit})",
+        };
     }
 
     public static GateVerdict FailIf(bool isOverdue) => isOverdue ? GateVerdict.Fail : GateVerdict.NoData;

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Documents.Model;
 using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
@@ -45,6 +46,17 @@ internal sealed record Subscriber(string Id, string Host, string Application, st
     /// <summary>A program whose restarts the <see cref="ProgramPacer"/> permits.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaced { get; init; }
+
+    /// <summary>Set for a Kubernetes workload. Only those with the release count as ready.</summary>
+    public WorkloadPods? Pods { get; init; }
+
+    /// <summary>The newest release of its view. One that passes the rollout replaces the pods again.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long PodsRelease { get; init; }
+
+    /// <summary>Its host, and the names and addresses of its pods.</summary>
+    [JsonIgnore]
+    public IEnumerable<string> Hosts => Pods?.Hosts.Prepend(Host) ?? [Host];
 
     /// <summary>What a step chooses.</summary>
     [JsonIgnore]
@@ -97,6 +109,8 @@ internal sealed class Fleet
         {
             Delivered = delivered,
             RestartPending = Canaries.Count(static one => one is { Uptake: Uptake.Applied, NeedsRestart: true }),
+            ReadyPods = (int)Math.Min(Canaries.Sum(static one => one.Pods?.Ready ?? 0L), int.MaxValue),
+            WantedPods = (int)Math.Min(Canaries.Sum(static one => one.Pods?.Wanted ?? 0L), int.MaxValue),
         };
     }
 
@@ -118,11 +132,12 @@ internal sealed class Fleet
 
     /// <summary>
     /// The registrations that may belong to canaries. Only the host links the two. So if a canary has no registration
-    /// on its host, all count that are not known to be of another host.
+    /// on its host, all count that are not known to be of another host. A workload names its pods, so it needs no
+    /// such guess, which would count the pods that it has replaced.
     /// </summary>
     public IReadOnlyList<RegisteredInstance> Watched =>
         field ??=
-            Counts.Disconnected == 0 && Canaries.All(IsRegistered)
+            Counts.Disconnected == 0 && Canaries.All(one => one.Pods is not null || IsRegistered(one))
                 ? [.. RegistrationsOf(Canaries)]
                 : [.. Registered.Except(RegistrationsOf(Rest)).Union(RegistrationsOf(Canaries))];
 
@@ -141,7 +156,7 @@ internal sealed class Fleet
             ? [one]
             : Processes[one.Name].SelectMany(process => ById[process.Id]).DistinctBy(static other => other.Name);
 
-    public bool IsRegistered(Subscriber one) => _byHost.Contains(one.Host);
+    public bool IsRegistered(Subscriber one) => one.Hosts.Any(_byHost.Contains);
 
     /// <summary>True from the moment that a process stops for a restart until its successor is ready.</summary>
     public bool IsRestarting(Subscriber one) =>
@@ -150,7 +165,7 @@ internal sealed class Fleet
         || (!one.NeedsRestart && _byHost[one.Host].Any(static registered => registered.IsStarting));
 
     public IEnumerable<RegisteredInstance> RegistrationsOf(IEnumerable<Subscriber> subscribers) =>
-        subscribers.Select(static one => one.Host).Distinct().SelectMany(host => _byHost[host]).Distinct();
+        subscribers.SelectMany(static one => one.Hosts).Distinct().SelectMany(host => _byHost[host]).Distinct();
 
     /// <summary>The canaries after a step has begun. Null if the step matches no instance.</summary>
     /// <param name="isLastShare">No later step has a share below 100%.</param>
@@ -162,7 +177,7 @@ internal sealed class Fleet
             .DistinctBy(static one => one.Name)
             .OrderByDescending(IsChosen)
             .ThenByDescending(static one => one.Reports)
-            .ThenByDescending(one => _byHost[one.Host].Any(static registered => registered.IsHealthy))
+            .ThenByDescending(one => one.Hosts.SelectMany(host => _byHost[host]).Any(static found => found.IsHealthy))
             .ThenBy(KeyOf)
             .ToList();
         var taken = step is RolloutStep.Share share

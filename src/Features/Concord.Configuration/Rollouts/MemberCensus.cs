@@ -196,8 +196,12 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             { Applied: true } when hasRelease && report.Version == version => (Uptake.Applied, null),
             _ => (Uptake.Pending, (string?)null),
         };
+        var pods = one.PodsWith(version);
         return new(instance.Id, instance.Host, view.Key.Application, one.Labels.Text, uptake)
         {
+            // A canary has its stable pods until this member has learned of the step. They are no progress.
+            Pods = pods is null || hasRelease ? pods : pods with { Ready = 0 },
+            PodsRelease = pods is null ? 0 : view.Release,
             Reports = report is not null,
             Environment = one.Group.View.Selection.Environment,
             IsLockedOut = uptake == Uptake.Rejected && one.IsRefused,

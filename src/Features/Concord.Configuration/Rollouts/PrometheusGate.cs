@@ -65,6 +65,12 @@ internal static class PrometheusGate
             return (GateVerdict.NoData, null, $"the answer is partial: {gate.Quote(failure)}");
         }
 
+        // A cluster of VictoriaMetrics says it this way while a storage node is down.
+        if (answer.Member("isPartial").ValueKind == JsonValueKind.True)
+        {
+            return (GateVerdict.NoData, null, "the answer is partial");
+        }
+
         var remark = warnings is [var first, ..] ? $", with a warning: {gate.Quote(first)}" : "";
         var finite = values.Where(double.IsFinite).Cast<double?>().ToList();
         var worst = gate.Max is null ? finite.Min() : finite.Max();
@@ -79,19 +85,26 @@ internal static class PrometheusGate
     }
 
     /// <summary>
-    /// A regular expression for hosts and registered addresses. Instances choose their names, so each character that
-    /// could end a string or mean something in the expression becomes a wildcard.
+    /// A regular expression for hosts, pods and registered addresses. Instances choose their names, so each character
+    /// that could end a string or mean something in the expression becomes a wildcard.
     /// </summary>
     private static string Pattern(Fleet fleet, IReadOnlyList<Subscriber> subscribers)
     {
         var names = subscribers
-            .Select(static one => one.Host)
+            .SelectMany(static one => one.Hosts)
+            .Concat(subscribers.SelectMany(Bracketed))
             .Concat(fleet.RegistrationsOf(subscribers).SelectMany(static one => one.Addresses))
             .Where(static name => name.Length > 0)
             .Distinct()
             .Select(static name => string.Concat(name.Select(Escaped)))
             .DefaultIfEmpty("no instance");
         return $"({string.Join('|', names)})(:[0-9]+)?";
+
+        // Before a port, an IPv6 address has brackets.
+        static IEnumerable<string> Bracketed(Subscriber one) =>
+            from host in one.Pods?.Hosts ?? []
+            where host.Contains(':', StringComparison.Ordinal)
+            select $"[{host}]";
 
         static string Escaped(char c) =>
             c == '.' ? "[.]"

@@ -34,12 +34,16 @@ internal sealed class RolloutController
     /// <summary>A step waits this long for a silent member. It may only be a moment behind the leader.</summary>
     private const long CensusMs = 3_000;
 
+    /// <summary>A pod that stops may turn critical before the sync has reported that it is terminating.</summary>
+    private const long PodNoticeMs = 10_000;
+
     /// <summary>The points of a plot. Each is a write, so this also limits what a healthy rollout stores.</summary>
     private const int SamplesMax = 60;
 
     private readonly HashSet<string> _onceRegistered = [];
     private readonly RestartGate _restarted = new();
     private readonly RestartPacer _pacer = new();
+    private readonly PodProgress _pods = new();
     private (Fleet? Fleet, int Count) _unregistered;
     private (int Begun, int Passed, RolloutState State) _phase;
     private Streak _passing;
@@ -47,6 +51,7 @@ internal sealed class RolloutController
     private Streak _pending;
     private Streak _disconnected;
     private Streak _incomplete;
+    private Streak _unhealthy;
     private long _bakedMs;
     private int _fewestPending;
 
@@ -74,7 +79,8 @@ internal sealed class RolloutController
             _fewestPending = int.MaxValue;
         }
 
-        var next = Decide(stored with { Instances = seen.Fleet.Counts, Gates = [.. Measure(stored, seen)] }, seen);
+        var counted = stored with { Instances = Count(stored.Instances, seen.Fleet.Counts) };
+        var next = Decide(counted with { Gates = [.. Measure(counted, seen)] }, seen);
         Restarts = next.Next is { Plan.Restarts: true, State: RolloutState.Running }
             ? _pacer.Choose(seen.Fleet, Uptake.Applied)
             : [];
@@ -85,6 +91,16 @@ internal sealed class RolloutController
             }
             : null;
     }
+
+    /// <summary>The pods of a disconnected workload still exist. A new leader must know that there are some.</summary>
+    private static InstanceCounts Count(InstanceCounts stored, InstanceCounts seen) =>
+        seen.Disconnected > 0 && seen.WantedPods < stored.WantedPods
+            ? seen with
+            {
+                ReadyPods = stored.ReadyPods,
+                WantedPods = stored.WantedPods,
+            }
+            : seen;
 
     private IEnumerable<GateReading> Measure(Rollout rollout, Observation seen)
     {
@@ -108,9 +124,12 @@ internal sealed class RolloutController
             _bakedMs = restarts.HasReplaced ? 0 : _bakedMs;
         }
 
-        if (fleet.Counts.Pending < _fewestPending && fleet.Canaries.Any(static one => one.IsPaced))
+        if (
+            _pods.HasAdvanced(fleet)
+            || (fleet.Counts.Pending < _fewestPending && fleet.Canaries.Any(static one => one.IsPaced))
+        )
         {
-            // Paced programs answer one after another. The timeout is for one of them.
+            // Pods and paced programs start one after another. The timeout is for one of them.
             _blocked = _pending = default;
         }
 
@@ -145,13 +164,24 @@ internal sealed class RolloutController
             // A process that a signal has ended is critical until its successor registers.
             yield return restarts is { IsUnderway: true }
                 ? new(DefaultGates.HealthName, GateVerdict.NoData, null, tolerated, "a canary is restarting")
-                : DefaultGates.Healthy(fleet, tolerated, unregistered);
+                : Confirm(DefaultGates.Healthy(fleet, tolerated, unregistered), rollout.Instances, seen.NowMs);
         }
 
         foreach (var reading in seen.Remote)
         {
             yield return reading;
         }
+    }
+
+    /// <summary>Among pods, a failure counts only when the sync has had time to say that the pod is stopping.</summary>
+    private GateReading Confirm(GateReading health, InstanceCounts counts, long nowMs)
+    {
+        // Nobody reports the pods of a disconnected workload. The gate 'connected' decides then.
+        var fails = health.Verdict == GateVerdict.Fail;
+        _unhealthy.Observe(fails && counts.Disconnected <= health.Limit, nowMs);
+        return fails && counts.WantedPods > 0 && _unhealthy.Ms < PodNoticeMs
+            ? new(health.Name, GateVerdict.NoData, null, health.Limit, "a pod is unhealthy, but may only be stopping")
+            : health;
     }
 
     /// <summary>The connected canaries whose registration has vanished. Some instances never register.</summary>

@@ -50,6 +50,9 @@ internal sealed class GrpcWatchConnection(
                 }
 
                 break;
+            case WatchConfigRequest.RequestOneofCase.Report when request.Report.Pods is { } pods:
+                Take(pods);
+                break;
             case WatchConfigRequest.RequestOneofCase.Report:
                 Take(request.Report);
                 break;
@@ -73,7 +76,10 @@ internal sealed class GrpcWatchConnection(
     /// <summary>All instances confirm a release at once. A report without texts needs no further memory.</summary>
     public bool TryTakeShortReport(WatchConfigRequest request)
     {
-        if (request.Report is not { Reason.Length: 0, Usage: null, ChangedKeys.Count: 0, RestartKeys.Count: 0 } report)
+        if (
+            request.Report
+            is not { Reason.Length: 0, Usage: null, Pods: null, ChangedKeys.Count: 0, RestartKeys.Count: 0 } report
+        )
         {
             return false;
         }
@@ -188,6 +194,15 @@ internal sealed class GrpcWatchConnection(
                 new(report.ChangedKeys, report.RestartKeys, KeyReport.Encode(report.Usage), report.Restart)
             );
             subscription.Take(Report(report));
+        }
+    }
+
+    private void Take(WatchConfigRequest.Types.PodReport report)
+    {
+        if (Find(report.Subscription) is { } subscription)
+        {
+            var version = Cut(report.Version, ConfigLimits.LabelCharacters);
+            hub.Keys.Take(subscription, version, WorkloadPods.From(report.Pods ?? new()));
         }
     }
 

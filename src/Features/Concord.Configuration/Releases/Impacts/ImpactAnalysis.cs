@@ -51,6 +51,7 @@ internal sealed class ImpactAnalysis(ChangeContext context)
             Programs = Restarted(Restarter.Run, Restarter.PacedRun),
             PacedPrograms = Restarted(Restarter.PacedRun).Count,
             Workloads = Restarted(Restarter.KubernetesSync),
+            SoleWorkloads = SoleWorkloads(),
             WithoutCanary = Tally.Of(
                 _served
                     .Where(static one => !one.Instance.CanBeCanary)
@@ -196,6 +197,18 @@ internal sealed class ImpactAnalysis(ChangeContext context)
     }
 
     private bool MayList(ViewKey view) => context.Before.Rights.MayReadSome(view.Application, view.Environment);
+
+    /// <summary>A step takes whole workloads, so such an environment keeps no stable pod.</summary>
+    private Tally SoleWorkloads() =>
+        Tally.Of(
+            from one in _served
+            where one.Instance.CanBeCanary
+            group one by (one.Instance.View.Application, one.Instance.View.Environment) into environment
+            let first = environment.First()
+            where first.Instance.Restarter == Restarter.KubernetesSync
+            where environment.All(other => other.Instance.Id == first.Instance.Id)
+            select (first.Instance.Host, first.IsListed)
+        );
 
     /// <summary>People know them by their hosts, and one host may run several.</summary>
     private Tally Restarted(params Restarter[] by)

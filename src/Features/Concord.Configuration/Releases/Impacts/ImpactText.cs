@@ -93,6 +93,18 @@ internal static class ImpactText
                     + $"{Listed(others)}."
             );
         }
+
+        if (impact.SoleWorkloads is { Count: > 0 } sole)
+        {
+            // Among several environments, an only instance is chosen last.
+            var step = impact.Instances - impact.WithoutCanary.Count == 1 ? "The first step" : "One step";
+            yield return new(
+                "canaries",
+                context.Request.Rollout is not null,
+                $"{step} of a rollout replaces all pods where one workload is the whole environment{Listed(sole)}.",
+                "To try a release on a few pods, run a small second Deployment, and name it in the first step."
+            );
+        }
     }
 
     private static IEnumerable<ImpactLine> Restarts(ChangeImpact impact, ReleaseRequest request)
