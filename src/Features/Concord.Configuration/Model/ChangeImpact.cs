@@ -28,7 +28,7 @@ public sealed record ChangeImpact
 
     public Tally Workloads { get; init; } = Tally.None;
 
-    /// <summary>Workloads that are the only instance of their environment. The API has them only in the lines.</summary>
+    /// <summary>Each is the only instance of its environment. The API has them only in the lines.</summary>
     [JsonIgnore]
     public Tally SoleWorkloads { get; init; } = Tally.None;
 
