@@ -17,9 +17,10 @@ start_kubernetes "$WORK/kube" "$(free_port)" "$(free_port)" "$(free_port)" "$(fr
 for team in {0..9}; do kubectl create namespace "team-$team"; done >/dev/null
 jq -n --argjson count "$count" 'range($count) | "w\(.)" as $name | {
   apiVersion: "apps/v1", kind: "Deployment",
-  metadata: { name: $name, namespace: "team-\(. % 10)", annotations: { "concord/config": "shop/prod" } },
+  metadata: { name: $name, namespace: "team-\(. % 10)", annotations: { "concord/config": "shop/prod", "concord/secret": $name } },
   spec: { selector: { matchLabels: { app: $name } },
-    template: { metadata: { labels: { app: $name } }, spec: { containers: [{ name: "main", image: "none" }] } } }
+    template: { metadata: { labels: { app: $name } },
+      spec: { containers: [{ name: "main", image: "none", envFrom: [{ secretRef: { name: $name } }] }] } } }
 }' | kubectl create --validate=false -f - >/dev/null
 
 replica() {
@@ -32,7 +33,7 @@ replica sync
 all_applied() { [ "$(grep -c "Release $1 is applied" "$WORK/sync.log")" -ge "$count" ]; }
 release() {
   "$CLI" config put shop/prod Section:Key{1..100}="$(printf 'v%039d' "$1")" >/dev/null
-  "$CLI" config publish shop/prod -m "Release $1" >/dev/null
+  "$CLI" config publish shop/prod -m "Release $1" >/dev/null 2>"$WORK/publish.log"
   eventually all_applied "$1"
 }
 all_back() {

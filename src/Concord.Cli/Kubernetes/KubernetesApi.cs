@@ -20,8 +20,8 @@ internal sealed class KubernetesException(HttpStatusCode? status, string message
 /// <summary>Calls to the API server. Each failure is a <see cref="KubernetesException"/>. Thread-safe.</summary>
 internal sealed class KubernetesApi : IDisposable
 {
-    /// <summary>A page is in memory as a whole, and an object often has 10 KiB.</summary>
-    private const int PageItems = 100;
+    /// <summary>A page is in memory as a whole, and an object with 100 pins has 25 KiB.</summary>
+    private const int PageItems = 15;
 
     private const int WatchSeconds = 300;
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(30);

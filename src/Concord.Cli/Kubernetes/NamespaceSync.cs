@@ -3,14 +3,6 @@ using Concord.Client;
 
 namespace Concord.Cli.Kubernetes;
 
-/// <summary>The pods and the sync's Secrets at one moment of a monotonic clock.</summary>
-internal sealed record NamespaceContent(
-    ILookup<string, Pod> PodsBySecret,
-    ILookup<string, Pod> PodsByOwner,
-    IReadOnlyDictionary<string, string> Secrets,
-    TimeSpan At
-);
-
 /// <summary>Follows one namespace, and lets each of its workloads take a step every second.</summary>
 internal sealed class NamespaceSync(SyncContext context, NamespaceGrant space)
 {
@@ -20,29 +12,27 @@ internal sealed class NamespaceSync(SyncContext context, NamespaceGrant space)
     /// <summary>A release of shared settings must not flood the API server.</summary>
     private const int ParallelSteps = 4;
 
-    private readonly ResourceCache<Workload> _deployments = new(
-        context.Api,
-        space.PathOf("deployments", "apps"),
-        static one => Workload.Of(Workload.Deployment, one)
-    );
-    private readonly ResourceCache<Workload> _sets = new(
-        context.Api,
-        space.PathOf("statefulsets", "apps"),
-        static one => Workload.Of(Workload.StatefulSet, one)
+    private readonly ResourceCache<Workload>[] _workloads = Array.ConvertAll(
+        WorkloadKind.All,
+        kind => new ResourceCache<Workload>(
+            context.Api,
+            space.PathOf(kind.Resource, kind.Group),
+            one => Workload.Of(kind, one),
+            kind.IsOptional
+        )
     );
     private readonly ResourceCache<Pod> _pods = new(context.Api, space.PathOf("pods"), Pod.Of);
-    private readonly ResourceCache<string> _secrets = new(
+    private readonly ResourceCache<StoredSecret> _secrets = new(
         context.Api,
         space.PathOf($"secrets?labelSelector={SettingsSecret.Selector}"),
-        static one => one["metadata"].Text("uid")
+        StoredSecret.Of
     );
     private readonly Dictionary<string, WorkloadSync> _syncs = [];
 
     /// <summary>The tasks run until they are cancelled.</summary>
     public Task[] Start(CancellationToken stop) =>
         [
-            _deployments.FollowAsync(context.Log.Warn, context.Time, stop),
-            _sets.FollowAsync(context.Log.Warn, context.Time, stop),
+            .. _workloads.Select(cache => cache.FollowAsync(context.Log.Warn, context.Time, stop)),
             _pods.FollowAsync(context.Log.Warn, context.Time, stop),
             _secrets.FollowAsync(context.Log.Warn, context.Time, stop),
             RunAsync(stop),
@@ -57,6 +47,7 @@ internal sealed class NamespaceSync(SyncContext context, NamespaceGrant space)
         while (true)
         {
             await context.TickAsync(stop);
+            context.Health.Beat(space.Name);
             // Subscriptions come first, so that canaries are back soon after a failover.
             var workloads = await SubscribeAsync(client);
             if (workloads is null || _pods.Items is not { } pods || _secrets.Items is not { } secrets)
@@ -70,18 +61,22 @@ internal sealed class NamespaceSync(SyncContext context, NamespaceGrant space)
             }
 
             var seen = new NamespaceContent(
-                pods.Values.ToLookup(static pod => pod.Secret),
                 pods.Values.ToLookup(static pod => pod.Owner),
                 secrets,
+                workloads
+                    .Where(one => one.Options is { Secret: not null } options && space.Allows(options.View))
+                    .ToLookup(static one => one.Options!.Secret!),
                 context.Time.GetElapsedTime(start)
             );
             await Parallel.ForEachAsync(workloads, parallel, (one, end) => _syncs[one.Uid].StepAsync(one, seen, end));
 
             // No step runs meanwhile, so none can begin to use a Secret that is about to be deleted.
-            if (seen.At - collectedAt >= context.CollectInterval)
+            if (
+                seen.At - collectedAt >= context.CollectInterval
+                && await context.Collector.TryCollectAsync(context, space, secrets, workloads, stop)
+            )
             {
                 collectedAt = seen.At;
-                await SecretCollector.CollectAsync(context, space, secrets, stop);
             }
         }
     }
@@ -89,16 +84,22 @@ internal sealed class NamespaceSync(SyncContext context, NamespaceGrant space)
     /// <returns>The workloads. Null while they are unknown.</returns>
     private async Task<List<Workload>?> SubscribeAsync(ConcordClient client)
     {
-        if (_deployments.Items is not { } deployments || _sets.Items is not { } sets)
+        List<Workload> workloads = [];
+        foreach (var cache in _workloads)
         {
-            return null;
+            if (cache.Items is not { } items)
+            {
+                return null;
+            }
+
+            workloads.AddRange(items.Values.OrderBy(static one => one.Name, StringComparer.Ordinal));
         }
 
-        List<Workload> workloads = [.. deployments.Values, .. sets.Values];
         foreach (var uid in _syncs.Keys.Except(workloads.Select(static one => one.Uid)).ToList())
         {
             await _syncs[uid].DisposeAsync();
             _syncs.Remove(uid);
+            context.Health.Forget(uid);
         }
 
         foreach (var workload in workloads)

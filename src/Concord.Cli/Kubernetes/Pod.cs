@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Concord.Cli.Kubernetes;
 
 /// <summary>What the sync keeps of a pod.</summary>
-/// <param name="Owner">The uid of its controller.</param>
+/// <param name="Owner">The kind and the name of its workload, such as <c>Deployment/web</c>.</param>
 /// <param name="Reason">
 /// Why it is not ready. It has codes but no messages, which could quote secrets that Concord cannot recognise.
 /// </param>
@@ -17,6 +17,8 @@ internal sealed record Pod(
     string Reason
 )
 {
+    public string[] Addresses { get; init; } = [];
+
     public bool IsUnschedulable => Reason == "Unschedulable";
 
     /// <summary>Null for a pod that is ending or was evicted, which says nothing about its settings.</summary>
@@ -39,17 +41,25 @@ internal sealed record Pod(
         return new(
             metadata.Text("name"),
             metadata.Text("uid"),
-            metadata
-                .Items("ownerReferences")
-                .FirstOrDefault(static one => (bool?)one["controller"] == true)
-                .Text("uid"),
+            OwnerOf(metadata),
             SecretReference.Of(pod["spec"]!).Secret,
             status.Items("conditions").Any(static one => (one.Text("type"), one.Text("status")) == ("Ready", "True")),
             container is not null && IsCrashing(container),
             end is null
                 ? code
                 : $"{code}; container {container.Text("name")} exited with {end["exitCode"]} ({end["reason"]})"
-        );
+        )
+        {
+            Addresses = [.. status.Items("podIPs").Select(static one => one.Text("ip"))],
+        };
+    }
+
+    /// <summary>A ReplicaSet has the name of its Deployment, and then the hash of its template.</summary>
+    private static string OwnerOf(JsonNode metadata)
+    {
+        var owner = metadata.Items("ownerReferences").FirstOrDefault(static one => (bool?)one["controller"] == true);
+        var (kind, name) = (owner.Text("kind"), owner.Text("name"));
+        return kind == "ReplicaSet" ? $"Deployment/{name[..Math.Max(0, name.LastIndexOf('-'))]}" : $"{kind}/{name}";
     }
 
     /// <summary>One failed start is tolerated, since a sidecar or the network may not have been ready.</summary>

@@ -7,9 +7,17 @@ namespace Concord.Cli.Kubernetes;
 
 /// <summary>Follows one collection with a list and a watch.</summary>
 /// <param name="summarize">What to keep of an object. Null leaves it out.</param>
-internal sealed class ResourceCache<T>(KubernetesApi api, string path, Func<JsonNode, T?> summarize)
+/// <param name="isOptional">The collection counts as empty while the Role forbids it.</param>
+internal sealed class ResourceCache<T>(
+    KubernetesApi api,
+    string path,
+    Func<JsonNode, T?> summarize,
+    bool isOptional = false
+)
     where T : class
 {
+    private static readonly TimeSpan ForbiddenPause = TimeSpan.FromMinutes(1);
+
     private volatile ImmutableDictionary<string, T>? _items;
 
     /// <summary>By name. Null while the collection cannot be followed, so that nobody acts on old data.</summary>
@@ -17,12 +25,12 @@ internal sealed class ResourceCache<T>(KubernetesApi api, string path, Func<Json
 
     public async Task FollowAsync(Action<string> warn, TimeProvider time, CancellationToken stop)
     {
-        var (failures, version) = (0, "");
+        var (failures, version, isForbidden) = (0, "", false);
         while (true)
         {
             try
             {
-                if (_items is null)
+                if (_items is null || isForbidden)
                 {
                     var listed = ImmutableDictionary<string, T>.Empty;
                     await foreach (var page in api.PagesAsync(path, stop))
@@ -31,10 +39,20 @@ internal sealed class ResourceCache<T>(KubernetesApi api, string path, Func<Json
                         version = page["metadata"].Text("resourceVersion");
                     }
 
-                    _items = listed;
+                    (_items, isForbidden) = (listed, false);
                 }
 
                 await api.WatchAsync(path, version, Apply, stop);
+            }
+            catch (KubernetesException error) when (isOptional && error.Status == HttpStatusCode.Forbidden)
+            {
+                if (!isForbidden)
+                {
+                    warn($"{path} get no settings. Update the sync's Role. {error.Message}");
+                }
+
+                (_items, isForbidden) = (ImmutableDictionary<string, T>.Empty, true);
+                await Task.Delay(ForbiddenPause, time, stop);
             }
             catch (KubernetesException error)
             {

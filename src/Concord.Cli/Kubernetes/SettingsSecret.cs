@@ -11,8 +11,10 @@ namespace Concord.Cli.Kubernetes;
 internal static partial class SettingsSecret
 {
     public const string Selector = $"{Label}%3D{Manager}";
+    public const string Manager = "concord-sync";
     private const string Label = "app.kubernetes.io/managed-by";
-    private const string Manager = "concord-sync";
+
+    private const int SuffixLength = 21;
 
     /// <summary>Kubernetes' limit.</summary>
     private const int BytesMax = 1 << 20;
@@ -21,14 +23,14 @@ internal static partial class SettingsSecret
     /// <param name="masked">The document with masks, if there is one. The version ignores types.</param>
     public static string NameOf(Workload workload, string version, string? masked)
     {
-        var options = workload.Options!;
-        var form = $"{options.File}\n{options.IsUpper}\n{options.Prefix}\n{string.Join(',', options.Allowed)}";
+        var form = workload.Options!.Form;
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{workload.Uid}\n{version}\n{form}\n{masked}"));
         var name = workload.Name[..Math.Min(workload.Name.Length, 200)].TrimEnd('.');
         return $"{name}-concord-{Convert.ToHexStringLower(hash, 0, 6)}";
     }
 
-    public static bool IsName(string name) => SuffixesIn(name).Any(one => name.EndsWith(one, StringComparison.Ordinal));
+    public static bool IsName(string name) =>
+        name.Length >= SuffixLength && Suffix().IsMatch(name.AsSpan()[^SuffixLength..]);
 
     /// <summary>The unique ends of the names that a text mentions.</summary>
     public static IEnumerable<string> SuffixesIn(string text) => Suffix().Matches(text).Select(static one => one.Value);
@@ -67,18 +69,21 @@ internal static partial class SettingsSecret
 
         return new()
         {
-            ["metadata"] = new JsonObject
-            {
-                ["name"] = name,
-                ["labels"] = new JsonObject { [Label] = Manager },
-                ["ownerReferences"] = new JsonArray(workload.ToObjectReference()),
-            },
+            ["metadata"] = MetadataOf(name, workload),
             ["immutable"] = true,
             ["stringData"] = new JsonObject(
                 data.Select(static one => KeyValuePair.Create(one.Key, (JsonNode?)one.Value))
             ),
         };
     }
+
+    public static JsonObject MetadataOf(string name, Workload owner) =>
+        new()
+        {
+            ["name"] = name,
+            ["labels"] = new JsonObject { [Label] = Manager },
+            ["ownerReferences"] = new JsonArray(owner.ToObjectReference()),
+        };
 
     [GeneratedRegex("-concord-[0-9a-f]{12}")]
     private static partial Regex Suffix();

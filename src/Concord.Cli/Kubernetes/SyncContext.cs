@@ -16,5 +16,7 @@ internal sealed record SyncContext(
     /// <summary>Namespace loops and workloads report here. Its methods say when.</summary>
     public SyncHealth Health { get; } = new(Time);
 
+    public SecretCollector Collector { get; } = new();
+
     public Task TickAsync(CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(1), Time, stop);
 }

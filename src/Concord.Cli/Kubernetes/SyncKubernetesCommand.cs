@@ -54,7 +54,7 @@ internal sealed class SyncKubernetesCommand : CliCommand
     );
 
     public SyncKubernetesCommand()
-        : base("kubernetes", "Give annotated Deployments and StatefulSets their settings as Secrets, until Ctrl-C.") =>
+        : base("kubernetes", "Give annotated workloads their settings as Secrets, until Ctrl-C.") =>
         Array.ForEach<Option>(
             [_namespaces, _server, _account, _lease, _cluster, _metrics, _startTime, _collectInterval],
             Add

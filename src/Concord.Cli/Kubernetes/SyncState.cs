@@ -3,25 +3,40 @@ using System.Text.Json.Serialization;
 
 namespace Concord.Cli.Kubernetes;
 
-/// <summary>Settings whose Secret exists.</summary>
+/// <summary>Settings that a Secret can hold.</summary>
 /// <param name="IsStaged">The workload is a canary, and the release may be taken back.</param>
 /// <param name="Revision">That of Concord's store. A successor takes no settings from a member behind it.</param>
-internal sealed record Candidate(SecretReference Reference, long Release, bool IsStaged = false, long Revision = 0);
+/// <param name="Retry">It grows with each <c>concord config retry</c>.</param>
+internal sealed record Candidate(
+    SecretReference Reference,
+    long Release,
+    bool IsStaged = false,
+    long Revision = 0,
+    long Retry = 0
+);
 
 /// <param name="Images">Those that failed. Others may understand the settings, so they get another attempt.</param>
-internal sealed record Rejection(string Reason, string Images);
+/// <param name="RestartedAt">A later restart asks for another attempt. Null in format 1.</param>
+internal sealed record Rejection(string Reason, string Images, string? RestartedAt = null);
 
 /// <summary>All that a successor must know of a workload. It is stored in an annotation, so keep its names.</summary>
 /// <param name="Good">The last settings that worked, and that no abort can take back.</param>
+/// <param name="Withdrawn">The Secrets of aborted and rejected releases, with spaces, until they are deleted.</param>
+/// <param name="Serial">It grows with each change, so that the old copy which an undo restores is recognised.</param>
 internal sealed record SyncState(
     Candidate? Wanted = null,
     bool IsApplied = false,
     Rejection? Rejection = null,
     SecretReference? Good = null,
-    int Format = 1
+    string? Withdrawn = null,
+    long Serial = 0,
+    int Format = SyncState.PresentFormat
 )
 {
     public const string Annotation = WorkloadOptions.Domain + "state";
+
+    /// <summary>0.4 wrote format 1. It must refuse format 2, because it would not replace the pins.</summary>
+    public const int PresentFormat = 2;
 
     /// <summary>What the template should have. Null before the first settings.</summary>
     [JsonIgnore]
@@ -33,8 +48,11 @@ internal sealed record SyncState(
         try
         {
             var state = JsonSerializer.Deserialize(text ?? "{}", SyncStateJson.Default.SyncState) ?? new();
-            return state.Format == 1
-                ? state
+            return state.Format is 1 or PresentFormat
+                ? state with
+                {
+                    Format = PresentFormat,
+                }
                 : throw new FormatException($"The annotation {Annotation} is from a later release. Upgrade concord.");
         }
         catch (JsonException error)
@@ -42,6 +60,8 @@ internal sealed record SyncState(
             throw new FormatException($"The annotation {Annotation} is damaged. Remove it.", error);
         }
     }
+
+    public string[] WithdrawnSecrets() => Withdrawn?.Split(' ') ?? [];
 
     public string ToJson() => JsonSerializer.Serialize(this, SyncStateJson.Default.SyncState);
 }

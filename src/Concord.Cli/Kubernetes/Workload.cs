@@ -2,12 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Concord.Cli.Kubernetes;
 
-/// <summary>What the sync keeps of an annotated Deployment or StatefulSet.</summary>
-internal sealed record Workload(string Kind, string Name, string Uid, string ResourceVersion)
+/// <summary>What the sync keeps of an annotated object.</summary>
+internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, string ResourceVersion)
 {
-    public const string Deployment = "Deployment";
-    public const string StatefulSet = "StatefulSet";
-
     /// <summary>Null if there is a <see cref="Problem"/> with the annotations.</summary>
     public WorkloadOptions? Options { get; init; }
 
@@ -15,13 +12,25 @@ internal sealed record Workload(string Kind, string Name, string Uid, string Res
 
     public SyncState State { get; init; } = new();
 
-    /// <summary>As JSON text, which is several times smaller than its nodes.</summary>
-    public string PodSpec { get; init; } = "";
+    /// <summary>Null if its kind has none that can be changed. Such an object only gets a fixed Secret.</summary>
+    public PodTemplate? Template { get; init; }
 
-    /// <summary>Null if it is not in exactly the containers that should have it.</summary>
+    /// <summary>All containers that get the settings name the fixed Secret, so they need no pins to have it.</summary>
+    public bool NamesSecret { get; init; }
+
+    /// <summary>
+    /// The settings of its next pod. Null if they are not in exactly the containers that should have them.
+    /// <see cref="TemplateWriter.Resolve"/> sets it, because it depends on the Secrets.
+    /// </summary>
     public SecretReference? Reference { get; init; }
 
+    /// <summary>The managed fields without the sync's needless claim to <c>envFrom</c>, if it has one.</summary>
+    public string? ReleasedFields { get; init; }
+
     public string Images { get; init; } = "";
+
+    /// <summary>The time of the last <c>kubectl rollout restart</c>.</summary>
+    public string RestartedAt { get; init; } = "";
 
     public long Replicas { get; init; }
 
@@ -34,11 +43,14 @@ internal sealed record Workload(string Kind, string Name, string Uid, string Res
     /// <summary>All its pods have the present template and are available.</summary>
     public bool IsRolledOut { get; init; }
 
-    public string Path => $"{(Kind == Deployment ? "deployments" : "statefulsets")}/{Name}";
+    /// <summary>Kubernetes refuses to create a pod, as under a full quota.</summary>
+    public bool LacksRoom { get; init; }
 
-    public static Workload? Of(string kind, JsonNode item)
+    public string Path => $"{Kind.Resource}/{Name}";
+
+    public static Workload? Of(WorkloadKind kind, JsonNode item)
     {
-        var (metadata, spec, status) = (item["metadata"]!, item["spec"]!, item["status"]);
+        var metadata = item["metadata"]!;
         var annotations = metadata["annotations"]?.AsObject();
         if (annotations?[WorkloadOptions.Config] is null || metadata["deletionTimestamp"] is not null)
         {
@@ -51,31 +63,28 @@ internal sealed record Workload(string Kind, string Name, string Uid, string Res
             metadata.Text("uid"),
             metadata.Text("resourceVersion")
         );
-        var (pod, strategy, replicas) = (spec["template"]!["spec"]!, spec["updateStrategy"], spec.Number("replicas"));
-        var isObserved = status.Number("observedGeneration") >= metadata.Number("generation");
         try
         {
-            var (options, reference) = (WorkloadOptions.Of(annotations, spec), SecretReference.Of(pod));
-            return workload with
+            var template = kind.TemplatePath?.Aggregate(item, static (node, field) => node[field]!);
+            var options = WorkloadOptions.Of(annotations, item["spec"], template?["spec"]);
+            if (template is null)
             {
-                Options = options,
+                return workload with { Options = options };
+            }
+
+            var pod = template["spec"]!;
+            var users = options.Secret is null ? [] : PodTemplate.UsersOf(pod, options.Secret);
+            workload = workload with
+            {
+                Options = options.Containers.Length == 0 ? options with { Containers = users } : options,
                 State = SyncState.Parse((string?)annotations[SyncState.Annotation]),
-                PodSpec = pod.ToJsonString(),
-                Reference = JsonNode.DeepEquals(pod, reference.Into(pod, options.Containers)) ? reference : null,
-                Images = string.Join(' ', SecretReference.ContainersOf(pod).Select(static one => one.Text("image"))),
-                Replicas = replicas,
-                Rolls =
-                    replicas > 0
-                    && (bool?)spec["paused"] != true
-                    && strategy.Text("type") != "OnDelete"
-                    && (strategy?["rollingUpdate"]).Number("partition") == 0,
-                IsObserved = isObserved,
-                IsRolledOut =
-                    isObserved
-                    && status.Number("replicas") == replicas
-                    && status.Number("updatedReplicas") == replicas
-                    && status.Number("availableReplicas") == replicas,
+                Template = PodTemplate.Of(template),
+                NamesSecret = users.Length > 0 && options.Containers.All(users.Contains),
+                ReleasedFields = WithoutEnvFrom(metadata["managedFields"], pod),
+                Images = string.Join(' ', PodTemplate.ContainersOf(pod).Select(static one => one.Text("image"))),
+                RestartedAt = (template["metadata"]?["annotations"]).Text("kubectl.kubernetes.io/restartedAt"),
             };
+            return kind.History is null ? workload : workload.WithProgressOf(item);
         }
         catch (FormatException error)
         {
@@ -87,24 +96,70 @@ internal sealed record Workload(string Kind, string Name, string Uid, string Res
     public JsonObject ToObjectReference() =>
         new()
         {
-            ["apiVersion"] = "apps/v1",
-            ["kind"] = Kind,
+            ["apiVersion"] = Kind.Group is null ? "v1" : $"{Kind.Group}/v1",
+            ["kind"] = Kind.Name,
             ["name"] = Name,
             ["uid"] = Uid,
         };
 
-    /// <summary>A merge patch for the state and the template together. It fails if the workload has changed.</summary>
-    public JsonObject PatchFor(SyncState state)
+    /// <summary>Removing its entry leaves the sync the owner of the list, which would block an apply.</summary>
+    private static string? WithoutEnvFrom(JsonNode? managedFields, JsonNode pod)
     {
-        var spec = state.Target!.Into(JsonNode.Parse(PodSpec)!, Options!.Containers);
-        return new()
+        var entries = managedFields?.AsArray().OfType<JsonNode>() ?? [];
+        var own = entries.Where(static one => one.Text("manager") == SettingsSecret.Manager);
+        if (
+            !own.Any(static one => one.ToJsonString().Contains("\"f:envFrom\"", StringComparison.Ordinal))
+            || PodTemplate.PinsOf(pod).Any(static pin => pin.List == "envFrom")
+        )
         {
-            ["metadata"] = new JsonObject
+            return null;
+        }
+
+        foreach (var entry in own)
+        {
+            Remove(entry);
+        }
+
+        return managedFields!.ToJsonString();
+
+        static void Remove(JsonNode? node)
+        {
+            if (node is JsonObject fields)
             {
-                ["resourceVersion"] = ResourceVersion,
-                ["annotations"] = new JsonObject { [SyncState.Annotation] = state.ToJson() },
-            },
-            ["spec"] = new JsonObject { ["template"] = new JsonObject { ["spec"] = spec } },
+                fields.Remove("f:envFrom");
+                foreach (var (_, inner) in fields)
+                {
+                    Remove(inner);
+                }
+            }
+        }
+    }
+
+    private Workload WithProgressOf(JsonNode item)
+    {
+        var (spec, status) = (item["spec"]!, item["status"]);
+        var isDaemonSet = Kind == WorkloadKind.DaemonSet;
+        var wanted = isDaemonSet ? status.Number("desiredNumberScheduled") : spec.Number("replicas");
+        var present = status.Number(isDaemonSet ? "currentNumberScheduled" : "replicas");
+        var updated = status.Number(isDaemonSet ? "updatedNumberScheduled" : "updatedReplicas");
+        var available = status.Number(isDaemonSet ? "numberAvailable" : "availableReplicas");
+        var isObserved = status.Number("observedGeneration") >= item["metadata"].Number("generation");
+        var strategy = spec["updateStrategy"];
+        return this with
+        {
+            Replicas = wanted,
+            Rolls =
+                wanted > 0
+                && (bool?)spec["paused"] != true
+                && strategy.Text("type") != "OnDelete"
+                && (strategy?["rollingUpdate"]).Number("partition") == 0,
+            IsObserved = isObserved,
+            IsRolledOut = isObserved && present == wanted && updated == wanted && available == wanted,
+            // Only a Deployment has a condition for it.
+            LacksRoom =
+                Kind == WorkloadKind.Deployment
+                    ? status.Items("conditions").Any(static one => one.Text("type") == "ReplicaFailure")
+                    : present < wanted && available == present,
         };
     }
 }

@@ -7,6 +7,10 @@ namespace Concord.Cli.Kubernetes;
 /// <param name="startTime">How long all pods must stay ready. Without a probe, a pod is ready until it fails.</param>
 internal sealed class WorkloadController(TimeSpan startTime)
 {
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(30);
+
+    private SyncState _newest = new();
+    private (TimeSpan At, TimeSpan Pause, bool HasBegun)? _fallbackRetry;
     private (int Ready, TimeSpan At)? _progress;
     private TimeSpan? _readySince;
     private Dictionary<string, TimeSpan>? _blockingSince;
@@ -17,9 +21,11 @@ internal sealed class WorkloadController(TimeSpan startTime)
     /// </summary>
     public List<Pod> StuckPods(Workload workload, IEnumerable<Pod> owned, TimeSpan now)
     {
-        var blocking = workload is { Kind: Workload.StatefulSet, Rolls: true, IsObserved: true, Reference: { } wanted }
-            ? owned.Where(pod => !pod.IsReady && pod.Secret != wanted.Secret).ToList()
-            : [];
+        var blocking =
+            workload.Kind == WorkloadKind.StatefulSet
+            && workload is { Rolls: true, IsObserved: true, Reference: { } wanted }
+                ? owned.Where(pod => !pod.IsReady && pod.Secret != wanted.Secret).ToList()
+                : [];
         _blockingSince = blocking.ToDictionary(
             static pod => pod.Uid,
             pod => _blockingSince?.GetValueOrDefault(pod.Uid, now) ?? now
@@ -30,6 +36,9 @@ internal sealed class WorkloadController(TimeSpan startTime)
             || now - _blockingSince[pod.Uid] >= workload.Options!.Deadline / 2
         );
     }
+
+    /// <summary>Call it when a state is written, because an undo may replace it before the next step.</summary>
+    public void Remember(SyncState state) => _newest = state;
 
     public void ResetTimers() => (_progress, _readySince, _blockingSince) = (null, null, null);
 
@@ -47,7 +56,127 @@ internal sealed class WorkloadController(TimeSpan startTime)
         bool isSuperseded = false
     )
     {
-        var state = Adopt(workload, offered);
+        var before = Recall(workload);
+        var state = Adopt(before, workload, offered);
+        state = Retry(state, workload, pods, now, canReturn: offered is not null);
+        state = Withdraw(before, Decide(state, workload, offered, pods, exists, now, isSuperseded), workload, exists);
+        return state == workload.State ? state : state with { Serial = before.Serial + 1 };
+    }
+
+    private static SyncState Adopt(SyncState state, Workload workload, Candidate? offered)
+    {
+        if (offered is not null && offered != state.Wanted)
+        {
+            var isSame = offered.Reference == state.Wanted?.Reference;
+            var retry = state.Wanted?.Retry ?? 0;
+            var isRejected = isSame && offered.Release == state.Wanted!.Release && offered.Retry <= retry;
+            var workedBefore = state.Wanted is null && workload is { Rolls: true, IsRolledOut: true };
+            state = state with
+            {
+                Wanted = offered with { Retry = Math.Max(retry, offered.Retry) },
+                IsApplied = isSame && state.IsApplied,
+                Rejection = isRejected ? state.Rejection : null,
+                Good = workedBefore && workload.Reference != offered.Reference ? workload.Reference : state.Good,
+            };
+        }
+
+        // With a fixed Secret, a template without pins does not mean that the pods have no settings.
+        return state.Good == SecretReference.None && workload.Options!.Secret is not null
+            ? state with
+            {
+                Good = null,
+            }
+            : state;
+    }
+
+    /// <summary>Notes the settings that the workload leaves although they never became its stable ones.</summary>
+    private static SyncState Withdraw(SyncState before, SyncState state, Workload workload, Func<string, bool> exists)
+    {
+        var wasOnTrial =
+            before.Wanted is { } tried && (tried.IsStaged || workload.Rolls) && tried.Reference != before.Good;
+        var names = before
+            .WithdrawnSecrets()
+            .Union(wasOnTrial ? new[] { before.Wanted!.Reference.Secret } : [])
+            .Where(name => name != state.Target?.Secret && name != state.Good?.Secret && exists(name));
+        return state with { Withdrawn = string.Join(' ', names) is [_, ..] list ? list : null };
+    }
+
+    private static Rejection RejectionOf(Workload workload, string reason) =>
+        new(reason, workload.Images, workload.RestartedAt);
+
+    /// <summary>An undo of a Deployment restores its old annotations too. That is no retry.</summary>
+    private SyncState Recall(Workload workload)
+    {
+        var isUndone = workload.State.Serial < _newest.Serial;
+        _newest = isUndone ? _newest : workload.State;
+        return _newest.Rejection is { } rejection && (isUndone || rejection.RestartedAt is null)
+            ? _newest with
+            {
+                Rejection = isUndone
+                    ? RejectionOf(workload, rejection.Reason)
+                    : rejection with
+                    {
+                        RestartedAt = workload.RestartedAt,
+                    },
+            }
+            : _newest;
+    }
+
+    /// <summary>Drops a rejection after a new image, after a restart, and when the earlier settings fail too.</summary>
+    /// <param name="canReturn">The Secret of the rejected settings can be made again.</param>
+    private SyncState Retry(SyncState state, Workload workload, ILookup<string, Pod> pods, TimeSpan now, bool canReturn)
+    {
+        // The pause counts from the end of an attempt.
+        _fallbackRetry = state.IsApplied ? null : _fallbackRetry;
+        if (workload.Reference == state.Wanted?.Reference && _fallbackRetry is { } last)
+        {
+            _fallbackRetry = (now, last.Pause, true);
+        }
+
+        if (state is not { Rejection: { } rejection, Wanted: { } wanted } || !canReturn)
+        {
+            return state;
+        }
+
+        var isRestarted = workload.RestartedAt != "" && workload.RestartedAt != rejection.RestartedAt;
+        if (rejection.Images != workload.Images || isRestarted)
+        {
+            return state with { Rejection = null };
+        }
+
+        var fallbackFails =
+            state.Good is { } good
+            && !wanted.IsStaged
+            && !pods[wanted.Reference.Secret].Any()
+            && pods[good.Secret].Any(static pod => pod.Crashes);
+        if (!fallbackFails || (_fallbackRetry is { HasBegun: true } earlier && now < earlier.At + earlier.Pause))
+        {
+            return state;
+        }
+
+        // Both may fail for a long time, as while a database is down.
+        if (_fallbackRetry is not { HasBegun: false })
+        {
+            var pause = _fallbackRetry?.Pause * 2 ?? FirstPause;
+            _fallbackRetry = (now, pause < workload.Options!.Deadline ? pause : workload.Options.Deadline, false);
+        }
+
+        return state with
+        {
+            Rejection = null,
+        };
+    }
+
+    private SyncState Decide(
+        SyncState state,
+        Workload workload,
+        Candidate? offered,
+        ILookup<string, Pod> pods,
+        Func<string, bool> exists,
+        TimeSpan now,
+        bool isSuperseded
+    )
+    {
         if (state.Good is { Secret: [_, ..] good } && good != offered?.Reference.Secret && !exists(good))
         {
             state = state with { Good = null };
@@ -58,7 +187,7 @@ internal sealed class WorkloadController(TimeSpan startTime)
             state = state with
             {
                 IsApplied = false,
-                Rejection = new("Other settings have replaced it.", workload.Images),
+                Rejection = RejectionOf(workload, "Other settings have replaced it."),
             };
         }
 
@@ -77,29 +206,6 @@ internal sealed class WorkloadController(TimeSpan startTime)
         return state.IsApplied && !wanted.IsStaged ? state with { Good = wanted.Reference } : state;
     }
 
-    private static SyncState Adopt(Workload workload, Candidate? offered)
-    {
-        var state = workload.State;
-        if (state.Rejection?.Images != workload.Images)
-        {
-            state = state with { Rejection = null };
-        }
-
-        if (offered is null || offered == state.Wanted)
-        {
-            return state;
-        }
-
-        var isSame = offered.Reference == state.Wanted?.Reference;
-        var workedBefore = state.Wanted is null && workload is { Rolls: true, IsRolledOut: true };
-        return new(
-            offered,
-            isSame && state.IsApplied,
-            isSame && offered.Release == state.Wanted!.Release ? state.Rejection : null,
-            workedBefore && workload.Reference != offered.Reference ? workload.Reference : state.Good
-        );
-    }
-
     private SyncState Judge(SyncState state, Workload workload, List<Pod> pods, TimeSpan now)
     {
         var ready = pods.Count(static pod => pod.IsReady);
@@ -116,9 +222,9 @@ internal sealed class WorkloadController(TimeSpan startTime)
             return state with { IsApplied = true, Rejection = null };
         }
 
-        // A full cluster must not undo a stable release, because the earlier settings may have a revoked password.
+        // A full cluster or quota must not undo a stable release: the earlier settings may have a revoked password.
         var late = pods.Where(static pod => !pod.IsReady).MinBy(static pod => pod.IsUnschedulable);
-        if (late is { IsUnschedulable: true } && !state.Wanted!.IsStaged)
+        if ((late?.IsUnschedulable ?? workload.LacksRoom) && !state.Wanted!.IsStaged)
         {
             _progress = (_progress.Value.Ready, now);
         }
@@ -138,7 +244,7 @@ internal sealed class WorkloadController(TimeSpan startTime)
             state with
             {
                 IsApplied = false,
-                Rejection = state.Rejection ?? new(reason, workload.Images),
+                Rejection = state.Rejection ?? RejectionOf(workload, reason),
             };
     }
 }

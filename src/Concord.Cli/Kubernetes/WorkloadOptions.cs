@@ -7,6 +7,7 @@ namespace Concord.Cli.Kubernetes;
 
 /// <summary>What the annotations of a workload ask for.</summary>
 /// <param name="Deadline">How long it may take until one more pod is ready.</param>
+/// <param name="Secret">The name of the fixed Secret, which holds the stable settings.</param>
 internal sealed record WorkloadOptions(
     ConfigurationView View,
     string? File,
@@ -14,7 +15,8 @@ internal sealed record WorkloadOptions(
     string Prefix,
     string[] Allowed,
     string[] Containers,
-    TimeSpan Deadline
+    TimeSpan Deadline,
+    string? Secret = null
 )
 {
     public const string Domain = "concord/";
@@ -26,6 +28,7 @@ internal sealed record WorkloadOptions(
     private static readonly string[] Names =
     [
         "config",
+        "secret",
         "file",
         "upper",
         "prefix",
@@ -34,6 +37,12 @@ internal sealed record WorkloadOptions(
         "deadline-seconds",
     ];
 
+    /// <summary>All that shapes the content of a Secret, besides the settings.</summary>
+    public string Form => $"{File}\n{IsUpper}\n{Prefix}\n{string.Join(',', Allowed)}";
+
+    /// <summary>The key of the file in the fixed Secret.</summary>
+    public string? FileName => Path.GetFileName(File);
+
     public string? Format =>
         Path.GetExtension(File)?.TrimStart('.') switch
         {
@@ -41,8 +50,9 @@ internal sealed record WorkloadOptions(
             var other => other,
         };
 
+    /// <param name="pod">The spec of the pod template. Null if the sync cannot change it.</param>
     /// <exception cref="FormatException">An annotation is wrong.</exception>
-    public static WorkloadOptions Of(JsonObject annotations, JsonNode spec)
+    public static WorkloadOptions Of(JsonObject annotations, JsonNode? spec, JsonNode? pod)
     {
         foreach (var (key, _) in annotations)
         {
@@ -62,7 +72,7 @@ internal sealed record WorkloadOptions(
             "APP/ENV[/NAME][@LABEL=VALUE,…]"
         );
         Require(Get("upper") is null or "true" or "false", "upper", "true or false");
-        var seconds = (int?)spec["progressDeadlineSeconds"] ?? DeadlineSeconds;
+        var seconds = (int?)spec?["progressDeadlineSeconds"] ?? DeadlineSeconds;
         Require(
             Get("deadline-seconds") is not { } text
                 || (int.TryParse(text, CultureInfo.InvariantCulture, out seconds) && seconds > 0),
@@ -76,18 +86,37 @@ internal sealed record WorkloadOptions(
             Get("prefix") ?? "",
             List("allow"),
             List("containers"),
-            TimeSpan.FromSeconds(seconds)
+            TimeSpan.FromSeconds(seconds),
+            Get("secret")
+        );
+        Require(
+            options.Secret is { } secret
+                ? secret.Length <= 253 && secret.Split('.').All(NamespaceGrant.IsName) && !SettingsSecret.IsName(secret)
+                : pod is not null,
+            "secret",
+            "the name of a Secret that the sync makes for the pods, such as shop-settings"
         );
         Require(
             options.File is null || (options.File.StartsWith('/') && FileRenderer.Formats.Contains(options.Format)),
             "file",
             $"an absolute path with one of the extensions {string.Join(", ", FileRenderer.Formats)}"
         );
-        var known = SecretReference
-            .ContainersOf(spec["template"]!["spec"]!)
-            .Select(static one => one.Text("name"))
-            .ToList();
+        if (pod is null)
+        {
+            return options;
+        }
+
+        var containers = PodTemplate.ContainersOf(pod).ToList();
+        var known = containers.ConvertAll(static one => one.Text("name"));
         Require(options.Containers.All(known.Contains), "containers", $"some of {string.Join(", ", known)}");
+        Require(
+            !containers
+                .Where(one => options.Containers.Length == 0 || options.Containers.Contains(one.Text("name")))
+                .SelectMany(static one => one.Items("volumeMounts"))
+                .Any(one => one.Text("mountPath") == options.File && one.Text("name") != PodTemplate.Volume),
+            "file",
+            "a path at which the manifest mounts nothing. It may mount the file's directory"
+        );
         return options;
 
         string? Get(string name) => (string?)annotations[Domain + name];
@@ -98,7 +127,8 @@ internal sealed record WorkloadOptions(
         {
             if (!isValid)
             {
-                throw new FormatException($"The annotation {Domain}{name} is '{Get(name)}'. Write {expected}.");
+                var found = Get(name) is { } value ? $"'{value}'" : "missing";
+                throw new FormatException($"The annotation {Domain}{name} is {found}. Write {expected}.");
             }
         }
     }

@@ -1,50 +1,58 @@
-using System.Globalization;
 using System.Net;
 using System.Runtime.ExceptionServices;
-using System.Text.Json.Nodes;
 using Concord.Client;
-using Concord.Client.Configs;
 using Concord.Client.Connection;
 using Concord.Client.Subscriptions;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Kubernetes;
 
 /// <summary>Subscribes for one workload, carries out what its controller decides, and reports the result.</summary>
-internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, ConcordClient client) : IAsyncDisposable
+internal sealed class WorkloadSync : IAsyncDisposable
 {
-    private readonly WorkloadController _controller = new(context.StartTime);
+    private readonly SyncContext _context;
+    private readonly NamespaceGrant _space;
+    private readonly ConcordClient _client;
+    private readonly WorkloadController _controller;
+    private readonly WorkloadEvents _events;
+    private readonly VersionSecrets _versions;
+    private readonly TemplateWriter _writer;
+    private readonly WorkloadHistory _history;
     private ConfigSubscription? _subscription;
-    private string _id = "";
     private bool _reports;
-    private string? _patchedVersion;
-    private string? _warning;
     private string? _outage;
     private (int Count, TimeSpan RetryAt) _failures;
+    private WorkloadHealth _health = WorkloadHealth.Progressing;
 
-    /// <summary>The last settings that no Secret can hold.</summary>
-    private (string Secret, string Reason) _unfit;
-
-    /// <summary>The last Secret, so that a step without a change reads no document.</summary>
-    private (SettingsSnapshot Settings, string UntypedName, string Secret) _stored;
+    public WorkloadSync(SyncContext context, NamespaceGrant space, ConcordClient client)
+    {
+        (_context, _space, _client) = (context, space, client);
+        _controller = new(context.StartTime);
+        _events = new(context, space);
+        _versions = new(client, _events);
+        _writer = new(context.Api, space, _events);
+        _history = new(context.Api, space, _events);
+    }
 
     public void ResetTimers() => _controller.ResetTimers();
 
     public async Task SubscribeAsync(Workload workload)
     {
-        var view = workload.Options?.View is { } named && space.Allows(named) ? named : null;
+        var view = workload.Options?.View is { } named && _space.Allows(named) ? named : null;
         // Only a new subscription withdraws a report. Without one, a workload is not chosen as a canary.
         if (_subscription?.View != view || (_reports && !workload.Rolls))
         {
             await DisposeAsync();
-            var instance = InstanceIdentity.Of($"{workload.Name}.{space.Name}.{context.Cluster}".TrimEnd('.'));
+            var instance = InstanceIdentity.Of($"{workload.Name}.{_space.Name}.{_context.Cluster}".TrimEnd('.'));
             // The servers cut a long id, and the uid must survive that.
-            instance.Id = _id = $"{instance.Host[..Math.Min(instance.Host.Length, 150)]}-{workload.Uid[..8]}";
+            instance.Id = $"{instance.Host[..Math.Min(instance.Host.Length, 150)]}-{workload.Uid[..8]}";
+            _versions.InstanceId = instance.Id;
             instance.ProcessId = 0;
             instance.Client = instance.Client.Replace("dotnet", "sync", StringComparison.Ordinal);
             var known = workload.State.Wanted?.Revision ?? 0;
             _subscription = view is null
                 ? null
-                : client.Subscribe(view, new() { OnBehalfOf = instance, KnownRevision = known });
+                : _client.Subscribe(view, new() { OnBehalfOf = instance, KnownRevision = known });
         }
 
         _reports = workload.Rolls;
@@ -54,24 +62,50 @@ internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, Co
     {
         if (_subscription is null)
         {
-            await WarnAsync(workload, workload.Problem ?? space.RefusalOf(workload.Options!.View), stop);
-            return;
+            _health = WorkloadHealth.Failing;
+            await _events.WarnAsync(workload, workload.Problem ?? _space.RefusalOf(workload.Options!.View), stop);
         }
-
-        if (workload.ResourceVersion == _patchedVersion || seen.At < _failures.RetryAt)
+        else if (!_writer.IsAheadOf(workload) && seen.At >= _failures.RetryAt)
         {
-            return;
+            await TryStepAsync(workload, _subscription, seen, stop);
         }
 
-        var connection = _subscription.State;
-        var settings = connection.Connected ? _subscription.Current : null;
+        _context.Health.Report(_space.Name, workload.Uid, _health, _subscription?.State.Connected != false);
+    }
+
+    public ValueTask DisposeAsync() => _subscription?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>A Job may share the Secret of a workload with the same settings.</summary>
+    private static string? RivalryOf(Workload workload, NamespaceContent seen)
+    {
+        var (owner, options) = (seen.OwnerOfSecret(workload) ?? workload, workload.Options!);
+        var isShared = workload.Template is null && owner.Options!.View == options.View;
+        return owner.Uid == workload.Uid || (isShared && owner.Options!.Form == options.Form)
+            ? null
+            : $"The Secret {options.Secret} belongs to {owner.Path}. Choose another name.";
+    }
+
+    private async Task TryStepAsync(
+        Workload workload,
+        ConfigSubscription subscription,
+        NamespaceContent seen,
+        CancellationToken stop
+    )
+    {
+        var connection = subscription.State;
+        var settings = connection.Connected ? subscription.Current : null;
         try
         {
-            var rejection = await ReconcileAsync(workload, settings, seen, stop);
+            var rejection = workload.Template is null
+                ? await ProvideAsync(workload, settings, seen, stop)
+                : await RollAsync(_writer.Resolve(workload, seen.Secrets), settings, seen, stop);
             // The error names another endpoint with each attempt, which is not worth an Event each time.
             _outage = connection.Connected ? null : connection.Refusal?.Message ?? _outage ?? connection.LastError;
             _failures = default;
-            await WarnAsync(workload, rejection ?? (_outage is null ? null : $"No new settings: {_outage}"), stop);
+            var rivalry = RivalryOf(workload, seen);
+            _health = rivalry is null ? _health : WorkloadHealth.Failing;
+            var outage = _outage is null ? null : $"No new settings: {_outage}";
+            await _events.WarnAsync(workload, rejection ?? rivalry ?? outage, stop);
         }
         catch (Exception error) when (error is KubernetesException or ConcordException)
         {
@@ -80,188 +114,143 @@ internal sealed class WorkloadSync(SyncContext context, NamespaceGrant space, Co
             // A few conflicts only mean that the watch is behind.
             if (count > 3 || error is not KubernetesException { Status: HttpStatusCode.Conflict })
             {
-                await WarnAsync(workload, settings?.Redact(error.Message) ?? error.Message, stop);
+                _health = WorkloadHealth.Failing;
+                _context.Health.CountFailure();
+                await _events.WarnAsync(workload, settings?.Redact(error.Message) ?? error.Message, stop);
             }
         }
     }
 
-    public ValueTask DisposeAsync() => _subscription?.DisposeAsync() ?? ValueTask.CompletedTask;
-
+    /// <summary>An object without a template that can change only gets the stable settings in its Secret.</summary>
     /// <returns>The warning about a rejected release.</returns>
-    private async Task<string?> ReconcileAsync(
+    private async Task<string?> ProvideAsync(
         Workload workload,
         SettingsSnapshot? settings,
         NamespaceContent seen,
         CancellationToken stop
     )
     {
+        var stored = seen.Secrets.GetValueOrDefault(workload.Options!.Secret!);
+        _health = stored is null ? WorkloadHealth.Progressing : WorkloadHealth.Applied;
+        if (settings is null or { IsStaged: true } || seen.OwnerOfSecret(workload)?.Uid != workload.Uid)
+        {
+            return null;
+        }
+
+        if (await _versions.OfferAsync(workload, settings, stop) is not { Reference.Secret: var version })
+        {
+            _health = WorkloadHealth.Rejected;
+            return $"Release {settings.Release} is rejected. {_versions.Unfit}";
+        }
+
+        if (stored?.Source != version)
+        {
+            var data = (await _versions.BuildAsync(workload, stop))["stringData"]!.AsObject();
+            await new FixedSecret(_context.Api, _space).WriteAsync(workload, version, "stringData", data, stored, stop);
+            _events.Note(workload, $"The Secret {workload.Options.Secret} has release {settings.Release}.");
+        }
+
+        return null;
+    }
+
+    /// <returns>The warning about a rejected release.</returns>
+    private async Task<string?> RollAsync(
+        Workload workload,
+        SettingsSnapshot? settings,
+        NamespaceContent seen,
+        CancellationToken stop
+    )
+    {
+        // In a template without pins, the pods have what the fixed Secret has.
+        var unpinned = workload.Template!.Pinned == SecretReference.None ? workload.Reference!.Secret : "";
+        var pods = seen.PodsOf(workload)
+            .Select(pod => pod.Secret == "" ? pod with { Secret = unpinned } : pod)
+            .ToList();
+        var bySecret = pods.ToLookup(static pod => pod.Secret);
+        SyncState state;
         Candidate? offered = null;
         ExceptionDispatchInfo? failure = null;
         try
         {
-            offered = settings is null ? null : await StoreAsync(workload, settings, seen, stop);
+            offered = settings is null ? null : await _versions.OfferAsync(workload, settings, stop);
+            state = Decide(offered, isSuperseded: settings is not null && offered is null);
+            if (offered is not null && offered.Reference == state.Target && IsMissing(state.Target))
+            {
+                var secret = await _versions.BuildAsync(workload, stop);
+                await _context.Api.SendAsync(HttpMethod.Post, _space.PathOf("secrets"), secret, stop);
+            }
         }
         catch (Exception error) when (error is KubernetesException or ConcordException)
         {
             // The release under way must still be judged, and taken back if it fails or is aborted.
             failure = ExceptionDispatchInfo.Capture(error);
+            state = Decide(
+                null,
+                error is KubernetesException { Status: not HttpStatusCode.Conflict } && !settings!.IsStaged
+            );
         }
 
-        var isUnfit = settings is not null && offered is null && failure is null;
-        var isSuperseded = isUnfit || (failure?.SourceException is KubernetesException && !settings!.IsStaged);
-        var state = _controller.Next(
-            workload,
-            offered,
-            seen.PodsBySecret,
-            seen.Secrets.ContainsKey,
-            seen.At,
-            isSuperseded
-        );
-        if (state.Target is not null)
+        // The pins need the keys of a new Secret, which the watch brings for the next step.
+        var isReady = state.Target is not null && !IsMissing(state.Target);
+        var isSettled = isReady && await _writer.WriteAsync(workload, state, seen, stop);
+        if (isSettled)
         {
-            await WriteAsync(workload, state, seen, stop);
+            await DeleteStuckPodsAsync(workload, pods, seen.At, stop);
+        }
+        else if (isReady)
+        {
+            _controller.Remember(state);
         }
 
         failure?.Throw();
-        var reason = isUnfit ? _unfit.Reason : state.Rejection?.Reason;
-        if (settings is not null && _reports && (reason is not null || state.IsApplied))
+        var reason = settings is not null && offered is null ? _versions.Unfit : state.Rejection?.Reason;
+        _health = state.IsApplied || (isReady && !workload.Rolls) ? WorkloadHealth.Applied : WorkloadHealth.Progressing;
+        _health = reason is null ? _health : WorkloadHealth.Rejected;
+        if (settings is not null && _reports)
         {
-            _subscription!.ReportOnBehalf(settings, reason);
+            Report(workload, settings, offered is null ? [] : bySecret[offered.Reference.Secret]);
+            if (reason is not null || state.IsApplied)
+            {
+                _subscription!.ReportOnBehalf(settings, reason);
+            }
         }
 
+        if (isSettled)
+        {
+            await _history.DeleteWithdrawnAsync(workload, seen, stop);
+            await _history.PruneAsync(workload, stop);
+        }
+
+        _writer.Failure?.Throw();
         return reason is null ? null : $"Release {settings?.Release ?? state.Wanted?.Release} is rejected. {reason}";
+
+        SyncState Decide(Candidate? candidate, bool isSuperseded) =>
+            _controller.Next(workload, candidate, bySecret, seen.Secrets.ContainsKey, seen.At, isSuperseded);
+
+        bool IsMissing(SecretReference reference) =>
+            reference != SecretReference.None && !seen.Secrets.ContainsKey(reference.Secret);
     }
 
-    private async Task WriteAsync(Workload workload, SyncState state, NamespaceContent seen, CancellationToken stop)
-    {
-        if (state == workload.State && state.Target == workload.Reference)
-        {
-            foreach (var pod in _controller.StuckPods(workload, seen.PodsByOwner[workload.Uid], seen.At))
-            {
-                await context.Api.DeleteAsync(space.PathOf($"pods/{pod.Name}"), pod.Uid, stop);
-                context.Log.Note($"{NameOf(workload)}: Deleted the pod {pod.Name}, which blocked the update.");
-            }
-
-            return;
-        }
-
-        await context.Api.SendAsync(
-            HttpMethod.Patch,
-            space.PathOf(workload.Path, "apps"),
-            workload.PatchFor(state),
-            stop
-        );
-        _patchedVersion = workload.ResourceVersion;
-        if (state.Target != workload.Reference)
-        {
-            var target =
-                state.Target == state.Wanted?.Reference ? $"release {state.Wanted!.Release}" : "their earlier settings";
-            context.Log.Note($"{NameOf(workload)}: The pods get {target}.");
-        }
-        else if (state is { IsApplied: true, Wanted: { } wanted } && !workload.State.IsApplied)
-        {
-            context.Log.Note($"{NameOf(workload)}: Release {wanted.Release} is applied.");
-        }
-    }
-
-    /// <summary>Creates the Secret if it is missing. Null if the settings do not fit into one.</summary>
-    private async Task<Candidate?> StoreAsync(
-        Workload workload,
-        SettingsSnapshot settings,
-        NamespaceContent seen,
-        CancellationToken stop
-    )
-    {
-        var untyped = SettingsSecret.NameOf(workload, settings.Version, masked: null);
-        if (_stored.Settings != settings || _stored.UntypedName != untyped || IsMissing(_stored.Secret))
-        {
-            var (document, masked) = await DocumentAsync(workload.Options!, settings, stop);
-            var name = SettingsSecret.NameOf(workload, settings.Version, masked);
-            try
-            {
-                if (IsMissing(name))
+    private void Report(Workload workload, SettingsSnapshot settings, IEnumerable<Pod> pods) =>
+        _subscription!.ReportPods(
+            settings,
+            (int)workload.Replicas,
+            [
+                .. pods.Select(static pod => new V1.Pods.Types.Pod
                 {
-                    List<string> omissions = [];
-                    var secret = SettingsSecret.Of(name, workload, settings, document, omissions.Add);
-                    await context.Api.SendAsync(HttpMethod.Post, space.PathOf("secrets"), secret, stop);
-                    await WarnAsync(workload, omissions.Count == 0 ? null : string.Join(' ', omissions), stop);
-                }
-            }
-            catch (CommandException error)
-            {
-                _unfit = (name, $"{error.Message} {error.Remedy}");
-            }
+                    Name = pod.Name,
+                    Addresses = { pod.Addresses },
+                    Ready = pod.IsReady,
+                }),
+            ]
+        );
 
-            _stored = (settings, untyped, name);
-        }
-
-        return _stored.Secret == _unfit.Secret
-            ? null
-            : new(new(_stored.Secret, workload.Options!.File), settings.Release, settings.IsStaged, settings.Revision);
-
-        bool IsMissing(string name) => name != _unfit.Secret && !seen.Secrets.ContainsKey(name);
-    }
-
-    /// <summary>Only the server knows types and lists. A Secret never changes, so the version must be exact.</summary>
-    private async Task<(string? Text, string? Masked)> DocumentAsync(
-        WorkloadOptions options,
-        SettingsSnapshot settings,
-        CancellationToken stop
-    )
+    private async Task DeleteStuckPodsAsync(Workload workload, List<Pod> pods, TimeSpan now, CancellationToken stop)
     {
-        if (options.Format is null or "env")
+        foreach (var pod in _controller.StuckPods(workload, pods, now))
         {
-            return default;
-        }
-
-        var format = Enum.Parse<DocumentFormat>(options.Format, ignoreCase: true);
-        var document = await client.Configs.GetForAsync(_id, options.View, format, stop);
-        var masked =
-            settings.Masks.Count == 0
-                ? document
-                : await client.Configs.GetMaskedForAsync(_id, options.View, format, stop);
-        return
-            document.Version == settings.Version
-            && (masked.Version, masked.Release) == (document.Version, document.Release)
-            ? (document.Rendered, masked.Rendered)
-            : throw new ConcordUnavailableException(
-                $"The server did not send the file of release {settings.Release}. If this repeats, update the servers."
-            );
-    }
-
-    /// <summary>Each new problem is also an Event, because the workload's team may not see this log.</summary>
-    private async Task WarnAsync(Workload workload, string? text, CancellationToken stop)
-    {
-        (var last, _warning) = (_warning, text);
-        if (text is null || text == last)
-        {
-            return;
-        }
-
-        context.Log.Warn($"{NameOf(workload)}: {text}");
-        var subject = workload.ToObjectReference();
-        subject["namespace"] = space.Name;
-        var now = context.Time.GetUtcNow().ToString("O", CultureInfo.InvariantCulture);
-        var warning = new JsonObject
-        {
-            ["metadata"] = new JsonObject { ["generateName"] = "concord-sync-" },
-            ["involvedObject"] = subject,
-            ["source"] = new JsonObject { ["component"] = "concord-sync" },
-            ["type"] = "Warning",
-            ["reason"] = "SettingsNotSynced",
-            ["message"] = text,
-            ["firstTimestamp"] = now,
-            ["lastTimestamp"] = now,
-        };
-        try
-        {
-            await context.Api.SendAsync(HttpMethod.Post, space.PathOf("events"), warning, stop);
-        }
-        catch (KubernetesException error)
-        {
-            context.Log.Warn($"{NameOf(workload)}: The Event is not recorded. {error.Message}");
+            await _context.Api.DeleteAsync(_space.PathOf($"pods/{pod.Name}"), pod.Uid, stop);
+            _events.Note(workload, $"Deleted the pod {pod.Name}, which blocked the update.");
         }
     }
-
-    private string NameOf(Workload workload) => $"{space.Name}/{workload.Path}";
 }

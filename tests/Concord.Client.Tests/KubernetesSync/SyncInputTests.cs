@@ -49,23 +49,60 @@ public sealed class SyncInputTests
     [InlineData("concord/containers", "main,other")]
     [InlineData("concord/deadline-seconds", "5m")]
     [InlineData("concord/state", """{"wanted":{}}""")]
-    [InlineData("concord/state", """{"format":2}""")]
+    [InlineData("concord/state", """{"format":3}""")]
+    [InlineData("concord/secret", "Settings")]
+    [InlineData("concord/secret", "web-concord-0123456789ab")]
     public void A_wrong_annotation_is_named(string key, string value) =>
         Assert.StartsWith($"The annotation {key} is", With(key, value).Problem, StringComparison.Ordinal);
 
     [Fact]
-    public void A_reference_replaces_only_an_earlier_one_in_the_chosen_containers()
+    public void A_job_must_name_a_secret()
     {
-        var variables = new SecretReference("web-concord-0123456789ab");
-        var file = new SecretReference("web-concord-ba9876543210", "/app/settings.json");
-        var original = JsonNode.Parse(Spec)!;
+        var job = JsonNode.Parse("""{ "metadata": { "annotations": { "concord/config": "orders/prod" } } }""")!;
 
-        var withFile = file.Into(variables.Into(original, ["main"]), ["main"]);
+        var problem = Workload.Of(WorkloadKind.All[^1], job)!.Problem;
 
-        Assert.Equal(file, SecretReference.Of(withFile));
-        Assert.Equal(variables, SecretReference.Of(variables.Into(withFile, ["main"])));
-        withFile["containers"]![0]!.AsObject().Remove("volumeMounts");
-        Assert.Equal($"{original["containers"]}", $"{withFile["containers"]}");
+        Assert.StartsWith("The annotation concord/secret is missing", problem, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null, 0, "env", 1)]
+    [InlineData(null, 500, "env", 500)]
+    [InlineData(null, PodTemplate.VariablesMax + 1, "envFrom", 1)]
+    [InlineData("/app/settings.json", 1, "volumeMounts", 1)]
+    public void Pins_reach_only_the_chosen_containers_and_leave_the_manifest_alone(
+        string? file,
+        int count,
+        string list,
+        int pins
+    )
+    {
+        var workload = With("concord/containers", "main");
+        var reference = new SecretReference("web-concord-0123456789ab", file);
+        string[] keys = [.. Enumerable.Range(0, count).Select(at => $"Section__Key{at}")];
+
+        var spec = workload.Template!.SpecWith(reference, keys, ["main"]);
+
+        var pinned = PodTemplate.Of(new JsonObject { ["spec"] = spec });
+        Assert.Equal(
+            Enumerable.Repeat(("main", list), pins),
+            PodTemplate.PinsOf(spec).Select(one => (one.Container, one.List))
+        );
+        Assert.Equal((workload.Template.Manifest, reference), (pinned.Manifest, pinned.Pinned));
+        Assert.True(pinned.IsComplete(keys, workload.Options!));
+        Assert.False(pinned.IsComplete(keys, workload.Options! with { Containers = [] }));
+        Assert.InRange(spec.ToJsonString().Length, 0, 64 << 10);
+    }
+
+    [Theory]
+    [InlineData("main", false)]
+    [InlineData("proxy", true)]
+    public void The_entry_of_0_4_stays_unless_it_shares_its_list(string container, bool stays)
+    {
+        var workload = With("concord/containers", container);
+        var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), keys: null, [container]);
+
+        Assert.Equal(stays, PodTemplate.Of(new JsonObject { ["spec"] = spec }).IsComplete(["A"], workload.Options!));
     }
 
     [Theory]
@@ -102,6 +139,6 @@ public sealed class SyncInputTests
     {
         var item = JsonNode.Parse($$"""{ "metadata": {}, "spec": { "template": { "spec": {{Spec}} } } }""")!;
         item["metadata"]!["annotations"] = new JsonObject { ["concord/config"] = "orders/prod", [key] = value };
-        return Workload.Of(Workload.Deployment, item)!;
+        return Workload.Of(WorkloadKind.Deployment, item)!;
     }
 }

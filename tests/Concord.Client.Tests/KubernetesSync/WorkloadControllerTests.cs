@@ -10,7 +10,7 @@ public sealed class WorkloadControllerTests
 
     private readonly WorkloadController _controller = new(startTime: TimeSpan.FromSeconds(10));
     private readonly HashSet<string> _secrets = ["stable", "new"];
-    private Workload _workload = new(Workload.StatefulSet, "web", "uid", "1")
+    private Workload _workload = new(WorkloadKind.StatefulSet, "web", "uid", "1")
     {
         Options = new(new("web", "prod"), null, false, "", [], [], Deadline: TimeSpan.FromSeconds(60)),
         State = new(Stable, IsApplied: true, Good: Stable.Reference),
@@ -31,7 +31,7 @@ public sealed class WorkloadControllerTests
         Step(26, New, Ready(New), Ready(New));
 
         Assert.False(Step(35, New, Ready(New), Ready(New)).IsApplied);
-        Assert.Equal(new(New, true, null, New.Reference), Step(36, New, Ready(New), Ready(New)));
+        Assert.Equal(new(New, true, null, New.Reference, Serial: 2), Step(36, New, Ready(New), Ready(New)));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class WorkloadControllerTests
         Step(0, New);
         Step(1, New);
 
-        Assert.Equal(new(New, Good: Stable.Reference), Step(9999, New));
+        Assert.Equal(new(New, Good: Stable.Reference, Serial: 1), Step(9999, New));
     }
 
     [Fact]
@@ -157,6 +157,66 @@ public sealed class WorkloadControllerTests
         Step(1, offered, pods);
 
         Assert.Equal(secret, Step(999, offered, pods).Target?.Secret);
+    }
+
+    [Theory]
+    [InlineData(false, "new")]
+    [InlineData(true, "stable")]
+    public void A_full_quota_is_like_a_full_cluster(bool isStaged, string secret)
+    {
+        var offered = New with { IsStaged = isStaged };
+        _workload = _workload with { LacksRoom = true };
+        Step(0, offered);
+        Step(1, offered, Ready(Stable));
+
+        Assert.Equal(secret, Step(999, offered, Ready(Stable)).Target?.Secret);
+    }
+
+    [Theory]
+    [InlineData("", 0, "stable")]
+    [InlineData("now", 0, "new")]
+    [InlineData("", 7, "new")]
+    public void A_restart_or_a_retry_gives_one_more_attempt(string restartedAt, long retry, string secret)
+    {
+        Step(0, New);
+        Step(1, New, Crashing(New));
+        var offered = New with { Retry = retry };
+        _workload = _workload with { RestartedAt = restartedAt };
+
+        Assert.Equal(secret, Step(2, offered, Ready(Stable)).Target?.Secret);
+        Step(3, offered, Crashing(New));
+        Step(4, New, Ready(Stable));
+        Assert.Equal(Stable.Reference, Step(5, offered, Ready(Stable)).Target);
+    }
+
+    [Fact]
+    public void While_the_earlier_settings_fail_too_the_attempts_repeat_with_growing_pauses()
+    {
+        List<int> attempts = [];
+        for (var second = 0; second < 200; second++)
+        {
+            var running = _workload.Reference == New.Reference ? New : Stable;
+            if (Step(second, New, Crashing(running)).Target == New.Reference)
+            {
+                attempts.Add(second);
+            }
+        }
+
+        Assert.Equal([0, 2, 33, 94, 155], attempts);
+    }
+
+    [Fact]
+    public void A_rejection_of_0_4_holds_although_the_workload_was_once_restarted()
+    {
+        const string Stored = """
+            {"wanted":{"reference":{"secret":"new"},"release":2,"isStaged":false,"revision":0},"isApplied":false,
+             "rejection":{"reason":"It crashes.","images":""},"good":{"secret":"stable"},"format":1}
+            """;
+        _workload = _workload with { State = SyncState.Parse(Stored), RestartedAt = "last year" };
+
+        Assert.Equal(Stable.Reference, Step(0, New, Ready(Stable)).Target);
+        _workload = _workload with { RestartedAt = "now" };
+        Assert.Equal(New.Reference, Step(1, New, Ready(Stable)).Target);
     }
 
     private static Pod Starting(Candidate with) => new("p", "", "uid", with.Reference.Secret, false, false, "Code");

@@ -14,8 +14,11 @@ namespace Concord.Tests.Compatible;
 [SystemTest]
 public sealed class WorkloadSyncTests : SidecarHost
 {
-    private readonly ConcurrentDictionary<string, string> _secrets = new() { ["good"] = "" };
-    private SyncState _state = new(new(new("new"), 1), Good: new("good"));
+    private const string Good = "web-concord-000000000001";
+    private const string New = "web-concord-000000000002";
+
+    private readonly ConcurrentDictionary<string, string> _secrets = new() { [Good] = "", [New] = "" };
+    private SyncState _state = new(new(new(New), 1), Good: new(Good));
     private bool _isFull;
 
     [Fact]
@@ -53,11 +56,11 @@ public sealed class WorkloadSyncTests : SidecarHost
     )
     {
         await Host.PublishAsync("orders/prod", $$"""{"{{key}}":1}""");
-        (_isFull, _state) = (isFull, _state with { Wanted = new(new("new"), 1, isStaged) });
+        (_isFull, _state) = (isFull, _state with { Wanted = new(new(New), 1, isStaged) });
 
         await UntilPatchedAsync(file: null, crashes: !isStaged);
 
-        Assert.Equal("good", _state.Target!.Secret);
+        Assert.Equal(Good, _state.Target!.Secret);
     }
 
     /// <param name="crashes">The pod crashes once the sync has tried to create a Secret.</param>
@@ -77,7 +80,7 @@ public sealed class WorkloadSyncTests : SidecarHost
             else if (_isFull)
             {
                 http.Response.StatusCode = 403;
-                pods = [new("p", "", "", "new", false, crashes, "")];
+                pods = [new("p", "", "Deployment/web", New, false, crashes, "")];
             }
             else if (body["stringData"] is { } data)
             {
@@ -99,12 +102,12 @@ public sealed class WorkloadSyncTests : SidecarHost
             TimeProvider.System
         );
         await using var sync = new WorkloadSync(context, new("shop", null), client);
-        var workload = new Workload(Workload.Deployment, "web", "01234567", "1")
+        var bare = PodTemplate.Of(JsonNode.Parse("""{"spec":{"containers":[{"name":"main"}]}}""")!);
+        var workload = new Workload(WorkloadKind.Deployment, "web", "01234567", "1")
         {
             Options = new(new("orders", "prod"), file, false, "", [], [], Deadline: TimeSpan.MaxValue),
-            PodSpec = """{"containers":[{"name":"main"}]}""",
+            Template = PodTemplate.Of(new JsonObject { ["spec"] = bare.SpecWith(_state.Target!, [], []) }),
             State = _state,
-            Reference = _state.Target,
             Rolls = true,
         };
         await sync.SubscribeAsync(workload);
@@ -112,8 +115,10 @@ public sealed class WorkloadSyncTests : SidecarHost
         await Wait.UntilAsync(
             async () =>
             {
-                var found = pods.ToLookup(pod => pod.Secret);
-                await sync.StepAsync(workload, new(found, found, _secrets, TimeSpan.FromMinutes(minute++)), default);
+                var found = pods.ToLookup(pod => pod.Owner);
+                var secrets = _secrets.ToDictionary(one => one.Key, _ => new StoredSecret("", ""));
+                var claims = Array.Empty<Workload>().ToLookup(one => one.Name);
+                await sync.StepAsync(workload, new(found, secrets, claims, TimeSpan.FromMinutes(minute++)), default);
                 return _state != workload.State;
             },
             "it is patched"

@@ -13,7 +13,10 @@ public sealed class KubernetesSyncTests
     [Fact]
     public Task The_sync_runs_with_the_context_of_kubectl_and_answers_probes() => RunAsync("kubectl-context.sh");
 
-    private static async Task RunAsync(string name)
+    [Fact]
+    public Task Helm_and_kubectl_deploy_beside_the_sync() => RunAsync("kubernetes-deploys.sh", "helm3");
+
+    private static async Task RunAsync(string name, params string[] morePrograms)
     {
         string[] programs =
         [
@@ -27,6 +30,7 @@ public sealed class KubernetesSyncTests
             "ip",
             "jq",
             "curl",
+            .. morePrograms,
         ];
         Assert.SkipUnless(programs.All(PageMachine.Has), $"needs {string.Join(", ", programs)}");
         Assert.SkipUnless(await PageMachine.IsPossibleAsync(), "this system lets nobody make namespaces");

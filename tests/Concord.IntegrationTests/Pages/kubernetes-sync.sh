@@ -57,6 +57,10 @@ has 'sync.tokenSecret is missing' chart 'sync.namespaces={books=db}'
 chart 'sync.namespaces={shop},tls.enabled=false' | kubectl create --dry-run=server -f -
 chart 'sync.namespaces={shop,books=db/prod},sync.tokenSecret=t,sync.flags.start-time=0,sync.flags.collect-interval=2s' |
   sed 's/replicas: 2/replicas: 0/' | kubectl create -f -
+# The namespace shop keeps the Role of 0.4.
+kubectl get role -n shop concord-sync-workloads -o json | jq '.rules |= map(
+  .resources -= ["daemonsets", "cronjobs", "jobs", "serviceaccounts"] | select(.resources != []) | .verbs -= ["update"] |
+  if .resources[0] == "replicasets" then .verbs = ["list"] else . end)' | kubectl replace -f -
 mapfile -t arguments < <(kubectl get deployment concord-sync -o json |
   jq -r '.spec.template.spec | select(.automountServiceAccountToken).containers[0] | .command[1:][], .args[]')
 # The replicas share this host.
@@ -134,12 +138,12 @@ eventually state_is $db .wanted.isStaged
 publish db/prod Fast=true
 eventually has '{"Fast":"true","Mode":"third"}' jq -c . db.json
 
-step 'Secrets stay for the history of a workload, and go with it.'
+step 'Secrets stay for the history of a workload, and go with it. That of a rejected release is gone.'
 secrets_of() { holds api/v1/secrets "[.items[] | select(.metadata.ownerReferences[0].name == \"$1\")] | length == $2"; }
-secrets_of web 3
+secrets_of web 2
 kubectl patch -n shop deployment idle -p '{"spec": {"revisionHistoryLimit": 0}}'
 eventually secrets_of idle 1
-secrets_of web 3
+secrets_of web 2
 kubectl delete -n shop deployment idle
 eventually secrets_of idle 0
 

@@ -22,7 +22,7 @@ END
   kubectl proxy --port "$3" >"$kube/proxy.log" 2>&1 &
   start_api_server
   kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false --kube-api-qps 200 \
-    --controllers deployment,replicaset,statefulset,garbagecollector >"$kube/controllers.log" 2>&1 &
+    --controllers deployment,replicaset,statefulset,daemonset,job,garbagecollector >"$kube/controllers.log" 2>&1 &
   python3 "$(dirname "${BASH_SOURCE[0]}")/kubelet.py" "http://127.0.0.1:$3" "$kube/pods" >"$kube/kubelet.log" 2>&1 &
 }
 

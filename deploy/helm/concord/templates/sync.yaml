@@ -102,10 +102,13 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: {{ $name }}-workloads, namespace: {{ $namespace }} }
 rules:
-  - { apiGroups: [apps], resources: [deployments, statefulsets], verbs: [list, watch, patch] }
-  - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
+  - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list, watch, patch] }
+  - { apiGroups: [batch], resources: [cronjobs], verbs: [list, watch, patch] }
+  - { apiGroups: [batch], resources: [jobs], verbs: [list, watch] }
+  - { apiGroups: [""], resources: [serviceaccounts], verbs: [list, watch] }
+  - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list, delete] }
   - { apiGroups: [""], resources: [pods], verbs: [list, watch, delete] }
-  - { apiGroups: [""], resources: [secrets], verbs: [list, watch, create, delete] }
+  - { apiGroups: [""], resources: [secrets], verbs: [list, watch, create, update, delete] }
   - { apiGroups: [""], resources: [events], verbs: [create] }
 {{- if not (contains "=" .) }}
   - { apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [concord-reader], verbs: [create] }

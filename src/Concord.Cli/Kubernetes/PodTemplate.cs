@@ -1,0 +1,212 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace Concord.Cli.Kubernetes;
+
+/// <summary>One entry of the sync in a list of a container.</summary>
+internal sealed record Pin(string Container, string List, string Name, string Secret);
+
+/// <summary>
+/// A pod template, divided into the manifest's part and the sync's pins. Pins are entries of lists that Kubernetes
+/// merges by name, so an apply neither removes them nor conflicts with them.
+/// </summary>
+/// <param name="Manifest">The template without pins. JSON text is several times smaller than its nodes.</param>
+/// <param name="Fingerprint">Of the pins. It ignores their order, which an apply may change.</param>
+internal sealed record PodTemplate(string Manifest, SecretReference Pinned, string Fingerprint)
+{
+    /// <summary>An entry costs about 300 bytes with its managed fields, and etcd takes 1.5 MiB for an object.</summary>
+    public const int VariablesMax = 2500;
+
+    public const string Volume = "concord-settings";
+
+    /// <summary>Names the version in a container that gets no variable from it.</summary>
+    private const string Marker = "SETTINGS_FROM_CONCORD";
+
+    private static readonly string[] Lists = ["env", "envFrom", "volumeMounts"];
+
+    public static IEnumerable<JsonNode> ContainersOf(JsonNode spec) =>
+        spec.Items("containers").Concat(spec.Items("initContainers"));
+
+    public static PodTemplate Of(JsonNode original)
+    {
+        var spec = original["spec"]!;
+        var manifest = Without(spec, ["volumes"], static (_, item) => IsVolume(item));
+        foreach (var kind in new[] { "containers", "initContainers" }.Where(kind => spec[kind] is not null))
+        {
+            manifest[kind] = new JsonArray([
+                .. spec.Items(kind)
+                    .Select(static one => Without(one, Lists, static (list, item) => SecretOf(list, item) is not null)),
+            ]);
+        }
+
+        var metadata = original["metadata"]?.DeepClone();
+        metadata?["labels"]?.AsObject().Remove("pod-template-hash");
+        var template = new JsonObject { ["metadata"] = metadata, ["spec"] = manifest };
+        return new(template.ToJsonString(), SecretReference.Of(spec), FingerprintOf(spec));
+    }
+
+    public static IEnumerable<Pin> PinsOf(JsonNode spec) =>
+        from container in ContainersOf(spec)
+        from list in Lists
+        from item in container.Items(list)
+        let secret = SecretOf(list, item)
+        where secret is not null
+        select list == "volumeMounts"
+            ? new Pin(
+                container.Text("name"),
+                list,
+                item.Text("mountPath"),
+                (spec.Items("volumes").FirstOrDefault(IsVolume)?["secret"]).Text("secretName")
+            )
+            : new Pin(container.Text("name"), list, item.Text("name"), secret);
+
+    /// <summary>The containers that cannot start without this Secret.</summary>
+    public static string[] UsersOf(JsonNode spec, string secret)
+    {
+        var volumes = spec.Items("volumes")
+            .Where(one => Requires(one["secret"], "secretName"))
+            .Select(static one => one.Text("name"));
+        return
+        [
+            .. ContainersOf(spec)
+                .Where(one =>
+                    one.Items("envFrom").Any(source => Requires(source["secretRef"], "name"))
+                    || one.Items("volumeMounts").Any(mount => volumes.Contains(mount.Text("name")))
+                )
+                .Select(static one => one.Text("name")),
+        ];
+
+        bool Requires(JsonNode? source, string field) =>
+            source.Text(field) == secret && (bool?)source!["optional"] != true;
+    }
+
+    public bool HasManifestOf(PodTemplate other) =>
+        JsonNode.DeepEquals(JsonNode.Parse(Manifest), JsonNode.Parse(other.Manifest));
+
+    /// <summary>Whether exactly the chosen containers have all of <see cref="Pinned"/>.</summary>
+    /// <param name="keys">Those of its Secret.</param>
+    public bool IsComplete(string[] keys, WorkloadOptions options)
+    {
+        if (Fingerprint == FingerprintOf(SpecWith(Pinned, keys, options.Containers)))
+        {
+            return true;
+        }
+
+        // The entry of 0.4 needs no restart of its own, as long as no manifest wants its list.
+        var former = SpecWith(Pinned, null, options.Containers);
+        return options.Secret is null
+            && Fingerprint == FingerprintOf(former)
+            && ContainersOf(former).All(static one => !SharesEnvFrom(one));
+
+        static bool SharesEnvFrom(JsonNode container) =>
+            container.Items("envFrom").Skip(1).Any(static one => SecretOf("envFrom", one) is not null);
+    }
+
+    /// <summary>The manifest's pod spec with pins.</summary>
+    /// <param name="keys">Those of the Secret. Null: one entry in <c>envFrom</c> stands for all.</param>
+    /// <param name="containers">The names of those that get the settings. Empty: all.</param>
+    public JsonNode SpecWith(SecretReference reference, string[]? keys, string[] containers)
+    {
+        var spec = JsonNode.Parse(Manifest)!["spec"]!.DeepClone();
+        var chosen = ContainersOf(spec)
+            .Where(_ => reference != SecretReference.None)
+            .Where(one => containers.Length == 0 || containers.Contains(one.Text("name")))
+            .ToList();
+        foreach (var container in chosen)
+        {
+            if (reference.File is not null)
+            {
+                Append(container, "volumeMounts", MountAt(reference.File));
+            }
+            else if (keys is null || keys.Length * chosen.Count > VariablesMax)
+            {
+                Append(container, "envFrom", new() { ["secretRef"] = new JsonObject { ["name"] = reference.Secret } });
+            }
+            else
+            {
+                AddVariables(container, reference.Secret, keys);
+            }
+        }
+
+        // A merge patch keeps a list that it does not mention.
+        spec["volumes"] ??= new JsonArray();
+        if (reference.File is not null)
+        {
+            var secret = new JsonObject { ["secretName"] = reference.Secret };
+            Append(spec, "volumes", new() { ["name"] = Volume, ["secret"] = secret });
+        }
+
+        return spec;
+    }
+
+    /// <summary>Own entries win. They come last, so that their <c>$(NAME)</c> finds a setting.</summary>
+    private static void AddVariables(JsonNode container, string secret, string[] keys)
+    {
+        var own = container.Items("env").ToList();
+        var pins = keys.Except(own.Select(static one => one.Text("name")))
+            .Select(key => new JsonObject
+            {
+                ["name"] = key,
+                ["valueFrom"] = new JsonObject
+                {
+                    ["secretKeyRef"] = new JsonObject { ["name"] = secret, ["key"] = key },
+                },
+            })
+            .DefaultIfEmpty(new() { ["name"] = Marker, ["value"] = secret });
+        container["env"] = new JsonArray([.. pins, .. own.Select(static one => one.DeepClone())]);
+    }
+
+    /// <summary>A subPath leaves the other files of the directory visible.</summary>
+    private static JsonObject MountAt(string file) =>
+        new()
+        {
+            ["name"] = Volume,
+            ["mountPath"] = file,
+            ["subPath"] = SecretReference.FileKey,
+            ["readOnly"] = true,
+        };
+
+    private static void Append(JsonNode parent, string list, JsonObject item) =>
+        (parent[list] ??= new JsonArray()).AsArray().Add((JsonNode)item);
+
+    private static bool IsVolume(JsonNode item) => item.Text("name") == Volume;
+
+    /// <summary>Null for an entry of the manifest. Empty for the mount, whose volume names the Secret.</summary>
+    private static string? SecretOf(string list, JsonNode item)
+    {
+        if (list == "volumeMounts")
+        {
+            return IsVolume(item) ? "" : null;
+        }
+
+        var source = list == "env" ? item["valueFrom"]?["secretKeyRef"] : item["secretRef"];
+        var name = source is null && item.Text("name") == Marker ? item.Text("value") : source.Text("name");
+        return SettingsSecret.IsName(name) ? name : null;
+    }
+
+    private static JsonObject Without(JsonNode parent, string[] lists, Func<string, JsonNode, bool> isPin)
+    {
+        var copy = new JsonObject();
+        foreach (var (field, value) in parent.AsObject())
+        {
+            if (!lists.Contains(field))
+            {
+                copy[field] = value?.DeepClone();
+            }
+            else if (parent.Items(field).Where(item => !isPin(field, item)).ToList() is [_, ..] kept)
+            {
+                copy[field] = new JsonArray([.. kept.Select(static item => item.DeepClone())]);
+            }
+        }
+
+        return copy;
+    }
+
+    private static string FingerprintOf(JsonNode spec)
+    {
+        var pins = PinsOf(spec).Select(static pin => $"{pin.Container} {pin.List} {pin.Name} {pin.Secret}");
+        var text = string.Join('\n', pins.Order(StringComparer.Ordinal));
+        return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
+}

@@ -1,0 +1,95 @@
+namespace Concord.Cli.Kubernetes;
+
+/// <summary>What the fixed Secret of a workload should hold.</summary>
+/// <param name="KeyList">The keys to take from the source, as in <see cref="StoredSecret"/>.</param>
+internal sealed record FixedContent(SecretReference Source, string KeyList);
+
+/// <summary>
+/// How the fixed Secret and the pins together give new pods exactly the target, while old pods keep what they have.
+/// It is pure.
+/// </summary>
+/// <param name="Fixed">Null leaves the fixed Secret as it is. It must be written before the pins.</param>
+/// <param name="Pins">Null leaves the template as it is.</param>
+internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
+{
+    /// <summary>The version that a template without pins has through the fixed Secret.</summary>
+    public static SecretReference Unpinned(Workload workload, IReadOnlyDictionary<string, StoredSecret> secrets)
+    {
+        if (
+            workload is not { NamesSecret: true, Options: { Secret: { } name } options }
+            || secrets.GetValueOrDefault(name) is not { } stored
+            || stored.Owner != workload.Uid
+            || secrets.GetValueOrDefault(stored.Source) is not { } source
+        )
+        {
+            return SecretReference.None;
+        }
+
+        return stored.KeyList == (options.FileName ?? source.KeyList)
+            ? new(stored.Source, options.File)
+            : SecretReference.None;
+    }
+
+    /// <param name="state">The Secret of its target must exist.</param>
+    /// <param name="pods">As Kubernetes has them: one without pins has no <see cref="Pod.Secret"/>.</param>
+    /// <param name="ownsSecret">Whether the workload writes a fixed Secret.</param>
+    public static SecretPlan Of(
+        Workload workload,
+        SyncState state,
+        IReadOnlyList<Pod> pods,
+        IReadOnlyDictionary<string, StoredSecret> secrets,
+        bool ownsSecret
+    )
+    {
+        var target = state.Target!;
+        var pins = workload.Reference == target ? null : target;
+        if (!ownsSecret || StableOf(workload, state) is not { } stable || !secrets.ContainsKey(stable.Secret))
+        {
+            return new(null, pins);
+        }
+
+        var stored = secrets.GetValueOrDefault(workload.Options!.Secret!);
+        var all = workload.Options.FileName ?? secrets[stable.Secret].KeyList;
+        // A pin cannot unset a variable, so a key that the target removes must leave the fixed Secret.
+        var keys =
+            stable == target || stable.File is not null
+                ? all
+                : StoredSecret.ListOf(secrets[stable.Secret].Keys().Intersect(secrets[target.Secret].Keys()));
+        var hasUnpinned = workload.NamesSecret && pods.Any(static pod => pod is { IsReady: true, Secret: "" });
+        var isSameSource = stored?.Source == stable.Secret && stored.Owner == workload.Uid;
+        var isFresh = stored is null && !hasUnpinned;
+        if (workload.Template!.Pinned == SecretReference.None && !isSameSource && !isFresh)
+        {
+            // Other values in the fixed Secret would replace no pod.
+            return new(null, target);
+        }
+
+        if (keys != all && stored?.KeyList == all && hasUnpinned && workload.Rolls && !pods.Any(IsCrashing))
+        {
+            // Pods without pins would lose the key at their next restart, so they are replaced first.
+            return new(null, workload.Template.Pinned == stable ? null : stable);
+        }
+
+        var content = isSameSource && stored!.KeyList == keys ? null : new FixedContent(stable, keys);
+        // New pods start with a fresh Secret, and after a rejection the old ones stay. Neither needs pins.
+        var needsNoPins =
+            workload.NamesSecret && stable == target && (isFresh || (hasUnpinned && state.Good == target));
+        if (pins is null || !needsNoPins)
+        {
+            return new(content, pins);
+        }
+
+        return new(content, workload.Template.Pinned == SecretReference.None ? null : SecretReference.None);
+
+        static bool IsCrashing(Pod pod) => pod.Crashes;
+    }
+
+    /// <summary>Never a staged release, and a new one only when the workload has applied it or cannot try it.</summary>
+    private static SecretReference? StableOf(Workload workload, SyncState state)
+    {
+        var good = state.Good is { Secret: not "" } && state.Good.File == workload.Options!.File ? state.Good : null;
+        var isStable = state.Wanted is { IsStaged: false } && state.Target == state.Wanted.Reference;
+        var wanted = isStable && state.Target!.File == workload.Options!.File ? state.Target : null;
+        return workload.Rolls ? good ?? wanted : wanted ?? good;
+    }
+}

@@ -1,0 +1,139 @@
+using System.Net;
+using System.Runtime.ExceptionServices;
+using System.Text.Json.Nodes;
+
+namespace Concord.Cli.Kubernetes;
+
+/// <summary>Writes the pins, the state and the fixed Secret of one workload.</summary>
+internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, WorkloadEvents events)
+{
+    private readonly FixedSecret _fixed = new(api, space);
+    private string? _patchedVersion;
+    private (PodTemplate Template, string Choice, bool IsComplete) _checked;
+
+    /// <summary>Why the last <see cref="WriteAsync"/> went on without the fixed Secret.</summary>
+    public ExceptionDispatchInfo? Failure { get; private set; }
+
+    /// <summary>The watch has not brought the last patch yet.</summary>
+    public bool IsAheadOf(Workload workload) => workload.ResourceVersion == _patchedVersion;
+
+    /// <summary>Sets <see cref="Workload.Reference"/>.</summary>
+    public Workload Resolve(Workload workload, IReadOnlyDictionary<string, StoredSecret> secrets)
+    {
+        var (template, options) = (workload.Template!, workload.Options!);
+        if (template.Pinned == SecretReference.None)
+        {
+            return workload with { Reference = SecretPlan.Unpinned(workload, secrets) };
+        }
+
+        if (secrets.GetValueOrDefault(template.Pinned.Secret) is not { } pinned)
+        {
+            return workload with { Reference = null };
+        }
+
+        var choice = $"{options.Secret} {string.Join(' ', options.Containers)}";
+        if (_checked.Template != template || _checked.Choice != choice)
+        {
+            _checked = (template, choice, template.IsComplete(pinned.Keys(), options));
+        }
+
+        return workload with
+        {
+            Reference = _checked.IsComplete ? template.Pinned : null,
+        };
+    }
+
+    /// <param name="state">It is written unless it is the workload's. The Secret of its target must exist.</param>
+    /// <returns>Whether the workload had it all already.</returns>
+    public async Task<bool> WriteAsync(
+        Workload workload,
+        SyncState state,
+        NamespaceContent seen,
+        CancellationToken stop
+    )
+    {
+        Failure = null;
+        var name = workload.Options!.Secret;
+        var isOwner = seen.OwnerOfSecret(workload)?.Uid == workload.Uid;
+        var plan = SecretPlan.Of(workload, state, [.. seen.PodsOf(workload)], seen.Secrets, isOwner);
+        if (plan.Fixed is { } content)
+        {
+            try
+            {
+                await _fixed.CopyAsync(workload, content, seen.Secrets.GetValueOrDefault(name!), stop);
+            }
+            catch (KubernetesException error)
+                when (error.Status == HttpStatusCode.Forbidden || state.Target == state.Good)
+            {
+                // Neither a narrow Role nor a quota may stop releases, and nothing may stop the way back.
+                Failure = ExceptionDispatchInfo.Capture(error);
+                plan = new(null, state.Target == workload.Reference ? null : state.Target);
+            }
+        }
+
+        if (plan.Pins is not null || state != workload.State)
+        {
+            await PatchAsync(workload, state, plan.Pins, seen, stop);
+            return false;
+        }
+
+        if (workload.ReleasedFields is { } fields)
+        {
+            await SendAsync(workload, [], "managedFields", JsonNode.Parse(fields), stop);
+        }
+
+        return true;
+    }
+
+    private async Task PatchAsync(
+        Workload workload,
+        SyncState state,
+        SecretReference? pins,
+        NamespaceContent seen,
+        CancellationToken stop
+    )
+    {
+        var patch = new JsonObject();
+        if (pins is not null)
+        {
+            var keys = seen.Secrets.GetValueOrDefault(pins.Secret)?.Keys() ?? [];
+            var template = workload.Kind.TemplatePath!.Aggregate<string, JsonNode>(patch, static (node, field) =>
+                node[field] = new JsonObject()
+            );
+            template["spec"] = workload.Template!.SpecWith(pins, keys, workload.Options!.Containers);
+        }
+
+        var annotations = new JsonObject { [SyncState.Annotation] = state.ToJson() };
+        await SendAsync(workload, patch, "annotations", annotations, stop);
+        if (pins is not null)
+        {
+            var isWanted = (pins == SecretReference.None ? state.Target : pins) == state.Wanted!.Reference;
+            events.Note(
+                workload,
+                $"The pods get {(isWanted ? $"release {state.Wanted.Release}" : "their earlier settings")}."
+            );
+        }
+
+        if (state.IsApplied && !workload.State.IsApplied)
+        {
+            events.Note(workload, $"Release {state.Wanted!.Release} is applied.");
+        }
+    }
+
+    /// <summary>A merge patch with one field of the metadata. It fails if the workload has changed.</summary>
+    private async Task SendAsync(
+        Workload workload,
+        JsonObject patch,
+        string field,
+        JsonNode? value,
+        CancellationToken stop
+    )
+    {
+        patch["metadata"] = new JsonObject { ["resourceVersion"] = workload.ResourceVersion, [field] = value };
+        var path = space.PathOf(workload.Path, workload.Kind.Group);
+        var result = await api.SendAsync(HttpMethod.Patch, path, patch, stop);
+        // A patch without an effect brings no event.
+        var isSame = result["metadata"].Text("resourceVersion") == workload.ResourceVersion;
+        _patchedVersion = isSame ? null : workload.ResourceVersion;
+    }
+}

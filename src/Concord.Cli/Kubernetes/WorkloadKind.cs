@@ -1,0 +1,31 @@
+namespace Concord.Cli.Kubernetes;
+
+/// <summary>A kind of object that can ask for settings.</summary>
+/// <param name="TemplatePath">Where its pod template is. Null if it has none that can be changed.</param>
+/// <param name="History">The resource with its revisions. Null if it does not replace its pods.</param>
+internal sealed record WorkloadKind(string Name, string? Group, string[]? TemplatePath = null, string? History = null)
+{
+    public static readonly WorkloadKind Deployment = new("Deployment", "apps", ["spec", "template"], "replicasets");
+    public static readonly WorkloadKind StatefulSet = Deployment with
+    {
+        Name = "StatefulSet",
+        History = "controllerrevisions",
+    };
+    public static readonly WorkloadKind DaemonSet = StatefulSet with { Name = "DaemonSet" };
+
+    /// <summary>A ServiceAccount stands for pods of any other kind. The first to name a fixed Secret owns it.</summary>
+    public static readonly WorkloadKind[] All =
+    [
+        Deployment,
+        StatefulSet,
+        DaemonSet,
+        new("CronJob", "batch", ["spec", "jobTemplate", "spec", "template"]),
+        new("ServiceAccount", null),
+        new("Job", "batch"),
+    ];
+
+    public string Resource => $"{Name.ToLowerInvariant()}s";
+
+    /// <summary>A Role from 0.4 does not allow it.</summary>
+    public bool IsOptional => this != Deployment && this != StatefulSet;
+}
