@@ -97,6 +97,12 @@ holds api/v1/secrets '[.items[] | select(.immutable).metadata.ownerReferences[0]
 step 'A StatefulSet rejects a release, and gets its broken pod replaced.'
 has 'The pod db-1 crashes' publish db/prod Mode=bad "${patiently[@]}"
 eventually holds apis/apps/v1/namespaces/$db '.status | .readyReplicas == 2 and .currentRevision == .updateRevision'
+
+step 'A retry gives it one more attempt.'
+concord config retry db/prod
+eventually state_is $db '.wanted.retry > 0 and .rejection and .withdrawn == null'
+[ "$(grep -c 'statefulsets/db: The pods get their earlier settings' sync-1.log)" = 2 ]
+eventually holds apis/apps/v1/namespaces/$db '.status | .readyReplicas == 2 and .currentRevision == .updateRevision'
 pods_of_db() { kubectl get pods -n books -o jsonpath='{.items[*].metadata.uid}'; }
 repaired=$(pods_of_db)
 
