@@ -51,7 +51,7 @@ public static class CompatibleSlice
             services.AddSingleton(static all => new AnonymousStreams(
                 all.GetRequiredService<AdmissionControl>().Budget(MemoryPool.AnonymousStreams)
             ));
-            services.AddSingleton<NacosConfigs>().AddSingleton<NacosNaming>();
+            services.AddSingleton<NacosConfigs>().AddSingleton<NacosNaming>().AddSingleton<NacosSpaces>();
             services.AddSingleton<NacosDocuments>().AddSingleton<DubboMetadata>().AddSingleton<NacosCallers>();
             services.AddSingleton<NacosHttpConfigs>().AddSingleton<NacosHttpNaming>().AddSingleton<NacosClock>();
             services.AddHostedService(static all => all.GetRequiredService<NamedViews>());

@@ -39,10 +39,10 @@ internal static partial class JavaDocument
         return EscapedPlaceholder().Replace(text, "$1$$");
     }
 
-    public static string Properties(IEnumerable<KeyValuePair<string, string>> values) =>
+    public static string Properties(IEnumerable<KeyValuePair<string, string>> values, bool asciiOnly = true) =>
         string.Concat(
-            values.Select(static one =>
-                $"{PropertiesEditor.EscapeKey(one.Key)}={PropertiesEditor.EscapeValue(one.Value)}\n"
+            values.Select(one =>
+                $"{PropertiesEditor.EscapeKey(one.Key, asciiOnly)}={PropertiesEditor.EscapeValue(one.Value, asciiOnly)}\n"
             )
         );
 

@@ -122,7 +122,7 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
         return parts switch
         {
             [] => null,
-            [var only] => only,
+            [var only] when !name.HasByteOrderMark => only,
             _ => Share((name.System, name.Name), () => new(name.Join(parts.Select(static one => one.Text)))),
         };
     }

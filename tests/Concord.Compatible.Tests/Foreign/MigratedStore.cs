@@ -37,6 +37,8 @@ internal sealed class MigratedStore : IAsyncDisposable
         set => _state.AcceptsForeignNames = value;
     }
 
+    public bool Forces { get; init; } = true;
+
     public Asker Asker { get; set; } = new(InstanceIdentity.At("10.0.0.1", "test"), Labels.Empty, KeyStyle.Java);
 
     /// <summary>Credentials become secrets.</summary>
@@ -55,7 +57,7 @@ internal sealed class MigratedStore : IAsyncDisposable
             [.. plan.Documents.Select(static one => new NewDraft(one.Path, one.Document, new(one.Credentials, [])))],
             "ann",
             isDryRun: false,
-            force: true,
+            force: Forces,
             default
         );
         string[] targets =
@@ -82,6 +84,11 @@ internal sealed class MigratedStore : IAsyncDisposable
 
     public string? Nacos(string space, string dataId, string group = "DEFAULT_GROUP") =>
         new NacosDataId(new(space, group, dataId, null), new(), Asker).Read(Reading())?.Text.Text;
+
+    public string? NacosType(string space, string dataId) =>
+        new NacosDataId(new(space, "DEFAULT_GROUP", dataId, null), new(), Asker).Read(Reading())?.Type;
+
+    public string? EnvironmentOfInstances(string space) => Reading().Names.EnvironmentOfInstances(space);
 
     public JsonElement? Apollo(
         string environment,

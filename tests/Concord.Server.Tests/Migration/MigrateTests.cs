@@ -64,7 +64,7 @@ public sealed class MigrateTests : SecretServers
     }
 
     [Fact]
-    public async Task A_second_export_is_not_taken_for_a_merged_migration()
+    public async Task A_second_export_adds_to_the_first_without_force()
     {
         Directory.CreateDirectory(Path.Combine(Files.Path, "first/billing/PRO"));
         Directory.CreateDirectory(Path.Combine(Files.Path, "second/billing/PRO"));
@@ -74,7 +74,11 @@ public sealed class MigrateTests : SecretServers
         await RunAsync(server, "migrate --from apollo ~/first");
         await RunAsync(server, "config publish --all -m moved");
 
-        await RunAsync(server, "migrate --from apollo ~/second", (int)ExitCode.Conflict);
+        await RunAsync(server, "migrate --from apollo ~/second --exit-code");
+
+        var names = await RunAsync(server, "migrate --from apollo ~/first");
+        Assert.Contains("0 drafts made", names, StringComparison.Ordinal);
+        Assert.DoesNotContain("Add --force", names, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -36,7 +36,7 @@ internal sealed class ApolloApi(NamedViews views, CompatibleOptions options, Lon
                 group.MapGet("/services/config", LocateAsync).WithMetadata(SpringBootJson.Open);
                 group.MapGet($"/configs/{Names}", ConfigAsync);
                 group.MapGet($"/configfiles/json/{Names}", JsonFileAsync);
-                group.MapGet($"/configfiles/raw/{Names}", FileAsync);
+                group.MapGet($"/configfiles/raw/{Names}", RawFileAsync);
                 group.MapGet($"/configfiles/{Names}", FileAsync);
                 group
                     .MapGet("/notifications/v2", PollAsync)
@@ -112,9 +112,15 @@ internal sealed class ApolloApi(NamedViews views, CompatibleOptions options, Lon
     private async Task JsonFileAsync(HttpContext http) =>
         await http.RespondAsync((await ReadAsync(http, NamespaceOf(http))).Utf8, SpringBootJson.ContentType);
 
-    private async Task FileAsync(HttpContext http)
+    private async Task FileAsync(HttpContext http) =>
+        await http.RespondAsync(
+            (await ReadAsync(http, NamespaceOf(http) with { Form = ApolloForm.Properties })).Utf8,
+            "text/plain; charset=utf-8"
+        );
+
+    private async Task RawFileAsync(HttpContext http)
     {
-        var name = NamespaceOf(http) with { IsFile = true };
+        var name = NamespaceOf(http) with { Form = ApolloForm.Raw };
         await http.RespondAsync((await ReadAsync(http, name)).Utf8, name.Document.ContentType);
     }
 

@@ -7,6 +7,14 @@ using Concord.Migration.Serving;
 
 namespace Concord.Api.Compatible.Apollo;
 
+/// <summary>A namespace with a text has the one key <c>content</c>, except in the raw form.</summary>
+internal enum ApolloForm
+{
+    Json,
+    Properties,
+    Raw,
+}
+
 /// <param name="Revision">The notification id. Clients send fewer labels with a poll than with a read.</param>
 internal sealed record ApolloContent(Answer Text, long Revision);
 
@@ -21,8 +29,7 @@ internal sealed record ApolloNamespace(string AppId, string?[] Clusters, string 
     public DocumentName Document { get; } =
         DocumentName.Parse(Name) is { Extension.Length: > 0 } typed ? typed : new(Name, "properties");
 
-    /// <summary>The answer is the document, instead of a JSON object with its keys.</summary>
-    public bool IsFile { get; init; }
+    public ApolloForm Form { get; init; }
 
     public bool DependsOn(string application) => application == Key.Application;
 
@@ -43,22 +50,24 @@ internal sealed record ApolloNamespace(string AppId, string?[] Clusters, string 
             return null;
         }
 
-        var hasKeys = Document.Format == ConfigFormat.Properties;
+        var hasKeys = Document.Format == ConfigFormat.Properties || named is [.., { Format: ConfigFormat.Properties }];
         var values = hasKeys
             ? named.SelectMany(name => name.Parts.Select(part => reading.Values(name, part, Asker) ?? [])).ToList()
             : [];
         return new(
-            reading.Share((own?.Name, shared?.Name, Document.Extension, IsFile, Asker.Style), Render),
+            reading.Share((own?.Name, shared?.Name, Document.Extension, Form, Asker.Style), Render),
             reading.Revision
         );
 
         Answer Render()
         {
             var found = find is null ? null : Shown(find());
-            if (!hasKeys || (IsFile && texts.Count == 0))
+            var isBareText =
+                hasKeys && Form != ApolloForm.Json && texts.Count == 0 && DocumentName.IsText(found!.View.Layers);
+            if (!hasKeys || isBareText)
             {
                 var text = found is null ? texts[^1].Text : Document.Render(found, Asker.Style);
-                return IsFile ? new(text) : Answer.Of(new JsonObject { ["content"] = text });
+                return Form == ApolloForm.Raw || isBareText ? new(text) : Encode([new("content", text)]);
             }
 
             var keys = new OrderedDictionary<string, string>();
@@ -67,15 +76,16 @@ internal sealed record ApolloNamespace(string AppId, string?[] Clusters, string 
                 keys[key] = text;
             }
 
-            return IsFile
-                ? new(JavaDocument.Properties(keys))
-                : Answer.Of(
-                    new JsonObject(
-                        keys.Select(static one => KeyValuePair.Create<string, JsonNode?>(one.Key, one.Value))
-                    )
-                );
+            return Encode(keys);
         }
     }
+
+    private Answer Encode(IEnumerable<KeyValuePair<string, string>> keys) =>
+        Form == ApolloForm.Json
+            ? Answer.Of(
+                new JsonObject(keys.Select(static one => KeyValuePair.Create<string, JsonNode?>(one.Key, one.Value)))
+            )
+            : new(JavaDocument.Properties(keys, asciiOnly: false));
 
     private (string, string) NamedKey(ForeignValue value) =>
         (

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Concord.Documents.Formats;
 using Concord.Kernel;
 using Concord.Store;
 
@@ -15,7 +14,7 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
         var content = await documents.DeliverAsync(call.Context, NameOf(call));
         call.Content = content.Text.AsJsonString;
         call.Answer["md5"] = content.Text.Md5;
-        call.Answer["contentType"] = content.Format.Word();
+        call.Answer["contentType"] = content.Type;
     }
 
     public Task PublishAsync(NacosCall call) =>

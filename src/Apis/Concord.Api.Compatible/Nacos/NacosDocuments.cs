@@ -1,7 +1,6 @@
 using Concord.Documents.Formats;
 using Concord.Kernel;
 using Concord.Migration.Serving;
-using Concord.Settings;
 using Concord.Store;
 
 namespace Concord.Api.Compatible.Nacos;
@@ -11,7 +10,7 @@ namespace Concord.Api.Compatible.Nacos;
 internal sealed record NacosPosition(ViewPosition Views, DubboEntry? Entry, long EntryRevision);
 
 /// <summary>What a data id gives, over gRPC and HTTP: its configuration, or else Dubbo's metadata.</summary>
-internal sealed class NacosDocuments(NamedViews views, DubboMetadata metadata, CompatibleOptions options)
+internal sealed class NacosDocuments(NamedViews views, DubboMetadata metadata, NacosSpaces spaces)
 {
     /// <summary>Nacos' own limits for a data id, a group and a namespace together.</summary>
     private const int NameCharactersMax = 512;
@@ -23,7 +22,7 @@ internal sealed class NacosDocuments(NamedViews views, DubboMetadata metadata, C
     public NacosDataId NameOf(NacosListenContext key, Asker asker) =>
         string.IsNullOrEmpty(key.DataId) || $"{key.Tenant}{key.Group}{key.DataId}".Length > NameCharactersMax
             ? throw AdapterErrors.Invalid("The data id is missing or too long.", "dataId", "Use APPLICATION.yaml.")
-            : new(key, options, asker);
+            : new(key, spaces.Options, asker);
 
     /// <summary>The content for a client that asks for it.</summary>
     public async Task<NacosContent> DeliverAsync(RequestContext request, NacosDataId name)
@@ -80,6 +79,6 @@ internal sealed class NacosDocuments(NamedViews views, DubboMetadata metadata, C
 
     private DubboEntry? EntryOf(NacosDataId name) =>
         DubboName.Of(name.Key.Group is [_, ..] group ? group : NacosNames.DefaultGroup, name.Key.DataId!) is { } dubbo
-            ? new(dubbo, NacosSpace.Of(name.Key.Tenant, options))
+            ? new(dubbo, spaces.Of(name.Key.Tenant))
             : null;
 }

@@ -1,5 +1,4 @@
 using Concord.Registry.Model;
-using Concord.Settings;
 
 namespace Concord.Api.Compatible.Nacos;
 
@@ -11,12 +10,10 @@ internal sealed record NacosGroup(NacosSpace Space, string Name, string Suffix, 
 {
     private const string Mark = ".g-";
 
-    public static NacosGroup Of(string? space, string? name, CompatibleOptions options)
+    public static NacosGroup Of(string? space, string? name, NacosSpaces spaces)
     {
-        var within = NacosSpace.Of(
-            RegistryNames.Text(space ?? "", NacosService.NameCharactersMax, "namespace"),
-            options
-        );
+        var options = spaces.Options;
+        var within = spaces.Of(RegistryNames.Text(space ?? "", NacosService.NameCharactersMax, "namespace"));
         name = RegistryNames.Text(name ?? NacosNames.DefaultGroup, NacosService.NameCharactersMax, "groupName");
         return options.NacosGroup(name) is { } folded
             ? new(within, name, Mark + folded, $"{within.Name}\n{options.NacosNames.GetValueOrDefault(name, name)}\n")

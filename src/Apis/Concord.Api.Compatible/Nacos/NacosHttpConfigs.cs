@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Concord.Configuration.Resolution;
-using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Kernel;
 using Concord.Store;
@@ -20,7 +19,7 @@ internal sealed class NacosHttpConfigs(NacosDocuments documents, NamedViews view
     public async Task GetAsync(NacosForm form, RequestContext request)
     {
         var content = await documents.DeliverAsync(request, NameOf(form));
-        form.Http.Response.Headers["Config-Type"] = content.Format.Word();
+        form.Http.Response.Headers["Config-Type"] = content.Type;
         form.Http.Response.Headers.ContentMD5 = content.Text.Md5;
         await form.Http.RespondAsync(content.Text.Utf8, NacosApi.Text);
     }

@@ -2,13 +2,12 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Concord.Registry.Model;
-using Concord.Settings;
 using Concord.Store;
 
 namespace Concord.Api.Compatible.Nacos;
 
 /// <summary>The instances in the v1 API. Beats keep an ephemeral one alive, and callers poll.</summary>
-internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry registry, CompatibleOptions options)
+internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry registry, NacosSpaces spaces)
 {
     private const int Known = 10200;
 
@@ -116,7 +115,7 @@ internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry regist
 
     public async Task ServicesAsync(NacosForm form, RequestContext request)
     {
-        var group = NacosGroup.Of(form["namespaceId"], form["groupName"], options);
+        var group = NacosGroup.Of(form["namespaceId"], form["groupName"], spaces);
         var (count, page) = await naming.NamesAsync(
             request,
             group,
@@ -239,6 +238,6 @@ internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry regist
         var (group, name) = form["serviceName"]?.Split("@@", 2) is [var first, var second]
             ? (first, second)
             : (form["groupName"], form["serviceName"]);
-        return NacosService.Of(NacosGroup.Of(form["namespaceId"], group, options), name, form["clusters"]);
+        return NacosService.Of(NacosGroup.Of(form["namespaceId"], group, spaces), name, form["clusters"]);
     }
 }

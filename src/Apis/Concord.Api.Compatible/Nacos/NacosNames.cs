@@ -27,12 +27,19 @@ internal static class NacosNames
 /// <summary>A namespace of instances and their metadata.</summary>
 /// <param name="Name">Two that share an environment differ in it, unless the operator has mapped them there.</param>
 /// <param name="Environment">That of the registry.</param>
-internal sealed record NacosSpace(string Name, string Environment)
+internal sealed record NacosSpace(string Name, string Environment);
+
+/// <summary>Finds the environment of a namespace. The operator's renaming wins over that of a migration.</summary>
+internal sealed class NacosSpaces(CompatibleOptions options, ConfigReader reader)
 {
-    public static NacosSpace Of(string? space, CompatibleOptions options)
+    public CompatibleOptions Options => options;
+
+    public NacosSpace Of(string? space)
     {
         var isPublic = space is null or "" or "public";
-        var name = options.NacosNames.GetValueOrDefault(isPublic ? "public" : space!)
+        var id = isPublic ? "public" : space!;
+        var migrated = options.NacosNames.ContainsKey(id) ? null : reader.EnvironmentOfInstances(id);
+        var name = options.NacosNames.GetValueOrDefault(id)
             ?? (
                 !isPublic ? space!
                 : options.Environment == ConfigNames.DefaultEnvironment ? "public"
@@ -40,12 +47,15 @@ internal sealed record NacosSpace(string Name, string Environment)
             );
         return new(
             name,
-            RegistryNames.Environment(ForeignIdentity.NameOf(options.NacosEnvironment(space)), "namespace")
+            RegistryNames.Environment(ForeignIdentity.NameOf(migrated ?? options.NacosEnvironment(space)), "namespace")
         );
     }
 }
 
-internal sealed record NacosContent(Answer Text, ConfigFormat Format);
+internal sealed record NacosContent(Answer Text, ConfigFormat Format, string? DeclaredType = null)
+{
+    public string Type => DeclaredType ?? Format.Word();
+}
 
 /// <summary>
 /// A data id gives the document that has its name. Otherwise it names an application in the default group, and in
@@ -71,7 +81,7 @@ internal sealed class NacosDataId(NacosListenContext key, CompatibleOptions opti
     {
         if (Named(reading.Names) is { } name)
         {
-            return reading.Whole(name, asker) is { } text ? new(text, name.Format) : null;
+            return reading.Whole(name, asker) is { } text ? new(text, name.Format, name.DeclaredType) : null;
         }
 
         // Clients read a data id without an extension as properties.

@@ -2,18 +2,12 @@ using System.Text.Json.Nodes;
 using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Push;
-using Concord.Settings;
 using Concord.Store;
 
 namespace Concord.Api.Compatible.Nacos;
 
 /// <summary>Registers, finds and follows instances.</summary>
-internal sealed class NacosNaming(
-    AdapterRegistry registry,
-    RegistryHub hub,
-    NacosClock clock,
-    CompatibleOptions options
-)
+internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, NacosClock clock, NacosSpaces spaces)
 {
     /// <summary>Dubbo asks for this service to test its connection, and stops if that is refused.</summary>
     private const string DubboProbe = "Dubbo-Nacos-Test";
@@ -25,7 +19,7 @@ internal sealed class NacosNaming(
 
     public Task ChangePersistentAsync(NacosCall call)
     {
-        var service = NacosService.Of(call.Body, options);
+        var service = NacosService.Of(call.Body, spaces);
         call.Answer["type"] = call.Body.Type;
         return IsRemoval(call)
             ? DeregisterAsync(call.Context, service, call.Body.Instance)
@@ -58,7 +52,7 @@ internal sealed class NacosNaming(
     public async Task QueryAsync(NacosCall call) =>
         call.Answer["serviceInfo"] = await InfoAsync(
             call.Context,
-            NacosService.Of(call.Body, options),
+            NacosService.Of(call.Body, spaces),
             call.Body.HealthyOnly == true
         );
 
@@ -75,7 +69,7 @@ internal sealed class NacosNaming(
 
     public async Task SubscribeAsync(NacosCall call)
     {
-        var (service, connection) = (NacosService.Of(call.Body, options), call.Connection);
+        var (service, connection) = (NacosService.Of(call.Body, spaces), call.Connection);
         await QueryAsync(call);
         if (call.Body.Subscribe == true)
         {
@@ -91,7 +85,7 @@ internal sealed class NacosNaming(
 
     public async Task ListAsync(NacosCall call)
     {
-        var group = NacosGroup.Of(call.Body.Namespace, call.Body.GroupName, options);
+        var group = NacosGroup.Of(call.Body.Namespace, call.Body.GroupName, spaces);
         (call.Answer["count"], call.Answer["serviceNames"]) = await NamesAsync(
             call.Context,
             group,
@@ -145,7 +139,7 @@ internal sealed class NacosNaming(
 
     private Task ReplaceAsync(NacosCall call, NacosInstance?[] instances)
     {
-        var service = NacosService.Of(call.Body, options);
+        var service = NacosService.Of(call.Body, spaces);
         call.Answer["type"] = call.Body.Type;
         return call.Connection.Instances.ReplaceAsync(call, service, instances);
     }

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Concord.Registry.Model;
 using Concord.Registry.Views;
-using Concord.Settings;
 
 namespace Concord.Api.Compatible.Nacos;
 
@@ -26,8 +25,8 @@ internal sealed record NacosService(NacosGroup Group, string Name, string Cluste
     public InstanceQuery Query =>
         InstanceQuery.From(Service, "", [], "", "", [], healthy: false, "").In(Environment, "namespace");
 
-    public static NacosService Of(NacosRequest body, CompatibleOptions options) =>
-        Of(NacosGroup.Of(body.Namespace, body.GroupName, options), body.ServiceName, body.Clusters ?? body.Cluster);
+    public static NacosService Of(NacosRequest body, NacosSpaces spaces) =>
+        Of(NacosGroup.Of(body.Namespace, body.GroupName, spaces), body.ServiceName, body.Clusters ?? body.Cluster);
 
     public static NacosService Of(NacosGroup group, string? name, string? clusters) =>
         string.IsNullOrEmpty(name)

@@ -1,6 +1,7 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -40,8 +41,12 @@ public sealed class BulkDrafts(ConfigStore store)
             var results = drafts.Select(one => Put(batch, state.Spelled(one.Path), one)).ToList();
             DraftBatch.RequireDistinct(state, results.Select(static one => one.Path));
             var changed = results
-                .FindAll(static one => one.Effect == DraftEffect.Changed)
-                .ConvertAll(static one => one.Path);
+                .Zip(drafts)
+                .Where(one =>
+                    one.First.Effect == DraftEffect.Changed && !OnlyAdds(state, one.First.Path, one.Second.Document)
+                )
+                .Select(static one => one.First.Path)
+                .ToList();
             return force || isDryRun || changed.Count == 0
                 ? batch.ToUpdate(results, "draft.edit", $"{drafts.Count} whole documents")
                 : throw Refusal.Of(
@@ -70,6 +75,46 @@ public sealed class BulkDrafts(ConfigStore store)
             },
             cancellation
         );
+
+    /// <summary>The parts of an export share their lists. A list that keeps all its entries replaces nothing.</summary>
+    private static bool OnlyAdds(ConfigState state, ConfigPath path, ConfigDocument document)
+    {
+        if (state.PresentDocument(path) is not { } present)
+        {
+            return false;
+        }
+
+        if (path.IsImports)
+        {
+            var imports = Imports.Parse(present, path.Application);
+            return Imports.Parse(document, path.Application).Take(imports.Count).SequenceEqual(imports);
+        }
+
+        if (!NameList.IsList(path))
+        {
+            // A migration leaves such a document where an import or an environment must exist.
+            return present is { Format: ConfigFormat.Yaml, Content: "", KeepsReferences: true };
+        }
+
+        try
+        {
+            var names = new ForeignIndex(NameList.Parse(path, document.Parse(path.Name)));
+            return NameList
+                .Parse(path, present.Parse(path.Name))
+                .TrueForAll(old =>
+                    names.Find(old.System, old.Name) is { } kept
+                    && kept.Format == old.Format
+                    && (kept.IsPublic || !old.IsPublic)
+                    && (old.InstanceEnvironment is null || old.InstanceEnvironment == kept.InstanceEnvironment)
+                    && kept.Parts.SequenceEqual(old.Parts)
+                );
+        }
+        catch (ConfigException)
+        {
+            // A draft may be no valid list yet. Then nothing shows that its content is kept.
+            return false;
+        }
+    }
 
     private static BulkDraft Put(DraftBatch batch, ConfigPath path, NewDraft draft)
     {

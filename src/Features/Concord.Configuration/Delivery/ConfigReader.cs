@@ -258,6 +258,9 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     public ConfigSnapshot At(KeySpaceView state, WorkDeadline deadline) =>
         new(store.State(state, deadline.Check), hub.Resolver);
 
+    /// <summary>The environment that a migration has given to the instances in a namespace of Nacos.</summary>
+    public string? EnvironmentOfInstances(string space) => store.State().ForeignNames.EnvironmentOfInstances(space);
+
     /// <summary>A linearizable read for background work, which must never use an old state.</summary>
     /// <param name="client">The fairness key for the permit under which <paramref name="read"/> runs.</param>
     /// <exception cref="StoreException">This member cannot get the newest state.</exception>

@@ -131,6 +131,11 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 store.Require(Feature.ForeignNames);
             }
 
+            if (context.Change.Documents.Any(ForeignNamePolicy.MapsInstances))
+            {
+                store.Require(Feature.NacosNamespaces);
+            }
+
             if (context.Change.Documents.Any(static one => one.After is { } after && JoinedQuotes.AreIn(after)))
             {
                 store.Require(Feature.JoinedQuotes);

@@ -21,6 +21,14 @@ public sealed class ForeignNamePolicy : IChangePolicy
         change.After is not null
         && (NameList.IsList(change.Path) || change.Path.IsSection || SpringKeys.IsMarked(change.After));
 
+    /// <summary>Members without <see cref="Store.Feature.NacosNamespaces"/> would register instances elsewhere.</summary>
+    public static bool MapsInstances(DocumentChange change) =>
+        change.After is not null
+        && NameList.IsList(change.Path)
+        && NameList
+            .Parse(change.Path, change.After.Parse(change.Path.Name))
+            .Exists(static one => one.InstanceEnvironment is not null);
+
     internal static bool MayName(ConfigRights rights) =>
         rights.Has(ConfigurationRight.Owner, NameList.Application, "*");
 

@@ -60,9 +60,19 @@ public sealed record ForeignDocument(string System, string Name, ConfigFormat Fo
     /// <summary>A namespace of Apollo that every application can read.</summary>
     public bool IsPublic { get; init; }
 
+    /// <summary>The type that Nacos tells its clients, if it is not that of the format.</summary>
+    public string? DeclaredType { get; init; }
+
+    /// <summary>The environment of the instances in its namespace of Nacos, if that has another id.</summary>
+    public string? InstanceEnvironment { get; init; }
+
+    /// <summary>Stored documents have none, but the old system has served it.</summary>
+    public bool HasByteOrderMark { get; init; }
+
     /// <summary>Joins the texts of the parts that exist, with the format's separator.</summary>
     public string Join(IEnumerable<string> texts) =>
-        texts.Aggregate(
+        (HasByteOrderMark ? "\uFEFF" : "")
+        + texts.Aggregate(
             (whole, part) =>
                 Format == ConfigFormat.Properties
                     ? JoinProperties(whole, part)

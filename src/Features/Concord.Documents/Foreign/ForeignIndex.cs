@@ -14,6 +14,9 @@ public sealed class ForeignIndex
     /// <summary>The application ids of Apollo's public namespaces, by ENV/NAMESPACE.</summary>
     private readonly Dictionary<string, string> _owners = new(StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>The environments of instances, by the id of their namespace in Nacos.</summary>
+    private readonly Dictionary<string, string> _instanceEnvironments = [];
+
     /// <param name="names">Of two equal names, the first counts.</param>
     public ForeignIndex(IEnumerable<ForeignDocument> names)
     {
@@ -33,6 +36,11 @@ public sealed class ForeignIndex
         ];
         foreach (var name in _names)
         {
+            if (name is { System: ForeignSystems.Nacos, InstanceEnvironment: { } ofInstances })
+            {
+                _instanceEnvironments.TryAdd(name.Name.Split('/')[0], ofInstances);
+            }
+
             if (
                 name is { System: ForeignSystems.Apollo, IsPublic: true }
                 && name.Name.Split('/') is [var environment, var owner, _, var space]
@@ -77,6 +85,8 @@ public sealed class ForeignIndex
     /// </summary>
     public bool IsUnnamed(string system, ConfigPath path) =>
         !path.IsCopies && !path.IsConditional && !Of(path).Any(one => one.System == system);
+
+    public string? EnvironmentOfInstances(string space) => _instanceEnvironments.GetValueOrDefault(space);
 
     public string? OwnerOfPublic(string environment, string space) =>
         _owners.GetValueOrDefault($"{environment}/{space}");

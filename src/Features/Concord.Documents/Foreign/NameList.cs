@@ -30,6 +30,10 @@ public static class NameList
             throw Malformed(tree, $"A list of foreign names has 'version: {Version}' and 'names', and no labels.");
         }
 
+        // These are no fields of a name, because version 0.4 refuses a list with fields that it does not know.
+        var details = (tree.TryGet("details", out var listed) ? listed.Children.ToList() : []).ToLookup(static one =>
+            Text(one, "name")
+        );
         return [.. names.Children.Select(Entry)];
 
         ForeignDocument Entry(ConfigNode node)
@@ -62,8 +66,24 @@ public static class NameList
             return new(path.Environment, name, format, [.. parts.Select(Part)])
             {
                 IsPublic = Text(node, "public") == "true",
+                DeclaredType = details[name].Select(TypeIn).FirstOrDefault(),
+                InstanceEnvironment = details[name].Select(EnvironmentIn).FirstOrDefault(),
+                HasByteOrderMark = details[name].Any(static one => Text(one, "byteOrderMark") == "true"),
             };
         }
+
+        static string? TypeIn(ConfigNode node) =>
+            Text(node, "type") is var type && (type is null || IsType(type))
+                ? type
+                : throw Malformed(node, "A 'type' is a word such as yaml or html.");
+
+        static string? EnvironmentIn(ConfigNode node) =>
+            Text(node, "instances") is var environment
+            && (
+                environment is null || (ConfigNames.IsName(environment) && ForeignNames.Fit(environment) == environment)
+            )
+                ? environment
+                : throw Malformed(node, "'instances' names an environment, such as prod.");
 
         static ForeignPart Part(ConfigNode node) =>
             Text(node, "document") is { } text
@@ -78,9 +98,15 @@ public static class NameList
 
     public static ConfigDocument Write(IEnumerable<ForeignDocument> names)
     {
+        var detailed = new List<ForeignDocument>();
         var text = new StringBuilder();
         foreach (var name in names)
         {
+            if (name.DeclaredType is not null || name.InstanceEnvironment is not null || name.HasByteOrderMark)
+            {
+                detailed.Add(name);
+            }
+
             Line("  - name", name.Name);
             Line("    format", name.Format == FormatOf(name.System, name.Name) ? "" : name.Format.Word());
             text.Append(name.IsPublic ? "    public: true\n" : "");
@@ -99,6 +125,15 @@ public static class NameList
             }
         }
 
+        text.Append(detailed.Count > 0 ? "details:\n" : "");
+        foreach (var name in detailed)
+        {
+            Line("  - name", name.Name);
+            Line("    type", name.DeclaredType ?? "");
+            Line("    instances", name.InstanceEnvironment ?? "");
+            text.Append(name.HasByteOrderMark ? "    byteOrderMark: true\n" : "");
+        }
+
         return new(ConfigFormat.Yaml, $"version: {Version}\nnames:{(text.Length == 0 ? " []" : "")}\n{text}")
         {
             KeepsReferences = true,
@@ -106,6 +141,9 @@ public static class NameList
 
         void Line(string key, string value) => text.Append(value.Length == 0 ? "" : $"{key}: {YamlText.Name(value)}\n");
     }
+
+    /// <summary>Clients get a type in a header.</summary>
+    public static bool IsType(string word) => word.Length is > 0 and <= 32 && word.All(char.IsAsciiLetterOrDigit);
 
     /// <summary>The format that a name implies. Text means that the document is served in its own format.</summary>
     public static ConfigFormat FormatOf(string system, string name) =>

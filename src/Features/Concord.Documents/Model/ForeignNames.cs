@@ -34,10 +34,11 @@ public static class ForeignNames
     public static string Label(string value) => Labels.IsValue(value) ? value : Fit(value);
 
     /// <summary>A hash keeps names apart that lose letters, such as Chinese or very long ones.</summary>
-    private static string WithHash(string name)
+    /// <param name="hashed">Null if it is the name.</param>
+    public static string WithHash(string name, string? hashed = null)
     {
         var start = string.Concat(ReplaceCharacters(name).Take(ConfigLimits.ApplicationCharacters - HashCharacters));
-        var hash = name.Aggregate(uint.MaxValue, static (sum, c) => BitOperations.Crc32C(sum, (ushort)c));
+        var hash = (hashed ?? name).Aggregate(uint.MaxValue, static (sum, c) => BitOperations.Crc32C(sum, (ushort)c));
         return $"{start.TrimEnd('-')}-{hash:x8}".TrimStart('-');
     }
 

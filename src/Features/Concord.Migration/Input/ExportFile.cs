@@ -23,6 +23,12 @@ public sealed record ExportFile(string Path, Func<byte[]> Read)
     /// <summary>In lower case, without the dot.</summary>
     internal string Extension => System.IO.Path.GetExtension(Name).TrimStart('.').ToLowerInvariant();
 
+    /// <summary>For a system that serves UTF-8 unchanged, with a byte order mark or any declared encoding.</summary>
+    internal string TextAsWritten(SourceSet set) =>
+        Read() is var bytes && IsUtf8Text(bytes) ? System.Text.Encoding.UTF8.GetString(bytes) : Text(set);
+
+    internal static bool IsUtf8Text(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.Contains((byte)0);
+
     internal string Text(SourceSet set)
     {
         var bytes = Read();

@@ -27,6 +27,9 @@ public static partial class Names
 
     internal static string Configuration(string name) => ForeignNames.Configuration(Valid(name));
 
+    /// <summary>For a name that is taken. It depends only on the old name, so a repeated migration finds it again.</summary>
+    internal static string Apart(string taken, string old) => ForeignNames.WithHash(taken, old);
+
     internal static bool IsUsualEnvironment(string name) => UsualEnvironment().IsMatch(name);
 
     internal static string Valid(string name) => ForeignNames.Fit(name) is { Length: > 0 } valid ? valid : "unnamed";

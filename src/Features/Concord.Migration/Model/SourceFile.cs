@@ -9,6 +9,12 @@ public sealed record SourceFile(string Name, ConfigFormat Format)
 {
     public bool IsPublic { get; init; }
 
+    public string? DeclaredType { get; init; }
+
+    public string? InstanceEnvironment { get; init; }
+
+    public bool HasByteOrderMark { get; init; }
+
     /// <summary>For a name that has keys instead of a text: these keys and their values, in order.</summary>
     public IReadOnlyList<KeyValuePair<string, string>>? Items { get; init; }
 }

@@ -1,3 +1,4 @@
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -28,6 +29,13 @@ public sealed class SourceSet
     private readonly List<Remark> _leftOut = [];
     private readonly List<Remark> _doubts = [];
     private readonly List<SourceSection> _sections = [];
+
+    /// <summary>The names in Concord, by those of the old system.</summary>
+    private readonly Dictionary<string, string> _applications = new(Names.Comparer);
+    private readonly HashSet<string> _takenApplications = [];
+
+    /// <summary>The views whose path another one has.</summary>
+    private readonly List<SourceView> _colliding = [];
 
     public string System { get; init; } = "";
 
@@ -67,24 +75,107 @@ public sealed class SourceSet
 
     internal void Add(SourceView view)
     {
-        if (!_views.TryAdd(view.Path, view))
+        if (_views.TryAdd(view.Path, view))
         {
-            throw new MigrationException(
-                $"{_views[view.Path].Stack[^1].Origin} and {view.Stack[^1].Origin} would both become {view.Path}.",
-                "Rename one of them, or leave it out with --exclude of 'concord migrate'."
-            );
+            return;
         }
+
+        // Without foreign names, the path is all that a service has to find its settings.
+        _colliding.Add(
+            _sections.Count > 0
+                ? view
+                : throw new MigrationException(
+                    $"{_views[view.Path].Stack[^1].Origin} and {view.Stack[^1].Origin} would both become {view.Path}.",
+                    "Rename one of them, or leave it out with --exclude of 'concord migrate'."
+                )
+        );
+    }
+
+    /// <summary>Call it after the reader, when each section has its home.</summary>
+    internal void Complete()
+    {
+        foreach (var view in _colliding.Where(static one => one.Own.Count > 0))
+        {
+            var path = view.Path with
+            {
+                Name = Names.Apart(view.Path.Name, view.Own[^1].Section?.File.Name ?? view.Own[^1].Origin),
+            };
+            var staying = _views[view.Path].Own.Select(static one => one.Section);
+            foreach (
+                var section in view
+                    .Own.Select(static one => one.Section)
+                    .Except(staying)
+                    .Where(one => one?.Home == view.Path)
+            )
+            {
+                section!.Home = path;
+            }
+
+            _views.TryAdd(path, view with { Path = path });
+            Note(view.Own[^1].Origin, $"Another document has {view.Path}, so this one is {path}.");
+        }
+
+        _colliding.Clear();
+        RemoveTooLarge();
+    }
+
+    /// <summary>Changes all views, also their paths. Null removes one.</summary>
+    internal void ChangeViews(Func<SourceView, SourceView?> change)
+    {
+        var changed = _views.Values.Select(change).OfType<SourceView>().ToList();
+        _views.Clear();
+        changed.ForEach(view => _views.Add(view.Path, view));
     }
 
     /// <summary>The name of an application in Concord. A change other than case gets a note.</summary>
     internal string Application(string name)
     {
+        if (_applications.TryGetValue(name, out var known))
+        {
+            return known;
+        }
+
         var valid = Names.Application(name);
+        if (!_takenApplications.Add(valid) && ForeignSystems.All.Contains(System))
+        {
+            valid = Names.Apart(valid, name);
+        }
+
+        _applications[name] = valid;
         if (!valid.Equals(name, StringComparison.OrdinalIgnoreCase))
         {
             Note(name, $"This name is reserved or not valid in Concord. Services must ask for '{valid}'.");
         }
 
         return valid;
+    }
+
+    /// <summary>Clients must not get half a file, so all its sections go.</summary>
+    private void RemoveTooLarge()
+    {
+        var large = _sections.FindAll(static one => KeyText.Bytes(one.Text.Content) > ConfigLimits.DocumentBytes);
+        if (large.Count == 0)
+        {
+            return;
+        }
+
+        large.ForEach(one =>
+            Doubt(
+                one.Source.Origin,
+                $"It is not migrated, because it has more than {ConfigLimits.DocumentBytes} bytes. Divide it."
+            )
+        );
+        var files = large.Select(static one => one.File.Name).ToHashSet();
+        var origins = _sections
+            .Where(one => files.Contains(one.File.Name))
+            .Select(static one => one.Source.Origin)
+            .ToHashSet();
+        _sections.RemoveAll(one => files.Contains(one.File.Name));
+        ChangeViews(view =>
+            Rest(view.Stack) is [_, ..] stack ? view with { Stack = stack, Own = Rest(view.Own) } : null
+        );
+
+        List<SourceDocument> Rest(IEnumerable<SourceDocument> documents) =>
+            [.. documents.Where(one => !origins.Contains(one.Origin))];
     }
 }

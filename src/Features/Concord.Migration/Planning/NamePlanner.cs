@@ -44,9 +44,18 @@ internal sealed class NamePlanner
     public IEnumerable<PlannedDocument> Lists(IReadOnlyList<(ForeignDocument Name, List<SourceSection> Sections)> named)
     {
         var index = new ForeignIndex(named.Select(static one => one.Name));
+
+        // Only the administrator's export says that a namespace of Apollo is public, and it never becomes private.
+        var earlier = new ForeignIndex(_lists.Values.SelectMany(static names => names));
         var added = named.ToLookup(
             static one => NameList.PathFor(one.Name.System, one.Sections[0].Home!.Application, one.Sections[0].Base!),
-            static one => one.Name
+            one =>
+                earlier.Find(one.Name.System, one.Name.Name) is { IsPublic: true }
+                    ? one.Name with
+                    {
+                        IsPublic = true,
+                    }
+                    : one.Name
         );
         foreach (var path in _lists.Keys.Union(added.Select(static one => one.Key)))
         {

@@ -28,11 +28,14 @@ public sealed class Planner
     private readonly List<Remark> _notes = [];
     private readonly TargetState _state;
 
+    /// <summary>Why a layer is too large to store. That is one difference, instead of one for each key.</summary>
+    private readonly Dictionary<ConfigPath, string> _tooLarge = [];
+
     private Planner(TargetState state) => _state = state;
 
     /// <param name="state">What Concord has already. The planned documents are put into it.</param>
     /// <param name="progress">Gets the number of finished views. It can cancel by throwing.</param>
-    /// <exception cref="MigrationException">A document would exceed a limit.</exception>
+    /// <exception cref="MigrationException">A document cannot be written.</exception>
     public static MigrationPlan Plan(SourceSet source, TargetState state, Action<int>? progress = null) =>
         Plan(source, state, keepsMerged: false, progress);
 
@@ -45,6 +48,8 @@ public sealed class Planner
 
     private static MigrationPlan Plan(SourceSet source, TargetState state, bool keepsMerged, Action<int>? progress)
     {
+        Placement.AvoidOtherNames(source, state);
+        Placement.RemoveNestedImports(source, state);
         var planner = new Planner(state);
         var imported = source.Views.SelectMany(static view => view.Imports).ToHashSet();
         var lowestFirst = source
@@ -88,7 +93,10 @@ public sealed class Planner
         List<Difference> differences =
         [
             .. source.Doubts.Select(static one => new Difference(one.Source, "", null, null, one.Text)),
-            .. expected.SelectMany(one => ValueCheck.Differences(one.View, one.Settings, state)),
+            .. planner._tooLarge.Select(static one => new Difference(one.Key.Text, "", null, null, one.Value)),
+            .. expected
+                .Where(one => !planner._tooLarge.ContainsKey(one.View.Path))
+                .SelectMany(one => ValueCheck.Differences(one.View, one.Settings, state)),
             .. layout is not null ? planner.AddNames(source, layout, names!)
             : needsNames ? [new(NameList.Application, "", null, null, WithoutNames)]
             : [],
@@ -288,7 +296,18 @@ public sealed class Planner
             _notes.Add(new(view.Path.Text, $"It repeats {keys} from other layers, to keep the old precedence."));
         }
 
-        var document = DocumentWriter.Write(view, settings, out var losesComments);
+        ConfigDocument document;
+        bool losesComments;
+        try
+        {
+            document = DocumentWriter.Write(view, settings, out losesComments);
+        }
+        catch (MigrationException e) when (e.InnerException is ConfigException { Error.Code: ConfigErrorCode.TooLarge })
+        {
+            _tooLarge[view.Path.Main] = e.Message;
+            return;
+        }
+
         if (losesComments)
         {
             _notes.Add(new(view.Path.Text, "It is written anew, without the comments of its source."));

@@ -122,6 +122,9 @@ internal sealed class SectionLayout
                 )
                 {
                     IsPublic = file.IsPublic,
+                    InstanceEnvironment = file.InstanceEnvironment,
+                    DeclaredType = file.DeclaredType,
+                    HasByteOrderMark = file.HasByteOrderMark,
                 };
                 return (name, sections.ToList());
             });
@@ -154,14 +157,6 @@ internal sealed class SectionLayout
     private void Place(SourceSection section, ConfigPath path)
     {
         var document = _readable[section] ?? new(ConfigFormat.Text, section.Text.Content) { KeepsReferences = true };
-        if (KeyText.Bytes(document.Content) > ConfigLimits.DocumentBytes)
-        {
-            throw MigrationException.Malformed(
-                section.Source.Origin,
-                $"it has more than {ConfigLimits.DocumentBytes} bytes."
-            );
-        }
-
         _state.Put(_paths[section] = path, document);
     }
 }

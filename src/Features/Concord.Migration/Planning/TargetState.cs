@@ -72,10 +72,13 @@ public sealed class TargetState
             SectionsOf(main).Where(static one => !one.IsConditional).Append(main);
     }
 
-    internal IEnumerable<string> ImportersOf(IReadOnlySet<string> applications) =>
+    internal IEnumerable<(string Importer, Import Import)> AllImports() =>
         _documents
-            .Keys.Where(path => path.IsImports && ImportsOf(path).Any(one => applications.Contains(one.Application)))
-            .Select(static path => path.Application);
+            .Keys.Where(static path => path.IsImports)
+            .SelectMany(ImportsOf, static (path, import) => (path.Application, import));
+
+    internal IEnumerable<string> ImportersOf(IReadOnlySet<string> applications) =>
+        AllImports().Where(one => applications.Contains(one.Import.Application)).Select(static one => one.Importer);
 
     internal HashSet<string> ApplicationsWith(string name) =>
         [.. _documents.Keys.Where(path => path.Name == name).Select(static path => path.Application)];

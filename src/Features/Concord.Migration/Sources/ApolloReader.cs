@@ -15,18 +15,28 @@ internal static partial class ApolloReader
 {
     private const string DefaultCluster = "default";
 
+    private const string MayLackPublicKeys =
+        "The export does not say whether this namespace is public. If it is, other applications lack its owner's keys. "
+        + $"Use the administrator's export, or add 'public: true' to the owner's name in {NameList.Application}/apollo.";
+
     public static void Read(Export export, MigrationOptions options, SourceSet set)
     {
-        var owners = export
+        var declared = export
             .Files.Where(static file => file.Extension == "metadata")
             .Select(file => ForeignJson.Parse(file.Path, file.Text(set)))
+            .Where(static one => one.Text("isPublic") is not null)
+            .ToLookup(static one => one.Text("name") ?? "", Names.Comparer);
+        var owners = declared
+            .SelectMany(static same => same)
             .Where(static one => one.Text("isPublic") == "true")
             .ToLookup(static one => one.Text("name") ?? "", static one => one.Text("appId"), Names.Comparer);
         var all = export
             .Files.Where(static file => file.Name[0] != '.' && Contents.FormatOf(file.Extension) is not null)
             .Select(file => ReadFile(file, export, options, set))
+            .Select(one => one with { IsPublic = owners[one.Id.Name].Contains(one.Id.Application) })
             .ToLookup(static one => one.Id);
         var ofApplication = all.Select(static one => one.Key).ToLookup(static id => id.Application);
+        var ofName = all.Select(static one => one.Key).ToLookup(static id => (id.Environment, id.Name));
         foreach (var own in all)
         {
             var id = own.Key;
@@ -34,14 +44,24 @@ internal static partial class ApolloReader
             var inherited = owner == id ? [] : all[owner];
             if (owner != id && !inherited.Any())
             {
-                set.Note(
-                    id.Name,
-                    $"The export lacks this public namespace of {owner.Application} in {id.Environment}."
-                );
+                set.Doubt(id.ToString(), $"The export lacks the keys of this public namespace. Migrate {owner} too.");
+            }
+
+            if (!declared.Contains(id.Name) && !own.All(static one => one.IsCached) && MayBePublic(id))
+            {
+                set.Doubt(id.ToString(), MayLackPublicKeys);
             }
 
             // Apollo creates each namespace in every cluster. An empty one has no release, so clients skip it.
-            var clusters = own.Concat(inherited).Where(static one => one.HasItems).Select(static one => one.Cluster);
+            var clusters = own.Concat(inherited)
+                .Where(static one => one.IsServed)
+                .Select(static one => one.Cluster)
+                .ToList();
+            if (clusters.Count == 0)
+            {
+                set.Note(id.ToString(), "It is empty, so clients get 404, as for a namespace without a release.");
+            }
+
             foreach (var cluster in clusters.Prepend(DefaultCluster).Distinct())
             {
                 var path = new ConfigPath(
@@ -51,23 +71,23 @@ internal static partial class ApolloReader
                     LabelsOf(cluster)
                 );
                 List<SourceDocument> stack = [.. Served(inherited, cluster), .. Served(own, cluster)];
-                Import[] imports = inherited.Any() ? [new(Names.Application(owner.Application), NameOf(owner))] : [];
+                Import[] imports = inherited.Any(static one => one.IsServed)
+                    ? [new(set.Application(owner.Application), NameOf(owner))]
+                    : [];
                 if (stack.Count > 0)
                 {
-                    var found = In(own, cluster) is { } one && (one.HasItems || cluster == DefaultCluster) ? one : null;
-                    set.Add(
-                        new(
-                            path,
-                            stack,
-                            found is null ? [] : Named(set, found, path, owners[id.Name].Contains(id.Application)),
-                            imports
-                        )
-                    );
+                    set.Add(new(path, stack, In(own, cluster) is { } found ? Named(set, found, path) : [], imports));
                 }
             }
         }
 
         set.Note(export.Name, "The portal exports edits that are not released yet, and no grey releases.");
+
+        bool MayBePublic(NamespaceId id) =>
+            Contents.StemOf(id.Name) != ConfigNames.DefaultName
+            && (
+                ofName[(id.Environment, id.Name)].Skip(1).Any() || DepartmentPrefix().IsMatch(Contents.StemOf(id.Name))
+            );
 
         string NameOf(NamespaceId id) =>
             Contents.StemOf(id.Name) is var stem
@@ -76,7 +96,7 @@ internal static partial class ApolloReader
                 : Names.Configuration(stem);
     }
 
-    private static List<SourceDocument> Named(SourceSet set, Namespace space, ConfigPath home, bool isPublic)
+    private static List<SourceDocument> Named(SourceSet set, Namespace space, ConfigPath home)
     {
         var (id, items) = (space.Id, space.Items);
         var name = $"{id.Environment}/{id.Application}/{space.Cluster}/{id.Name}";
@@ -85,7 +105,8 @@ internal static partial class ApolloReader
             items is null ? NameList.FormatOf(ForeignSystems.Apollo, name) : ConfigFormat.Properties
         )
         {
-            IsPublic = isPublic,
+            IsPublic = space.IsPublic,
+            HasByteOrderMark = space.HasByteOrderMark,
             Items = items
                 ?.Where(static one => one.Key.Length > 0)
                 .Select(static one => KeyValuePair.Create(one.Key, one.Value))
@@ -105,10 +126,10 @@ internal static partial class ApolloReader
             : Labels.From([new("cluster", ForeignNames.Label(cluster))], "cluster");
 
     private static IReadOnlyList<SourceDocument> Served(IEnumerable<Namespace> clusters, string cluster) =>
-        (In(clusters, cluster) is { HasItems: true } own ? own : In(clusters, DefaultCluster))?.Documents ?? [];
+        (In(clusters, cluster) ?? In(clusters, DefaultCluster))?.Documents ?? [];
 
     private static Namespace? In(IEnumerable<Namespace> clusters, string cluster) =>
-        clusters.Where(one => one.Cluster == cluster).ToList() switch
+        clusters.Where(one => one.IsServed && one.Cluster == cluster).ToList() switch
         {
             [] => null,
             [var only] => only,
@@ -142,17 +163,46 @@ internal static partial class ApolloReader
     private static Namespace Parse(ExportFile file, NamespaceId id, string cluster, SourceSet set)
     {
         var text = file.Text(set);
-        var format = Contents.FormatOf(Path.GetExtension(id.Name));
-        var items =
-            ExportedItems().IsMatch(text) && (format is null || ContentItem().IsMatch(text)) ? Items(file.Path, text)
-            : JavaHeader().IsMatch(text)
-                ? JavaProperties.Read(text).Select(static one => new Item(one.Key, one.Value, null))
-            : file.Extension == "properties" ? TextView(file.Path, text)
-            : [new("content", text, null)];
+        var (hasKeys, isCached) = (file.Extension == "properties", JavaHeader().IsMatch(text));
+        List<Item> items =
+        [
+            .. ExportedItems().IsMatch(text) && (hasKeys || ContentItem().IsMatch(text)) ? Items(file.Path, text)
+            : isCached ? JavaProperties.Read(text).Select(static one => new Item(one.Key, one.Value, null))
+            : hasKeys ? TextView(file.Path, text)
+            : text.Length == 0 ? []
+            : [new Item("content", text, null)],
+        ];
         var settings = Settings(items);
-        return format is null || settings is not [{ Key: "content" } content]
-            ? new(id, cluster, [new(file.Path, settings)]) { Items = [.. items] }
-            : new(id, cluster, Contents.ReadOrKeep(set, file.Path, content.Text, format.Value));
+        var space = new Namespace(id, cluster, [new(file.Path, settings)])
+        {
+            Items = items,
+            HasItems = settings.Count > 0,
+            IsCached = isCached,
+        };
+
+        // Apollo knows no other formats, so redis.conf has keys.
+        var extension = Path.GetExtension(id.Name).ToLowerInvariant();
+        if (hasKeys && extension is not (".yaml" or ".yml" or ".json" or ".xml" or ".txt"))
+        {
+            return space;
+        }
+
+        return settings is [{ Key: "content", Text: var content }]
+            ? space with
+            {
+                Documents = Contents.ReadOrKeep(
+                    set,
+                    file.Path,
+                    content.TrimStart('\uFEFF'),
+                    Contents.FormatOf(extension) ?? ConfigFormat.Text
+                ),
+                Items = null,
+                HasByteOrderMark = content.StartsWith('\uFEFF'),
+            }
+            : space with
+            {
+                Items = settings.Count == 0 && !hasKeys ? null : items,
+            };
     }
 
     /// <summary>An item without a key is a comment for the next one, or an empty line.</summary>
@@ -199,16 +249,32 @@ internal static partial class ApolloReader
     [GeneratedRegex(@"\A(?:#Persisted by|#\w{3} \w{3} \d\d \d\d:\d\d:\d\d )")]
     private static partial Regex JavaHeader();
 
+    /// <summary>By default, the portal starts the name of a public namespace with the id of its department.</summary>
+    [GeneratedRegex(@"\A[A-Z][A-Z0-9_-]*\.")]
+    private static partial Regex DepartmentPrefix();
+
     private sealed record Item(string Key, string Value, string? Comment);
 
-    private sealed record NamespaceId(string Application, string Environment, string Name);
+    private sealed record NamespaceId(string Application, string Environment, string Name)
+    {
+        public override string ToString() => $"{Environment}/{Application}/{Name}";
+    }
 
     private sealed record Namespace(NamespaceId Id, string Cluster, IReadOnlyList<SourceDocument> Documents)
     {
         /// <summary>Null for a namespace that has a text.</summary>
         public IReadOnlyList<Item>? Items { get; init; }
 
-        public bool HasItems =>
-            Documents.Any(static one => one.IsText ? one.Settings[0].Text.Length > 0 : one.Settings.Count > 0);
+        public bool HasItems { get; init; }
+
+        public bool HasByteOrderMark { get; init; }
+
+        public bool IsPublic { get; init; }
+
+        /// <summary>It is from the cache of a client, so it has a release, and includes the public keys.</summary>
+        public bool IsCached { get; init; }
+
+        /// <summary>An empty public namespace keeps its name, so that later keys reach the other applications.</summary>
+        public bool IsServed => HasItems || (Cluster == DefaultCluster && Items is not null && (IsPublic || IsCached));
     }
 }

@@ -1,3 +1,4 @@
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Input;
@@ -21,9 +22,7 @@ internal static class NacosReader
         var types = Types(export, set);
         var namespaces = export
             .Files.Where(file =>
-                types.Count > 0
-                    ? types.ContainsKey(file.Path) || (file.Folders is not [] && IsDataId(file))
-                    : IsDataId(file)
+                types.ContainsKey(file.Path) || ((types.Count == 0 || file.Folders is not []) && IsDataId(file, set))
             )
             .Where(file => !IsOfDubbo(file, set))
             .GroupBy(static file => string.Join('/', file.Folders.SkipLast(1)))
@@ -38,7 +37,14 @@ internal static class NacosReader
                         )
                 : files.Key.Length == 0 ? Public
                 : files.Key.Split('/')[^1];
-            var layers = LayersOf(files.ToList(), space, types, options, set);
+            var instances =
+                namespaces.Count == 1
+                && options.Namespace is not null
+                && set.Base != space
+                && set.Base != ConfigNames.DefaultEnvironment
+                    ? set.Base
+                    : null;
+            var layers = LayersOf(files.ToList(), new(space, instances), types, options, set);
             var environment = namespaces.Count == 1 ? options.Environment : space;
 
             // A namespace that is an environment keeps all its documents there, under its policies and rights.
@@ -53,6 +59,10 @@ internal static class NacosReader
             };
             views.AddWithShared(layers);
             set.Note(space, "Clients get these documents in this namespace. If they send another id: --namespace ID");
+            if (instances is not null)
+            {
+                set.Note(space, $"After the publish, its instances are in the environment {instances} too.");
+            }
         }
 
         set.Note(
@@ -81,7 +91,8 @@ internal static class NacosReader
     private static bool IsOfDubbo(ExportFile file, SourceSet set)
     {
         var isMetadata =
-            DubboName.Of(file.Folders.LastOrDefault(DefaultGroup), file.Name)?.Accepts(file.Text(set).Trim()) == true;
+            DubboName.Of(file.Folders.LastOrDefault(DefaultGroup), file.Name)?.Accepts(file.TextAsWritten(set).Trim())
+            == true;
         if (isMetadata)
         {
             set.LeaveOut(file.Path, "It is Dubbo's metadata, which each provider writes again when it starts.");
@@ -90,24 +101,54 @@ internal static class NacosReader
         return isMetadata;
     }
 
-    private static bool IsDataId(ExportFile file) =>
-        file.Name[0] != '.' && file.Extension is not ("zip" or "sql" or "md" or "sh" or "png" or "jpg" or "jar");
-
-    private static Dictionary<string, ConfigFormat?> Types(Export export, SourceSet set)
+    /// <summary>Any text in the folder of a group is a data id. Beside the groups, a repository has other files.</summary>
+    private static bool IsDataId(ExportFile file, SourceSet set)
     {
-        var types = new Dictionary<string, ConfigFormat?>();
+        if (file.Name[0] != '.' && file.Extension is not ("zip" or "sql" or "md" or "sh" or "png" or "jpg" or "jar"))
+        {
+            return true;
+        }
+
+        if (
+            file.Folders is []
+            || file.Name
+                is Metadata
+                    or ".meta.yml"
+                    or ".DS_Store"
+                    or ".idea"
+                    or ".vscode"
+                    or ".github"
+                    or ".gitignore"
+                    or ".gitkeep"
+        )
+        {
+            return false;
+        }
+
+        var isText = ExportFile.IsUtf8Text(file.Read());
+        if (!isText)
+        {
+            set.LeaveOut(file.Path, "It is binary data, which Nacos does not store.");
+        }
+
+        return isText;
+    }
+
+    private static Dictionary<string, string?> Types(Export export, SourceSet set)
+    {
+        var types = new Dictionary<string, string?>();
         foreach (var file in export.Files.Where(static file => file.Name == Metadata))
         {
             foreach (var entry in ForeignYaml.Parse(file.Path, file.Text(set)).At("metadata").Items())
             {
                 var path = $"{file.Folder}/{entry.Text("group")}/{entry.Text("dataId")}".TrimStart('/');
-                types[path] = Contents.FormatOf(entry.Text("type"));
+                types[path] = entry.Text("type") is { } type && NameList.IsType(type) ? type : null;
             }
         }
 
         foreach (var missing in types.Keys.Except(export.Files.Select(static file => file.Path)))
         {
-            set.LeaveOut(missing, $"{Metadata} lists it, but the export has no such file.");
+            set.Doubt(missing, $"{Metadata} lists it, but the export has no such file.");
         }
 
         return types;
@@ -115,8 +156,8 @@ internal static class NacosReader
 
     private static List<Layer> LayersOf(
         List<ExportFile> files,
-        string space,
-        Dictionary<string, ConfigFormat?> types,
+        Space space,
+        Dictionary<string, string?> types,
         MigrationOptions options,
         SourceSet set
     )
@@ -175,16 +216,36 @@ internal static class NacosReader
         bool IsText(ExportFile file) => read[file] is [{ Document.IsText: true }];
     }
 
-    /// <summary>Clients go by the extension, and many dataIds are left at the console's default type 'text'.</summary>
-    private static List<Layer> Parse(ExportFile file, string space, ConfigFormat? type, SourceSet set)
+    /// <summary>
+    /// Spring goes by the extension, and many data ids are left at the console's default type 'text'. So a type decides
+    /// how Concord reads the settings only if the extension names no such format, or the text looks like the type.
+    /// </summary>
+    private static ConfigFormat FormatOf(ExportFile file, string? type, string text) =>
+        (Contents.FormatOf(file.Extension), Contents.FormatOf(type)) switch
+        {
+            (null or ConfigFormat.Text, { } declared) => declared,
+            (_, { } declared and not ConfigFormat.Text) when declared == Contents.Guess(text) => declared,
+            var (implied, _) => implied ?? Contents.Guess(text),
+        };
+
+    private static List<Layer> Parse(ExportFile file, Space space, string? type, SourceSet set)
     {
-        var text = file.Text(set);
-        var format = Contents.FormatOf(file.Extension) ?? type ?? Contents.Guess(text);
-        var name = new SourceFile($"{space}/{file.Folders.LastOrDefault(DefaultGroup)}/{file.Name}", format);
+        var written = file.TextAsWritten(set);
+        var text = written.StartsWith('\uFEFF') ? written[1..] : written;
+        var format = FormatOf(file, type, text);
+        type ??= file.Extension is "xml" or "html" ? file.Extension : null;
+        var name = new SourceFile($"{space.Id}/{file.Folders.LastOrDefault(DefaultGroup)}/{file.Name}", format)
+        {
+            DeclaredType = type == format.Word() ? null : type,
+            InstanceEnvironment = space.InstanceEnvironment,
+            HasByteOrderMark = text.Length < written.Length,
+        };
         var documents = Contents.ReadOrKeep(set, file.Path, text, format);
         return
         [
             .. SpringLayers.Of(set, Contents.StemOf(file.Name), null, documents).Select(one => one.Named(set, name)),
         ];
     }
+
+    private sealed record Space(string Id, string? InstanceEnvironment);
 }

@@ -83,7 +83,7 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
                 var own = stack.Where(one => IsOwn(one) && !(hasDefaults && one.IsUnconditional));
                 var imports = stack
                     .Where(one => !IsOwn(one))
-                    .Select(static one => new Import(Names.Application(one.Application), one.Name));
+                    .Select(one => new Import(set.Application(one.Application), one.Name));
                 unused.ExceptWith(stack);
                 used.AddRange(own.Select(layer => (layer, environment)));
                 if (stack.Count > 0)

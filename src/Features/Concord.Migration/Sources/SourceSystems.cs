@@ -39,6 +39,7 @@ public static class SourceSystems
             .Select(file => file with { Read = () => Open(file) })
             .ToList();
         Readers[system].Read(export with { Files = files }, options, set);
+        set.Complete();
         foreach (var file in files.Where(file => !opened.Contains(file.Path)))
         {
             set.LeaveOut(file.Path, "It is not a settings file of this system.");
@@ -48,7 +49,11 @@ public static class SourceSystems
             ? set
             : throw new MigrationException(
                 $"'{export.Name}' has no settings for --from {system}."
-                    + (set.LeftOut.FirstOrDefault() is { } first ? $" {first.Source}: {first.Text}" : ""),
+                    + (
+                        set.Doubts.Concat(set.LeftOut).FirstOrDefault() is { } first
+                            ? $" {first.Source}: {first.Text}"
+                            : ""
+                    ),
                 $"Name {Readers[system].Input}."
             );
 
