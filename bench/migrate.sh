@@ -2,12 +2,17 @@
 # Migrates a Spring repository of 1,000 applications, each with 40 keys and three profiles with a secret. It then
 # publishes them, and migrates again. The goal is a minute.
 #
+# The last step compares 5,005 names with --compare-with: five profiles of each application and of 'application'. The
+# server's own Spring port stands in for the Config Server. The goal is a minute too.
+#
 # Variables: APPLICATIONS (1000), SKIP_BUILD, CONCORD, CLI.
 . "$(dirname "$0")/lib.sh"
 build_server
 CLI="${CLI:-$ROOT/artifacts/bin/Concord.Cli/release/concord}"
 [ -n "${SKIP_BUILD:-}" ] || dotnet build "$ROOT/src/Concord.Cli" -c Release -v q >&2
 PORT="$(free_port)"
+OLD="http://127.0.0.1:$(free_port)"
+export CONCORD_LISTEN_SPRING_URLS="$OLD"
 CONCORD_SECRETS_KEY="$("$CLI" secrets keygen)" start concord "$WORK/data" "$PORT" "$(free_port)"
 export CONCORD_ENDPOINTS="http://127.0.0.1:$PORT"
 
@@ -31,4 +36,6 @@ echo '|---|---:|'
 measure migrate migrate --from spring "$WORK/repository" --secrets --exit-code
 measure publish config publish --all -m 'Migrate'
 measure 'migrate again' migrate --from spring "$WORK/repository" --secrets --exit-code
+measure compare migrate --from spring "$WORK/repository" --secrets --exit-code --dry-run --compare-with "$OLD" \
+  --profile stage
 [ "$("$CLI" config get service1/prod own:key1 -o value)" = from-shared-prod ]

@@ -3,10 +3,12 @@ using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Cli.Snapshot;
 using Concord.Client.Configs;
+using Concord.Migration.Comparing;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
 using Concord.Migration.Sources;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Migrate;
 
@@ -73,14 +75,17 @@ internal sealed class MigrateCommand : CliCommand
     };
     private readonly Option<bool> _exitCode = new("--exit-code")
     {
-        Description = "Exit with 7 if a service gets another value than before",
+        Description = "Exit with 7 if a service gets another value than before, or if a name was not compared",
     };
+    private readonly CompareOptions _compare = new();
 
     public MigrateCommand()
         : base("migrate", "Make drafts from another system's export, and check that each service keeps its values.")
     {
         Add(_path);
         Add(_from.AcceptOnlyFromAmong([.. SourceSystems.All]));
+        Add(_compare.Url);
+        Add(_compare.Credentials);
         Add(_dryRun);
         Add(_secrets);
         Add(_environment);
@@ -95,6 +100,7 @@ internal sealed class MigrateCommand : CliCommand
         Add(_exitCode);
         Add(Question.YesOption("Do not ask about credentials"));
         Add(OutputOption.TableOrJson());
+        OnlyFor(_compare.Url, "spring", "nacos", "apollo", "consul");
         OnlyFor(_prefix, "consul");
         OnlyFor(_namespace, "nacos");
         OnlyFor(_shared, "spring", "nacos", "consul");
@@ -102,15 +108,23 @@ internal sealed class MigrateCommand : CliCommand
 
     public override IReadOnlyList<string> Examples { get; } =
     [
-        "concord migrate --from spring ./config-repository --dry-run",
+        "concord migrate --from spring ./config-repository --compare-with http://config:8888 --dry-run",
         "concord migrate --from nacos nacos_config_export.zip --environment prod --secrets",
     ];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var source = Read(call, stop);
+        var (export, options) = (Open(call), OptionsOf(call));
+        var source = Read(call, export, options, stop);
         var present = await PresentSettings.ReadAsync(call, stop);
-        var plan = Plan(call, source, progress => Planner.Plan(source, present.ToState(), progress), stop);
+        var old = await _compare.AskAsync(call, source, export, options, stop);
+        var clear = call.Get(_secrets) ? old?.Decrypted() : null;
+        if (clear is { Count: > 0 })
+        {
+            source = Read(call, clear.PutInto(export), options, stop);
+        }
+
+        var plan = Protected(progress => Planner.Plan(source, present.ToState(), progress));
         var credentials = plan.Documents.Sum(static one => one.Credentials.Count);
         var encrypts =
             call.Get(_secrets)
@@ -127,12 +141,13 @@ internal sealed class MigrateCommand : CliCommand
         if (!call.Get(_force) && present.MayBeMerged(plan) && await ConflictsAsync(plan))
         {
             // Only the server can tell whether the values are equal, because it alone knows the secrets.
-            var merged = Plan(call, source, progress => Planner.PlanMerged(source, present.ToState(), progress), stop);
+            var merged = Protected(progress => Planner.PlanMerged(source, present.ToState(), progress));
             plan = await ConflictsAsync(merged) ? plan : merged;
         }
 
         var drafts = await WriteAsync(call, plan, encrypts, call.Get(_dryRun), stop);
         var report = MigrationReport.Of(source, plan, drafts, encrypts) with { DryRun = call.Get(_dryRun) };
+        report = old is null ? report.WithoutOldServer(source) : Compared(call, report, old, present, plan, drafts);
         if (!report.DryRun && drafts.Any(static one => one.Effect != DraftEffect.AlreadyPublished))
         {
             report = report with
@@ -152,7 +167,14 @@ internal sealed class MigrateCommand : CliCommand
             MigrationPrinter.Print(call.Screen, report);
         }
 
-        return call.Get(_exitCode) && plan.Differences.Count > 0 ? ExitCode.Differences : ExitCode.Ok;
+        var isProved = report.Differences.Count == 0 && report.NotCompared.Count == 0;
+        return call.Get(_exitCode) && !isProved ? ExitCode.Differences : ExitCode.Ok;
+
+        MigrationPlan Protected(Func<Action<int>, MigrationPlan> planner)
+        {
+            var made = Plan(call, source, planner, stop);
+            return clear?.Protect(made) ?? made;
+        }
 
         async Task<bool> ConflictsAsync(MigrationPlan tried) =>
             (await WriteAsync(call, tried, encrypts, isDryRun: true, stop)).Any(static one =>
@@ -176,11 +198,40 @@ internal sealed class MigrateCommand : CliCommand
             }
         });
 
-    private SourceSet Read(Invocation call, CancellationToken stop)
+    /// <summary>
+    /// A dry run with a conflict stands for no drafts, so it compares what Concord has. Planned documents that the
+    /// server has found equal stand in for its own, because they have the secrets in clear.
+    /// </summary>
+    private MigrationReport Compared(
+        Invocation call,
+        MigrationReport report,
+        OldServer old,
+        PresentSettings present,
+        MigrationPlan plan,
+        IReadOnlyList<BulkDraft> drafts
+    )
+    {
+        var keepsPresent = !call.Get(_force) && drafts.Any(static one => one.Effect == DraftEffect.Changed);
+        var used = plan
+            .Documents.Zip(drafts)
+            .Where(one =>
+                !keepsPresent || one.Second.Effect is DraftEffect.AlreadyPublished or DraftEffect.AlreadyDrafted
+            )
+            .ToList();
+        var isServed =
+            !present.HasDrafts && used.TrueForAll(static one => one.Second.Effect == DraftEffect.AlreadyPublished);
+        var comparison = old.Compare(present.With(used.Select(static one => one.First)), SecretMask.IsIn);
+        return report.With(comparison, new(call.Get(_compare.Url)!, comparison.Names, isServed));
+    }
+
+    private Export Open(Invocation call)
     {
         var export = Export.Open(call.Get(_path)).Without(call.Get(_exclude) ?? []);
-        export = export with { Files = [.. export.Files.Select(file => file with { Encoding = call.Get(_encoding) })] };
-        var options = new MigrationOptions
+        return export with { Files = [.. export.Files.Select(file => file with { Encoding = call.Get(_encoding) })] };
+    }
+
+    private MigrationOptions OptionsOf(Invocation call) =>
+        new()
         {
             Applications = call.Get(_applications) ?? [],
             Profiles = call.Get(_profiles) ?? [],
@@ -189,6 +240,9 @@ internal sealed class MigrateCommand : CliCommand
             Prefix = call.Get(_prefix),
             Namespace = call.Get(_namespace),
         };
+
+    private SourceSet Read(Invocation call, Export export, MigrationOptions options, CancellationToken stop)
+    {
         using var progress = new Progress(call.Host, "Reading");
         return SourceSystems.Read(call.Get(_from)!, export, options, done =>
         {

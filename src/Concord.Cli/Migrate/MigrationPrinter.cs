@@ -2,6 +2,7 @@ using Concord.Cli.Output;
 using Concord.Documents.Foreign;
 using Concord.Documents.Model;
 using Concord.Migration.Model;
+using Concord.Migration.Planning;
 
 namespace Concord.Cli.Migrate;
 
@@ -39,7 +40,20 @@ internal static class MigrationPrinter
                     : "The drafts replace other content."
             )
         );
-        PrintDifferences(screen, report);
+        PrintRemarks(screen, "Not in the export", report.NotInExport);
+        PrintRemarks(screen, "Not compared", report.NotCompared);
+        if (report.Names.Count > 0)
+        {
+            var byClients = report.Differences.ToLookup(static one => one.OnlyOwnClients);
+            PrintDifferences(screen, "Differences for the old clients", byClients[false]);
+            PrintDifferences(screen, "Differences only for Concord's own clients", byClients[true]);
+        }
+        else
+        {
+            PrintDifferences(screen, "Differences", report.Differences);
+        }
+
+        screen.Line();
         var drafts = report.Documents.Count(static one => one.Effect is "created" or "changed");
         var unchanged = report.Documents.Count > drafts ? $", {report.Documents.Count - drafts} unchanged" : "";
         screen.Line(
@@ -51,6 +65,8 @@ internal static class MigrationPrinter
         {
             screen.Line("Publish:  ", Ink.Strong(command));
         }
+
+        PrintResult(screen, report);
     }
 
     private static void PrintApplications(Screen screen, MigrationReport report)
@@ -119,30 +135,58 @@ internal static class MigrationPrinter
         }
     }
 
-    private static void PrintDifferences(Screen screen, MigrationReport report)
+    private static void PrintDifferences(Screen screen, string heading, IEnumerable<Difference> differences)
     {
-        screen.Line();
-        if (report.Differences.Count > 0)
+        if (differences.ToList() is [_, ..] all)
         {
             var table = new TableView(new("CONFIGURATION"), new("KEY"), new("BEFORE"), new("IN CONCORD"), new("WHY"));
-            foreach (var one in report.Differences)
+            foreach (var one in all)
             {
-                table.Row(one.Path, Visible.Of(one.Key), Shown(one.Before), Shown(one.After), Visible.Of(one.Reason));
+                table.Row(
+                    Visible.Of(one.Path),
+                    Visible.Of(one.Key),
+                    Shown(one.Before),
+                    Shown(one.After),
+                    Visible.Of(one.Reason)
+                );
             }
 
-            screen.Line(new Ink("Differences", Palette.Warning));
-            screen.Table(table);
             screen.Line();
+            screen.Line(new Ink(heading, Palette.Warning));
+            screen.Table(table);
+        }
+
+        static string Shown(string? value) => Visible.Of(ConfigNames.Shorten(value ?? "-"));
+    }
+
+    /// <summary>The last line says what was compared with what.</summary>
+    private static void PrintResult(Screen screen, MigrationReport report)
+    {
+        var what = report.ComparedWith is { } old
+            ? $"{Counted(old.Names, "name")} at {old.Url} with "
+                + (old.WithPublished ? "what Concord serves now" : "Concord's drafts")
+            : $"{Counted(report.ComparedValues, "value")} of the export with Concord's reading of it";
+        var own = report.Names.Count > 0 ? report.Differences.Count(static one => one.OnlyOwnClients) : 0;
+        var results = new List<string>();
+        if (report.Differences.Count > 0)
+        {
+            results.Add(
+                Counted(report.Differences.Count, "difference")
+                    + (own > 0 ? $" ({own} only for Concord's own clients)" : "")
+            );
+        }
+
+        if (report.NotCompared.Count > 0)
+        {
+            results.Add($"{report.NotCompared.Count} not compared");
         }
 
         screen.Line(
-            $"Compared {Counted(report.ComparedValues, "value")}: ",
-            report.Differences.Count == 0
+            $"Compared {what}: ",
+            results.Count == 0
                 ? new Ink("no differences.", Palette.Added)
-                : new($"{Counted(report.Differences.Count, "difference")}.", Palette.Warning)
+                : new($"{string.Join(", ", results)}.", Palette.Warning)
         );
-
-        static string Shown(string? value) => Visible.Of(ConfigNames.Shorten(value ?? "-"));
     }
 
     private static void PrintRest(Screen screen, string indent, int count)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Concord.Client.Configs;
+using Concord.Migration.Comparing;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
 
@@ -18,6 +19,10 @@ internal sealed record MigratedDocument(
 
 internal sealed record MigratedName(string Name, IReadOnlyList<string> Documents);
 
+/// <param name="Names">The number of names whose answers were compared.</param>
+/// <param name="WithPublished">Concord's side was what it serves now, without any draft.</param>
+internal sealed record ComparedServer(string Url, int Names, bool WithPublished);
+
 /// <summary>The result of a migration, and its JSON form.</summary>
 internal sealed record MigrationReport(
     IReadOnlyList<MigratedDocument> Documents,
@@ -31,6 +36,15 @@ internal sealed record MigrationReport(
 
     /// <summary>What the clients of the old system ask for, and the documents that they get.</summary>
     public IReadOnlyList<MigratedName> Names { get; init; } = [];
+
+    /// <summary>Null if only the export was compared.</summary>
+    public ComparedServer? ComparedWith { get; init; }
+
+    /// <summary>What could not be asked or read. It never counts as equal.</summary>
+    public IReadOnlyList<Remark> NotCompared { get; init; } = [];
+
+    /// <summary>What the old system has, or may have, and no export has.</summary>
+    public IReadOnlyList<Remark> NotInExport { get; init; } = [];
 
     /// <summary>Null if there is nothing to publish.</summary>
     public string? PublishCommand { get; init; }
@@ -61,7 +75,7 @@ internal sealed record MigrationReport(
         return new(
             [.. documents.OrderBy(static one => one.Path.ToString(), StringComparer.Ordinal)],
             plan.Compared,
-            plan.Differences,
+            [.. plan.Differences.OrderBy(static one => one.OnlyOwnClients)],
             [.. source.LeftOut],
             [
                 .. plan.Notes,
@@ -82,6 +96,23 @@ internal sealed record MigrationReport(
             ],
         };
     }
+
+    public MigrationReport With(Comparison comparison, ComparedServer server) =>
+        this with
+        {
+            ComparedWith = server,
+            Differences = [.. comparison.Differences, .. Differences],
+            NotCompared = comparison.NotCompared,
+            NotInExport = comparison.Warnings,
+        };
+
+    public MigrationReport WithoutOldServer(SourceSet source) =>
+        OldServer.UnknownWithout(source.System) is { } warning
+            ? this with
+            {
+                NotInExport = [new(source.System, warning)],
+            }
+            : this;
 
     /// <summary>'publish --all' takes the author's own drafts, which may differ from the migrated ones.</summary>
     public MigrationReport WithNotesOnOwnDrafts(IReadOnlyList<ConfigurationPath> own, IReadOnlyList<BulkDraft> drafts)

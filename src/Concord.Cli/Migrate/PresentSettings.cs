@@ -9,6 +9,9 @@ namespace Concord.Cli.Migrate;
 /// <summary>The documents that Concord has before a migration. They count, because services will get them.</summary>
 internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> documents, bool acceptsForeignNames)
 {
+    /// <summary>Some of the documents are the author's drafts, and are not served yet.</summary>
+    public bool HasDrafts { get; private init; }
+
     public static async Task<PresentSettings> ReadAsync(Invocation call, CancellationToken stop)
     {
         var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
@@ -31,7 +34,7 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
             }
         }
 
-        return new(documents, present.AcceptsForeignNames);
+        return new(documents, present.AcceptsForeignNames) { HasDrafts = drafted.Any() };
     }
 
     /// <summary>Each plan needs its own, because it puts its documents there.</summary>
@@ -41,6 +44,17 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
         foreach (var (path, document) in documents)
         {
             state.Put(path, document);
+        }
+
+        return state;
+    }
+
+    public TargetState With(IEnumerable<PlannedDocument> planned)
+    {
+        var state = ToState();
+        foreach (var one in planned)
+        {
+            state.Put(one.Path, one.Document);
         }
 
         return state;

@@ -25,7 +25,7 @@ public sealed class MigrateTests : SecretServers
         Assert.Contains("publish --all", await RunAsync(server, Migrate), StringComparison.Ordinal);
         await RunAsync(server, "config publish --all -m moved");
 
-        Assert.EndsWith("0 drafts made, 8 unchanged.\n", await RunAsync(server, Migrate), StringComparison.Ordinal);
+        Assert.Contains("0 drafts made, 8 unchanged.\n", await RunAsync(server, Migrate), StringComparison.Ordinal);
         Assert.Equal(
             "db:password=hunter host=${DB_HOST:db} limit=2 token=hunter",
             await SettingsAsync(server, "orders")
@@ -55,7 +55,7 @@ public sealed class MigrateTests : SecretServers
 
         var again = await RunAsync(server, migrate);
 
-        Assert.EndsWith("0 drafts made, 1 unchanged.\n", again, StringComparison.Ordinal);
+        Assert.Contains("0 drafts made, 1 unchanged.\n", again, StringComparison.Ordinal);
         Assert.Contains("Add --force", again, StringComparison.Ordinal);
         Files.Write($"old/{file}", text.Replace("hunter", "other", StringComparison.Ordinal));
         await RunAsync(server, migrate, (int)ExitCode.Conflict);

@@ -18,8 +18,11 @@ public sealed class ClientCheck(TargetState state) : ISpringDocuments
 
     public ForeignIndex Names { get; } = new(state.NameLists().Values.SelectMany(static names => names));
 
-    /// <summary>What a client gets as the whole text.</summary>
-    public string Text(ForeignDocument name) => name.Join(name.Parts.Select(part => Text(name, part) ?? ""));
+    /// <summary>What a client gets as the whole text. Null if none of its parts exists.</summary>
+    public string? Text(ForeignDocument name) =>
+        name.Parts.Select(part => Text(name, part)).OfType<string>().ToList() is [_, ..] texts
+            ? name.Join(texts)
+            : null;
 
     public IReadOnlyList<ForeignValue>? Values(ForeignDocument name, ForeignPart part) =>
         _values.TryGetValue((name, part), out var known)
@@ -40,6 +43,13 @@ public sealed class ClientCheck(TargetState state) : ISpringDocuments
                 )
                 .Select(one => ForeignValues.Of(application, one!.Text, one.Format))
         );
+
+    internal IEnumerable<ForeignValue> Values(ForeignDocument name) =>
+        name.Parts.SelectMany(part => Values(name, part) ?? []);
+
+    /// <summary>Lowest first.</summary>
+    internal List<SpringSource> SpringSources(string space, string[] applications, string[] profiles) =>
+        new SpringSources(this, space, applications).For(profiles);
 
     internal IEnumerable<Difference> OfName(ForeignDocument planned, List<SourceSection> sections)
     {
@@ -82,9 +92,7 @@ public sealed class ClientCheck(TargetState state) : ISpringDocuments
                         ForeignValues.Of(one.Origin, one.Original!.Text, one.Original.Format)
                     )
                 ),
-                ForeignValues.Merge(
-                    new SpringSources(this, space, applications).For(profiles).Select(static one => one.Values)
-                ),
+                ForeignValues.Merge(SpringSources(space, applications, profiles).Select(static one => one.Values)),
                 isOrdered: false
             )
             : [];

@@ -18,7 +18,11 @@ public sealed record PlannedDocument(ConfigPath Path, ConfigDocument Document, I
 /// <summary>A key for which a service gets something else than before. Credentials are masked.</summary>
 /// <param name="Before">Null if the key did not exist, or if the export lacks its value.</param>
 /// <param name="After">Null if the key does not exist in Concord.</param>
-public sealed record Difference(string Path, string Key, string? Before, string? After, string Reason);
+public sealed record Difference(string Path, string Key, string? Before, string? After, string Reason)
+{
+    /// <summary>It lies in Concord's merged view, which the clients of the old system do not read.</summary>
+    public bool OnlyOwnClients { get; init; }
+}
 
 /// <param name="Compared">The number of values, in all services and environments, that were compared.</param>
 public sealed record MigrationPlan(

@@ -7,7 +7,7 @@ namespace Concord.Migration.Planning;
 /// <summary>Compares a service's old values with those that Concord reads from the final documents.</summary>
 internal static partial class ValueCheck
 {
-    private const string Hidden = "(secret)";
+    public const string Hidden = "(secret)";
 
     public static bool IsSensitive(Setting setting) =>
         setting is { HasText: true, Caveat: null }
@@ -45,7 +45,10 @@ internal static partial class ValueCheck
                     Shown(setting),
                     Shown(actual.GetValueOrDefault(setting.Key)),
                     reason
-                );
+                )
+                {
+                    OnlyOwnClients = true,
+                };
             }
         }
 
@@ -56,7 +59,10 @@ internal static partial class ValueCheck
             )
         )
         {
-            yield return new(path, key, null, Shown(added), "The service inherits this key in Concord.");
+            yield return new(path, key, null, Shown(added), "The service inherits this key in Concord.")
+            {
+                OnlyOwnClients = true,
+            };
         }
 
         string? Shown(Setting? one) => one is not null && hasSecrets ? Hidden : ValueCheck.Shown(one);

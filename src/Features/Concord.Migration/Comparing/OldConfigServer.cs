@@ -1,0 +1,155 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Concord.Documents.Foreign;
+using Concord.Documents.Formats;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Planning;
+using Concord.Migration.Serving;
+
+namespace Concord.Migration.Comparing;
+
+/// <summary>Asks for each service with each of its profiles, and for the plain files, under the default label.</summary>
+internal sealed class OldConfigServer(OldServerClient client, OldCredentials credentials, SourceSet source)
+    : OldServer(client, credentials, source)
+{
+    private const string AnyApplication = "application";
+    private const string NoProfile = "default";
+
+    /// <summary>Lowest first.</summary>
+    private readonly ConcurrentDictionary<Question, List<SpringSource>> _sources = [];
+    private readonly ConcurrentDictionary<string, string> _files = [];
+
+    /// <summary>The values that the repository has in clear.</summary>
+    private HashSet<string> Plain =>
+        field ??= [
+            .. Source
+                .Sections.SelectMany(static one => one.Source.Settings, static (_, one) => one.Text)
+                .Where(static text => !ClearValues.IsEncrypted(text)),
+        ];
+
+    /// <summary>Each value comes from the property source of its own file, because a higher one may override it.</summary>
+    public override ClearValues Decrypted()
+    {
+        var found = new List<KeyValuePair<string, string>>();
+        foreach (var view in Source.Views)
+        {
+            var sources = QuestionOf(view) is { } asked ? _sources.GetValueOrDefault(asked) ?? [] : [];
+            foreach (var file in view.Stack.GroupBy(FileNameOf))
+            {
+                if (file.Any(static one => one.Settings.Any(static setting => ClearValues.IsEncrypted(setting.Text))))
+                {
+                    var sent = Merged(sources.Where(one => IsOf(one, file.Key))).ToLookup(static one => one.Key);
+                    var written = ForeignValues.Merge(
+                        file.Select(static one => ForeignValues.Of(one.Origin, one.Original!.Text, one.Original.Format))
+                    );
+                    found.AddRange(
+                        from value in written
+                        where ClearValues.IsEncrypted(value.Text)
+                        from clear in sent[value.Key]
+                        where !ClearValues.IsEncrypted(clear.Text)
+                        select KeyValuePair.Create(value.Text, clear.Text)
+                    );
+                }
+            }
+        }
+
+        return new(found);
+
+        static string FileNameOf(SourceDocument document) => Path.GetFileName(document.Origin).Split(' ', ',')[0];
+
+        static bool IsOf(SpringSource source, string file) =>
+            source.Name.Split('/', '\\', '[', ']', ' ').Contains(file);
+    }
+
+    private protected override async Task AskAsync(CancellationToken stop)
+    {
+        UseBasicAuthentication();
+        if (Credentials.Token is { } token)
+        {
+            Client.Headers["X-Config-Token"] = token;
+        }
+
+        // A service without a file of its own gets what the name 'application' gets.
+        var services = Source.Views.Select(QuestionOf).OfType<Question>().ToList();
+        var profiles = services
+            .Select(static one => one.Profiles)
+            .Concat(services.Count > 0 ? [] : Source.Views.Select(static one => one.Path.Environment))
+            .Append(NoProfile);
+        var questions = services.Union(profiles.Select(static one => new Question(AnyApplication, one)));
+        await ForEachAsync(questions, one => AskAsync(one, stop), stop);
+
+        var files = Source.Sections.Where(static one => one.File.Format == ConfigFormat.Text);
+        await ForEachAsync(files.Select(static one => one.File.Name).Distinct(), one => AskAsync(one, stop), stop);
+    }
+
+    private protected override IEnumerable<AnswerPair> Pairs(ClientCheck concord)
+    {
+        foreach (var (asked, sources) in _sources)
+        {
+            var served = concord.SpringSources(Source.Base, asked.Applications.Split(','), asked.Profiles.Split(','));
+            yield return new($"{asked}", new(Merged(sources)), new(Merged(served)));
+        }
+
+        foreach (var (name, text) in _files)
+        {
+            var served = concord.Names.Find(ForeignSystems.Spring, name) is { } found ? concord.Text(found) : null;
+            yield return new(name, ClientAnswer.OfText(text), ClientAnswer.OfText(served));
+        }
+    }
+
+    /// <summary>The answer does not say which values the server has decrypted.</summary>
+    private protected override bool MayShow(string value) => Plain.Contains(value);
+
+    private static Question? QuestionOf(SourceView view) =>
+        view.Request is var (applications, profiles)
+            ? new(string.Join(',', applications), string.Join(',', profiles.DefaultIfEmpty(NoProfile)))
+            : null;
+
+    /// <summary>The condition of a section is no setting.</summary>
+    private static List<ForeignValue> Merged(IEnumerable<SpringSource> sources) =>
+        ForeignValues
+            .Merge(sources.Select(static one => one.Values))
+            .FindAll(static one => !one.Key.StartsWith("spring.config.activate.", StringComparison.Ordinal));
+
+    private static SpringSource SourceOf(JsonElement source) =>
+        new(
+            source.Text("name") ?? "",
+            [
+                .. source
+                    .At("source")
+                    .Members()
+                    .Select(static one => new ForeignValue(
+                        one.Name,
+                        one.Value.Text() ?? "",
+                        one.Value.ValueKind == JsonValueKind.Number ? ScalarKind.Number : ScalarKind.Text
+                    )),
+            ]
+        );
+
+    private async Task AskAsync(Question asked, CancellationToken stop)
+    {
+        var path = OldServerClient.EscapePath($"{asked.Applications}/{asked.Profiles}");
+        using var request = Client.Request(path.Replace("%2C", ",", StringComparison.Ordinal));
+        request.Headers.Accept.ParseAdd("application/json");
+        var answer = OldServerClient.Json(
+            await Client.SendAsync(request, stop),
+            JsonValueKind.Array,
+            "propertySources"
+        );
+        _sources[asked] = [.. answer.At("propertySources").Items().Select(SourceOf).Reverse()];
+    }
+
+    private async Task AskAsync(string name, CancellationToken stop)
+    {
+        var file = OldServerClient.EscapePath(name.Split('/', 2)[1]);
+        var path = $"{AnyApplication}/{NoProfile}/{file}?useDefaultLabel=true&resolvePlaceholders=false";
+        _files[name] = await Client.GetAsync(path, stop)
+            ?? throw new NoAnswerException("The old server does not serve this file under its default label.");
+    }
+
+    private sealed record Question(string Applications, string Profiles)
+    {
+        public override string ToString() => $"/{Applications}/{Profiles}";
+    }
+}

@@ -1,0 +1,100 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using Concord.Documents.Foreign;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Planning;
+
+namespace Concord.Migration.Comparing;
+
+/// <summary>Lists the prefix, or else each top folder of the export, in the datacenter of the agent.</summary>
+internal sealed class OldConsul(OldServerClient client, OldCredentials credentials, SourceSet source, string? prefix)
+    : OldServer(client, credentials, source)
+{
+    private readonly ConcurrentDictionary<string, Dictionary<string, string>> _lists = [];
+
+    private protected override Task AskAsync(CancellationToken stop)
+    {
+        UseBasicAuthentication();
+        if (Credentials.Token is { } token)
+        {
+            Client.Headers["X-Consul-Token"] = token;
+        }
+
+        var keys = Source
+            .Sections.Select(static one => one.File)
+            .SelectMany(static file => file.Items?.Select(item => KeyOf(file.Name) + item.Key) ?? [KeyOf(file.Name)]);
+        var starts = prefix?.Trim('/') is [_, ..] folder ? [$"{folder}/"] : keys.Select(TopOf).Distinct();
+        return ForEachAsync(starts, async start => _lists[start] = await ListAsync(start, stop), stop);
+    }
+
+    private protected override IEnumerable<AnswerPair> Pairs(ClientCheck concord)
+    {
+        var served = new Dictionary<string, string>();
+        foreach (var name in concord.Names.StartingWith(ForeignSystems.Consul, $"{Source.Base}/"))
+        {
+            if (name.Name.EndsWith('/'))
+            {
+                foreach (var value in concord.Values(name))
+                {
+                    served[KeyOf(name.Name) + value.Key] = value.Text;
+                }
+            }
+            else if (concord.Text(name) is { } text)
+            {
+                served[KeyOf(name.Name)] = text;
+            }
+        }
+
+        var byTop = served.Keys.ToLookup(TopOf);
+        return from list in _lists
+            from key in list.Value.Keys.Union(
+                byTop[TopOf(list.Key)].Where(key => key.StartsWith(list.Key, StringComparison.Ordinal))
+            )
+            select new AnswerPair(
+                key,
+                ClientAnswer.OfText(list.Value.GetValueOrDefault(key)),
+                ClientAnswer.OfText(served.GetValueOrDefault(key))
+            );
+    }
+
+    private static string KeyOf(string name) => name[(name.IndexOf('/', StringComparison.Ordinal) + 1)..];
+
+    private static string TopOf(string key) =>
+        key.IndexOf('/', StringComparison.Ordinal) is >= 0 and var at ? key[..(at + 1)] : key;
+
+    private async Task<Dictionary<string, string>> ListAsync(string start, CancellationToken stop)
+    {
+        var path = $"v1/kv/{OldServerClient.EscapePath(start)}{(start.EndsWith('/') ? "?recurse" : "")}";
+        var keys = new Dictionary<string, string>();
+        foreach (
+            var entry in OldServerClient.Json(await Client.GetAsync(path, stop) ?? "[]", JsonValueKind.Array).Items()
+        )
+        {
+            var (key, encoded) = (entry.Text("Key"), entry.Text("Value") ?? "");
+            var bytes = new byte[encoded.Length];
+            if (key is null || !Convert.TryFromBase64String(encoded, bytes, out var length))
+            {
+                throw OldServerClient.Unexpected();
+            }
+
+            if (entry.Text("Flags") is not (null or "0") and var flags)
+            {
+                Findings.Enqueue(new($"{Source.System}:{key}", "Flags", flags, "0", "Concord keeps no flags."));
+            }
+
+            if (!Utf8.IsValid(bytes.AsSpan(0, length)))
+            {
+                Findings.Enqueue(new($"{Source.System}:{key}", "", null, null, "Concord keeps no binary values."));
+            }
+            else if (length > 0 || !key.EndsWith('/'))
+            {
+                keys[key] = Encoding.UTF8.GetString(bytes, 0, length);
+            }
+        }
+
+        return keys;
+    }
+}

@@ -1,0 +1,162 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Concord.Documents.Foreign;
+using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Planning;
+
+namespace Concord.Migration.Comparing;
+
+/// <param name="Names">The number of names that both sides were asked for.</param>
+/// <param name="NotCompared">What could not be asked or read. It never counts as equal.</param>
+/// <param name="Warnings">What the old server has and no export has, unless it changes a value.</param>
+public sealed record Comparison(
+    int Names,
+    IReadOnlyList<Difference> Differences,
+    IReadOnlyList<Remark> NotCompared,
+    IReadOnlyList<Remark> Warnings
+);
+
+/// <summary>Asks the old server as its clients do, and compares its answers with Concord's. It only reads.</summary>
+public abstract class OldServer
+{
+    private readonly ConcurrentQueue<Remark> _notCompared = [];
+    private Action<int>? _progress;
+    private int _asked;
+
+    private protected OldServer(OldServerClient client, OldCredentials credentials, SourceSet source) =>
+        (Client, Credentials, Source) = (client, credentials, source);
+
+    private protected OldServerClient Client { get; }
+
+    private protected OldCredentials Credentials { get; }
+
+    private protected SourceSet Source { get; }
+
+    /// <summary>Differences that need no comparison.</summary>
+    private protected ConcurrentQueue<Difference> Findings { get; } = [];
+
+    private protected ConcurrentQueue<Remark> Warnings { get; } = [];
+
+    /// <summary>The foreign names of the export.</summary>
+    private protected IEnumerable<string> Exported => Source.Sections.Select(static one => one.File.Name).Distinct();
+
+    /// <param name="progress">Gets the number of finished questions, from one thread at a time.</param>
+    /// <exception cref="MigrationException">The export does not say what to ask.</exception>
+    public static async Task<OldServer> AskAsync(
+        OldServerClient client,
+        OldCredentials credentials,
+        SourceSet source,
+        Export export,
+        MigrationOptions options,
+        Action<int> progress,
+        CancellationToken stop
+    )
+    {
+        OldServer server = source.System switch
+        {
+            ForeignSystems.Spring => new OldConfigServer(client, credentials, source),
+            ForeignSystems.Nacos => new OldNacos(client, credentials, source),
+            ForeignSystems.Apollo => new OldApollo(client, credentials, source, export),
+            _ => new OldConsul(client, credentials, source, options.Prefix),
+        };
+        server._progress = progress;
+        await server.AskAsync(stop);
+        return server;
+    }
+
+    /// <summary>What an export of this system lacks. Null if that is nothing.</summary>
+    public static string? UnknownWithout(string system) =>
+        system switch
+        {
+            ForeignSystems.Spring => "A repository does not show the server's search paths, overrides and decrypted "
+                + "values. --compare-with URL asks the server.",
+            ForeignSystems.Nacos => "An export has no beta releases, and no instances that are offline or have another "
+                + "weight. They are lost at the switch. --compare-with URL lists them.",
+            ForeignSystems.Apollo => "Unreleased and rolled-back values would go live, and applications lose their "
+                + "access keys. --compare-with URL lists them.",
+            ForeignSystems.Consul => "Keys may have changed since the export. --compare-with URL asks the server.",
+            _ => null,
+        };
+
+    /// <summary>The clear values that the server has sent for the export's <c>{cipher}</c> values.</summary>
+    public virtual ClearValues Decrypted() => new([]);
+
+    /// <param name="state">The documents of Concord.</param>
+    /// <param name="hasMask">Finds the stand-in for a secret in a text. Such a value cannot be compared.</param>
+    public Comparison Compare(TargetState state, Func<string?, bool> hasMask)
+    {
+        var (check, names) = (new ClientCheck(state), 0);
+        var (differences, notCompared) = (Findings.ToList(), _notCompared.ToList());
+        foreach (var pair in Pairs(check))
+        {
+            var name = $"{Source.System}:{pair.Name}";
+            var (found, hasMasks) = pair.Compare(name, MayShow, hasMask);
+            differences.AddRange(found);
+            if (hasMasks)
+            {
+                notCompared.Add(new(name, "Concord's document differs from the export, and its secrets are hidden."));
+            }
+            else
+            {
+                names++;
+            }
+        }
+
+        return new(
+            names,
+            [.. differences.OrderBy(static one => one.Path, StringComparer.Ordinal)],
+            Sorted(notCompared),
+            Sorted(Warnings)
+        );
+
+        static List<Remark> Sorted(IEnumerable<Remark> remarks) =>
+            [.. remarks.Distinct().OrderBy(static one => one.Source, StringComparer.Ordinal)];
+    }
+
+    private protected abstract Task AskAsync(CancellationToken stop);
+
+    private protected abstract IEnumerable<AnswerPair> Pairs(ClientCheck concord);
+
+    /// <summary>False for a value that may be a secret, whatever it looks like.</summary>
+    private protected virtual bool MayShow(string value) => true;
+
+    private protected void UseBasicAuthentication()
+    {
+        if (Credentials.User is { } user)
+        {
+            Client.Headers["Authorization"] = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(user))}";
+        }
+    }
+
+    /// <summary>Each question that fails is recorded as not compared, under its text.</summary>
+    private protected Task ForEachAsync<T>(IEnumerable<T> questions, Func<T, Task> ask, CancellationToken stop)
+        where T : notnull =>
+        Parallel.ForEachAsync(
+            questions,
+            new ParallelOptions { MaxDegreeOfParallelism = OldServerClient.RequestsAtOnce, CancellationToken = stop },
+            async (question, _) =>
+            {
+                await TryAsync($"{question}", () => ask(question));
+                lock (_notCompared)
+                {
+                    _progress?.Invoke(++_asked);
+                }
+            }
+        );
+
+    private protected async Task TryAsync(string name, Func<Task> ask)
+    {
+        try
+        {
+            await ask();
+        }
+        catch (NoAnswerException e)
+        {
+            Skip(name, e.Message);
+        }
+    }
+
+    private protected void Skip(string name, string reason) =>
+        _notCompared.Enqueue(new($"{Source.System}:{name}", reason));
+}

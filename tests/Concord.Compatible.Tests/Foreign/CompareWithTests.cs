@@ -1,0 +1,332 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Concord.Migration.Comparing;
+using Concord.Migration.Input;
+using Concord.Migration.Sources;
+using Concord.Tests.Cli;
+using Concord.Tests.Mirrors;
+using Microsoft.AspNetCore.Http;
+
+namespace Concord.Tests.Compatible;
+
+/// <summary>
+/// <c>migrate --compare-with</c> against the real Consul, and replays of Config Server 4.3, Nacos 2.5 and Apollo 2.4.
+/// Every secret has the word "hunter".
+/// </summary>
+public sealed class CompareWithTests : IDisposable
+{
+    private const int Differences = 7;
+
+    private readonly TemporaryDirectory _files = new();
+    private readonly Dictionary<string, string> _variables = [];
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _files.Dispose();
+
+    [Fact]
+    public async Task A_config_server_gives_its_cipher_values_and_shows_what_differs()
+    {
+        const string Clear = "hunter \"ä\\ #1";
+        var (limit, overridden) = ("1.1", "");
+        Write("application.properties", "# was {cipher}0b\nmail.pin={cipher}0b\n");
+        Write("orders.yml", "db:\n  pin: '{cipher}0a'\nlimit: 1.10\n");
+        await using var old = await ReplayServer.StartAsync(request =>
+        {
+            var own = $$$"""
+                {"name":"file:/r/orders.yml","source":{"db.pin":{{{JsonSerializer.Serialize(
+                    Clear
+                )}}},"limit":{{{limit}}}{{{overridden}}} }},
+                """;
+            var shared = """{"name":"file:/r/application.properties","source":{"mail.pin":" hunter\\2"}}""";
+            return Task.FromResult(
+                request.Headers.Authorization != $"Basic {Convert.ToBase64String("ann:hunter"u8)}"
+                    ? (401, "")
+                    : (200, $$"""{"propertySources":[{{(request.Path == "/orders/default" ? own : "")}}{{shared}}]}""")
+            );
+        });
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+
+        _variables[OldCredentials.UserVariable] = "ann:hunter-wrong";
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run"), "(401)", "Compared 0 names");
+        _variables[OldCredentials.UserVariable] = "ann:hunter";
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run"), "db.pin", "(secret)");
+        Has(await MigrateAsync(host, "spring", old.Url, 0, "--secrets"), "with Concord's drafts: no differences.");
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+
+        var sources = (await host.SendAsync("spring", "GET /orders/default")).Json.GetProperty("propertySources");
+        Assert.Equal(Clear, sources[0].GetProperty("source").GetProperty("db.pin").GetString());
+        Assert.Equal(" hunter\\2", sources[1].GetProperty("source").GetProperty("mail.pin").GetString());
+        Assert.DoesNotContain("hunter", await host.CliAsync("kv", "get", "/", "--prefix"), StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"Compared 2 names at {old.Url} with what Concord serves now: no differences.\n",
+            await MigrateAsync(host, "spring", old.Url, 0, "--secrets", "--dry-run"),
+            StringComparison.Ordinal
+        );
+
+        (limit, overridden) = ("2", ""","pin":"hunter3" """);
+        Assert.Equal(
+            ["spring:/orders/default limit", "spring:/orders/default pin"],
+            await DifferencesAsync(host, "spring", old.Url, "--secrets")
+        );
+
+        await host.CliAsync("config", "put", "orders/default", "limit=2");
+        await host.CliAsync("config", "publish", "--all", "-m", "edited");
+        overridden = "";
+        Has(
+            await MigrateAsync(host, "spring", old.Url, Differences, "--secrets", "--dry-run"),
+            "its secrets are hidden",
+            "what Concord serves now: 1 not compared."
+        );
+    }
+
+    [Fact]
+    public async Task Nacos_shows_other_texts_further_names_betas_and_instances()
+    {
+        var texts = new Dictionary<string, string> { ["stock.yaml"] = "reserve: 5\npassword: hunter\n" };
+        var (beta, hosts) = ("null", """{"ip":"10.0.0.1","port":80,"weight":3.0,"enabled":true}""");
+        Write("DEFAULT_GROUP/stock.yaml", texts["stock.yaml"]);
+        await using var old = await ReplayServer.StartAsync(async request =>
+        {
+            if (request.Path == "/nacos/v1/auth/login")
+            {
+                var isRight = (await request.ReadFormAsync(request.HttpContext.RequestAborted))["password"] == "hunter";
+                return isRight ? (200, """{"accessToken":"hunter-token"}""") : (403, "");
+            }
+
+            var items = texts.Keys.Select(static id => new { dataId = id, group = "DEFAULT_GROUP" });
+            return request.Headers["accessToken"] != "hunter-token" || request.Method != "GET" ? (403, "")
+                : request.Path == "/nacos/v1/ns/catalog/services"
+                    ? (
+                        200,
+                        $$"""[{"serviceName":"stock","groupName":"G","clusterMap":{"A":{"hosts":[{{hosts}}]} } }]"""
+                    )
+                : request.Query.ContainsKey("search") ? (200, JsonSerializer.Serialize(new { pageItems = items }))
+                : request.Query.ContainsKey("beta") ? (200, $$"""{"data":{{beta}} }""")
+                : request.Query["tenant"].ToString() == "" && texts.TryGetValue(request.Query["dataId"]!, out var text)
+                    ? (200, text)
+                : (404, "");
+        });
+        await using var host = await AdapterHost.StartAsync();
+
+        _variables[OldCredentials.UserVariable] = "nacos:hunter-wrong";
+        Has(await MigrateAsync(host, "nacos", old.Url, Differences), "The login failed", "1 not compared.");
+        var file = Path.Combine(_files.Path, "credentials");
+        await File.WriteAllTextAsync(file, $"# Nacos\n{OldCredentials.UserVariable}=nacos:hunter\n", Stop);
+        Has(await MigrateAsync(host, "nacos", old.Url, 0, "--compare-credentials", file), "10.0.0.1:80, weight 3");
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+        _variables[OldCredentials.UserVariable] = "nacos:hunter";
+
+        // The last check goes by what Concord serves, and not by the export.
+        await host.CliAsync("config", "put", "stock/default", "reserve=6");
+        await host.CliAsync("config", "publish", "--all", "-m", "edited");
+        Assert.Equal(["nacos:public/DEFAULT_GROUP/stock.yaml reserve"], await DifferencesAsync(host, "nacos", old.Url));
+
+        (texts["stock.yaml"], texts["late.yaml"]) = ("reserve: 6\npassword: hunter2\n", "a: 1");
+        hosts = """{"ip":"10.0.0.1","port":80,"weight":1.0,"enabled":false}""";
+        Assert.Equal(
+            [
+                "nacos:public/DEFAULT_GROUP/late.yaml ",
+                "nacos:public/DEFAULT_GROUP/stock.yaml password",
+                "nacos:public/G/stock 10.0.0.1:80 ",
+            ],
+            await DifferencesAsync(host, "nacos", old.Url)
+        );
+
+        beta = """{"content":"password: hunter4","betaIps":"10.0.0.7"}""";
+        Has(await MigrateAsync(host, "nacos", old.Url, Differences, "--dry-run", "-o", "json"), "release for 10.0.0.7");
+    }
+
+    [Fact]
+    public async Task Apollo_shows_unreleased_values_and_needs_the_access_key()
+    {
+        var released = "30";
+        Write("ann/Orders/PRO/Orders+default+application.properties", """[{"key":"timeout","value":"30"}]""");
+        Write("ann/Orders/PRO/East.cluster.metadata", "{}");
+        await using var old = await ReplayServer.StartAsync(request =>
+            Task.FromResult(
+                !IsSigned(request) ? (401, "")
+                : request.Path == "/configs/Orders/East/application"
+                    ? (200, $$"""{"configurations":{"timeout":"{{released}}"} }""")
+                : (200, """{"configurations":{"timeout":"30"}}""")
+            )
+        );
+        await using var host = await AdapterHost.StartAsync();
+
+        Has(await MigrateAsync(host, "apollo", old.Url, Differences), "It needs an access key", "2 not compared.");
+        _variables[OldCredentials.KeysVariable] = "Orders:hunter-wrong";
+        Has(await MigrateAsync(host, "apollo", old.Url, Differences), "(401)", "2 not compared.");
+        _variables[OldCredentials.KeysVariable] = "other:hunter2,Orders:hunter";
+        Has(await MigrateAsync(host, "apollo", old.Url, 0), "Its access key is not migrated", "Compared 2 names");
+
+        released = "20";
+        Assert.Equal(["apollo:prod/Orders/East/application timeout"], await DifferencesAsync(host, "apollo", old.Url));
+
+        [System.Diagnostics.CodeAnalysis.SuppressMessage("Security", "CA5350", Justification = "As in Apollo.")]
+        static bool IsSigned(HttpRequest request)
+        {
+            var text = Encoding.UTF8.GetBytes($"{request.Headers["Timestamp"]}\n{request.Path}{request.QueryString}");
+            return request.Headers.Authorization
+                == $"Apollo Orders:{Convert.ToBase64String(HMACSHA1.HashData("hunter"u8, text))}";
+        }
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task The_real_Consul_shows_changed_and_further_keys()
+    {
+        var url = new Uri($"http://127.0.0.1:{ReservedPorts.Next()}");
+        var settings = $$"""
+            disable_update_check = true
+            connect { enabled = false }
+            primary_datacenter = "dc1"
+            acl { enabled = true, default_policy = "allow", tokens { master = "hunter" } }
+            ports { http = {{url.Port}}, server = {{ReservedPorts.Next()}}, serf_lan = {{ReservedPorts.Next()}}, serf_wan = -1, dns = -1, grpc = -1 }
+            """;
+        await using var consul = new OutsideProgram(
+            "consul",
+            ["agent", "-dev", "-node=test", "-bind=127.0.0.1", "-client=127.0.0.1", "-log-level=err", "-hcl", settings]
+        );
+        await using var host = await AdapterHost.StartAsync();
+        await host.UntilAsync(url, "GET /v1/acl/token/self?token=hunter", "AccessorID");
+        (string Key, string Value)[] keys =
+        [
+            ("config/orders/db/port", "1"),
+            ("config/orders/db/password", "hunter"),
+            ("config/billing,prod/data", "a: ä\nb: 2\n"),
+        ];
+        foreach (var (key, value) in keys.Append(("locks/other", "1")).Append(("config/", "")))
+        {
+            await PutAsync(key, value);
+        }
+
+        Write(
+            "kv.json",
+            JsonSerializer.Serialize(
+                keys.Select(static one => new { key = one.Key, value = Encoding.UTF8.GetBytes(one.Value) })
+            )
+        );
+
+        _variables[OldCredentials.TokenVariable] = "hunter-wrong";
+        Has(await MigrateAsync(host, "consul", url, Differences), "(403)", "1 not compared.");
+        _variables[OldCredentials.TokenVariable] = "hunter";
+        Has(await MigrateAsync(host, "consul", url, 0), "Compared 3 names");
+
+        await PutAsync("config/orders/db/password", "hunter2");
+        await PutAsync("config/orders/db/port?flags=4", "1");
+        await PutAsync("config/billing,prod/data", "a: ä\nb: 3\n");
+        await PutAsync("config/late/a", "1");
+        Assert.Equal(
+            [
+                "consul:config/billing,prod/data b",
+                "consul:config/late/a ",
+                "consul:config/orders/db/password ",
+                "consul:config/orders/db/port Flags",
+            ],
+            await DifferencesAsync(host, "consul", url)
+        );
+
+        async Task PutAsync(string key, string value) =>
+            (await host.SendAsync(url, $"PUT /v1/kv/{key}", value)).Is(200);
+    }
+
+    /// <summary>The adapters stand in for the old server, so the comparison must see what they serve.</summary>
+    [Theory]
+    [InlineData("spring", "application-prod.yml", "a: [1, 2]\nb.c: off\n", "orders.yml", "a: [3]\n---\nd: 1.10\n")]
+    [InlineData("apollo", "Orders+default+application.properties", "a=1", "Orders+East+rules.json", "[1]")]
+    public async Task Concord_does_not_differ_from_its_own_adapters(string system, params string[] files)
+    {
+        files.Chunk(2).ToList().ForEach(file => Write(file[0], file[1]));
+        await using var host = await AdapterHost.StartAsync();
+        await host.CliAsync("migrate", "--from", system, Path.Combine(_files.Path, "export"));
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+
+        Has(await MigrateAsync(host, system, host.Url(system), 0, "--dry-run"), "serves now: no differences.");
+    }
+
+    [Theory]
+    [InlineData("spring", "orders.yml", "a: 1")]
+    [InlineData("nacos", "DEFAULT_GROUP/orders.yaml", "a: 1")]
+    [InlineData("apollo", "orders+default+application.properties", "a=1")]
+    [InlineData("consul", "kv.json", """[{"key":"config/orders/a","value":"MQ=="}]""")]
+    public async Task Nothing_is_compared_with_a_server_that_hangs_redirects_or_is_another_one(
+        string system,
+        string file,
+        string text
+    )
+    {
+        Write(file, text);
+        var export = Export.Open(Path.Combine(_files.Path, "export"));
+        var status = 0;
+        await using var old = await ReplayServer.StartAsync(async request =>
+        {
+            await Task.Delay(status == 0 ? Timeout.Infinite : 0, request.HttpContext.RequestAborted);
+            request.HttpContext.Response.Headers.Location = "/elsewhere";
+            return (status, "<html>");
+        });
+
+        await AssertSkippedAsync(TimeSpan.FromMilliseconds(100), "does not answer in time");
+        status = 307;
+        await AssertSkippedAsync(Timeout.InfiniteTimeSpan, "redirects");
+        status = 200;
+        await AssertSkippedAsync(Timeout.InfiniteTimeSpan, "not one of this system");
+
+        async Task AssertSkippedAsync(TimeSpan timeout, string reason)
+        {
+            using var client = new OldServerClient(old.Url, timeout);
+            var source = SourceSystems.Read(system, export, new());
+            var asked = await OldServer.AskAsync(
+                client,
+                new(static _ => null, []),
+                source,
+                export,
+                new(),
+                static _ => { },
+                Stop
+            );
+            var skipped = asked.Compare(new(), static _ => false).NotCompared;
+            Assert.NotEmpty(skipped);
+            Assert.All(skipped, one => Has(one.Text, reason));
+        }
+    }
+
+    private static void Has(string text, params string[] parts) =>
+        Assert.All(parts, part => Assert.True(text.Contains(part, StringComparison.Ordinal), $"No '{part}' in {text}"));
+
+    private void Write(string file, string text)
+    {
+        var path = Path.Combine(_files.Path, "export", file);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text);
+    }
+
+    private async Task<string> MigrateAsync(
+        AdapterHost host,
+        string system,
+        Uri old,
+        int exitCode,
+        params string[] more
+    )
+    {
+        var start = new CliStart
+        {
+            Endpoint = host.Server().ClientUrls[0].GetLeftPart(UriPartial.Authority),
+            Time = TimeProvider.System,
+            Variables = _variables,
+        };
+        string[] export = ["migrate", "--from", system, Path.Combine(_files.Path, "export"), "--timeout", "60s"];
+        var run = await start.RunAsync([.. export, "--compare-with", old.ToString(), "--exit-code", .. more]);
+        Assert.True(run.ExitCode == exitCode, run.ToString());
+        Assert.DoesNotContain("hunter", run.Out + run.Error, StringComparison.Ordinal);
+        return run.Out;
+    }
+
+    /// <summary>The name and the key of each difference.</summary>
+    private async Task<List<string>> DifferencesAsync(AdapterHost host, string system, Uri old, params string[] more)
+    {
+        var json = await MigrateAsync(host, system, old, Differences, ["--dry-run", "-o", "json", .. more]);
+        var differences = JsonElement.Parse(json).GetProperty("differences").EnumerateArray();
+        return [.. differences.Select(static one => $"{one.GetProperty("path")} {one.GetProperty("key")}")];
+    }
+}
