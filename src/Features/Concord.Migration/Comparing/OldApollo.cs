@@ -85,7 +85,6 @@ internal sealed class OldApollo(OldServerClient client, OldCredentials credentia
     {
         const string ClusterFile = ".cluster.metadata";
         var known = named.FindAll(one => one.Environment == environment);
-        var applications = known.Select(static one => one.AppId).Distinct(Names.Comparer).ToList();
         foreach (var file in export.Files)
         {
             if (file.Name.EndsWith(ClusterFile, StringComparison.Ordinal) && file.Folders is [.., var owner, _])
@@ -107,7 +106,7 @@ internal sealed class OldApollo(OldServerClient client, OldCredentials credentia
             .Select(static one => Question.Parse(one.File.Name).Name)
             .ToHashSet();
         var byApplication = known.ToLookup(static one => one.AppId, Names.Comparer);
-        return from appId in applications
+        return from appId in byApplication.Select(static one => one.Key)
             from cluster in byApplication[appId].Select(static one => one.Cluster).Append(DefaultCluster).Distinct()
             from name in byApplication[appId].Select(static one => one.Name).Union(shared, Names.Comparer)
             select new Question(environment, appId, cluster, name);
