@@ -275,6 +275,8 @@ internal static class GatewayHost
     private static void Listen(KestrelServerOptions kestrel, GatewaySettings settings)
     {
         kestrel.AddServerHeader = false;
+        // The path and the authority of HTTP/2 must stay valid UTF-8.
+        kestrel.RequestHeaderEncodingSelector = static name => name.StartsWith(':') ? null : HeaderEncoding.Instance;
         // The headers of an answer are read and written as Latin-1, which keeps every byte.
         kestrel.ResponseHeaderEncodingSelector = static _ => Encoding.Latin1;
         // Bodies are passed through and not kept, so the services decide about their size.

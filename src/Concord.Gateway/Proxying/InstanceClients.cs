@@ -18,8 +18,8 @@ internal sealed class InstanceClients(InstanceSockets instances) : ForwarderHttp
         base.ConfigureHandler(context, handler);
         handler.ConnectTimeout = ConnectTimeout;
         instances.Serve(handler);
-        // Cookies and file names are not always ASCII. The server has read the request's headers as UTF-8.
-        handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
+        // Cookies and file names are not always ASCII. Both directions keep every byte.
+        handler.RequestHeaderEncodingSelector = static (_, _) => HeaderEncoding.Instance;
         handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
     }
 
