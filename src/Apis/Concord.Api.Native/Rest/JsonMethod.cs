@@ -135,10 +135,12 @@ internal sealed class JsonMethod
         catch (Exception e) when (e is InvalidJsonException or InvalidProtocolBufferException)
         {
             var fields = _method.InputType.Fields.InDeclarationOrder().Select(static one => one.JsonName);
+            var place = JsonFaults.PlaceOf(body, _method.InputType);
             throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.InvalidRequest,
-                    $"The body is no {_method.InputType.Name}: {Problems.Shorten(e.Message)}",
+                    $"The body is no {_method.InputType.Name}: {Problems.Shorten(e.Message)}"
+                        + (place.Length > 0 ? $" (at '{Problems.Shorten(place)}')" : ""),
                     "body",
                     $"Send an object with some of these fields: {string.Join(", ", fields)}."
                 ),

@@ -56,7 +56,8 @@ internal static class RestRequests
         var bytes = await BytesAsync(request, bytesMax, field, cancellation);
         try
         {
-            return StrictUtf8.GetString(bytes.Span);
+            // Windows PowerShell writes a byte order mark, which RFC 8259 lets a parser ignore.
+            return StrictUtf8.GetString(bytes.Span).TrimStart('\uFEFF');
         }
         catch (DecoderFallbackException e)
         {

@@ -30,6 +30,23 @@ public sealed class JsonMethodTests(RestServer server) : IClassFixture<RestServe
         await server.OkAsync(HttpMethod.Get, "/v1/apps/misspelt/prod/effective");
     }
 
+    [Theory]
+    [InlineData("""{"targets": [{"application": "a"}, {"environment": 1}]}""", "(at 'targets[1].environment')")]
+    [InlineData("\uFEFF{\"author\": true}", "(at 'author')")]
+    [InlineData("""{"targets": {"application": "a"}}""", "(at 'targets')")]
+    public async Task A_wrong_type_is_named_by_its_place(string body, string place)
+    {
+        var problem = await server.RefusedAsync(
+            HttpStatusCode.BadRequest,
+            "invalid_request",
+            HttpMethod.Post,
+            Publish,
+            body
+        );
+
+        Assert.EndsWith(place, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public Task A_query_is_refused() =>
         server.RefusedAsync(
