@@ -52,6 +52,35 @@ public sealed class SpringKeysTests
     }
 
     [Theory]
+    [InlineData(ConfigFormat.Yaml, "c:\n  \"[a.b]\": 1\n", "  \"x.y\": \"2\"\n", "  \"[x.y]\": \"2\"\n")]
+    [InlineData(ConfigFormat.Properties, "c[a.b]=1\n", "c.x.y=2\n", "c[x.y]=2\n")]
+    public void Only_java_gets_the_brackets_of_an_added_name(
+        ConfigFormat format,
+        string text,
+        string plain,
+        string java
+    )
+    {
+        var edited = DocumentEditor.Edit(SpringKeys.WithMark(new(format, text)), "", [new("c:x.y", "2")], []);
+
+        Assert.Equal(
+            (text + plain, text + java, "c:a.b=1 c:x.y=2"),
+            (SpringKeys.WithoutMark(edited, isForJava: false), SpringKeys.WithoutMark(edited), Settings(edited))
+        );
+    }
+
+    [Theory]
+    [InlineData("db.host: a\n", "db:port", "db.port: \"2\"\n")]
+    [InlineData("zones[0]: a\n", "zones:1", "\"zones[1]\": \"2\"\n")]
+    [InlineData("servers:\n  - url: a\n", "servers:1:url", "  - url: \"2\"\n")]
+    public void A_new_yaml_key_is_spelled_like_its_sibling(string text, string key, string added)
+    {
+        var edited = DocumentEditor.Edit(SpringKeys.WithMark(new(ConfigFormat.Yaml, text)), "", [new(key, "2")], []);
+
+        Assert.Equal(text + added, SpringKeys.WithoutMark(edited));
+    }
+
+    [Theory]
     [InlineData(ConfigFormat.Yaml, Yaml)]
     [InlineData(ConfigFormat.Properties, Properties)]
     [InlineData(ConfigFormat.Yaml, Names)]

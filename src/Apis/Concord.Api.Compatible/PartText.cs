@@ -29,7 +29,8 @@ internal static class PartText
 
         var (own, access) = written;
         var format = name.Format == ConfigFormat.Text ? own.Format : name.Format;
-        var text = SpringKeys.WithoutMark(own);
+        var isForJava = style == KeyStyle.Java && !name.Name.EndsWith('/');
+        var text = SpringKeys.WithoutMark(own, isForJava);
         if (
             own.Format == ConfigFormat.Text
             || format is not (ConfigFormat.Yaml or ConfigFormat.Json or ConfigFormat.Properties)
@@ -57,7 +58,11 @@ internal static class PartText
             && name.Parts is not [{ Profiles: "" }]
             && ForeignValues.PartOf(part.Path, text, format) != part;
         return (
-            new(isRedirected ? SpringKeys.WithoutMark(published.Written(view, part.Path, [])!.Document) : text),
+            new(
+                isRedirected
+                    ? SpringKeys.WithoutMark(published.Written(view, part.Path, [])!.Document, isForJava)
+                    : text
+            ),
             access
         );
     }

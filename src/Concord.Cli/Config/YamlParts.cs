@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Concord.Client.Configs;
+using Concord.Documents.Formats;
 using Concord.Migration.Input;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
@@ -126,7 +127,7 @@ internal static partial class YamlParts
         try
         {
             var stream = new YamlStream();
-            stream.Load(new StringReader(text));
+            stream.Load(YamlInput.Of(text));
             return stream.Documents is [{ RootNode: YamlMappingNode top }] ? top : null;
         }
         catch (Exception e) when (e is YamlException or InvalidOperationException or ArgumentException)

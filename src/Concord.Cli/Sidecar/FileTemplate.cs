@@ -99,6 +99,10 @@ internal sealed class FileTemplate(Template template)
         : long.TryParse(text, CultureInfo.InvariantCulture, out var number)
         && number.ToString(CultureInfo.InvariantCulture) == text
             ? number
+        : text.Contains('.', StringComparison.Ordinal)
+        && decimal.TryParse(text, CultureInfo.InvariantCulture, out var fraction)
+        && fraction.ToString(CultureInfo.InvariantCulture) == text
+            ? fraction
         : text;
 
     private static ScriptArray ListOf(IReadOnlyList<ServiceInstance> instances) =>

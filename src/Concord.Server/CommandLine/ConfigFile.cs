@@ -1,3 +1,4 @@
+using Concord.Documents.Formats;
 using Concord.Settings;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
@@ -78,7 +79,7 @@ internal static class ConfigFile
     private static void Parse(string path, string text, Dictionary<string, string> values, List<OptionProblem> problems)
     {
         var yaml = new YamlStream();
-        var scanner = new Scanner(new StringReader(text));
+        var scanner = new Scanner(YamlInput.Of(text));
         try
         {
             yaml.Load(new Parser(scanner));

@@ -185,6 +185,9 @@ public sealed class FileTemplateTests
     [InlineData("{{ if settings.debug || settings.none }}yes{{ else }}{{ settings.debug }}{{ end }}", "False")]
     [InlineData("{{ !settings.debug }} {{ settings.debug == false }} {{ settings.tls != true }}", "true true false")]
     [InlineData("{{ settings.debug == 'False' }} {{ settings.none == '' }} {{ settings.zip ? 1 : 0 }}", "true true 1")]
+    [InlineData("{{ settings.ratio * 2 }} {{ settings.ratio > 0.9 }} {{ settings.ratio + 1 }}", "3.0 true 2.5")]
+    [InlineData("{{ settings.tag }} {{ settings.tag == '1.10' }} {{ 'v' + settings.tag }}", "1.10 true v1.10")]
+    [InlineData("{{ settings.tag | string.split '.' | array.last }} {{ settings.tag == '1.1' }}", "10 false")]
     [InlineData("{{ if settings.empty }}set{{ end }}", "set")]
     public void Settings_are_typed_and_print_as_written(string text, string output) =>
         Assert.Equal(output, Render(text));
@@ -211,6 +214,8 @@ public sealed class FileTemplateTests
                     {
                         ["Db:Port"] = "80",
                         ["zip"] = "007",
+                        ["ratio"] = "1.5",
+                        ["tag"] = "1.10",
                         ["on"] = "false",
                         ["debug"] = "False",
                         ["tls"] = "TRUE",

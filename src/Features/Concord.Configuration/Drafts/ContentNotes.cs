@@ -16,6 +16,7 @@ internal static class ContentNotes
     )
     {
         var notes = CredentialNote.Of(path, tree, keys).ToList();
+        notes.AddRange(keys.Count == 0 ? ReadingNotes.Of(document).Select(note => $"{path}: {note}") : []);
 
         // The document was parsed, so the marker is inside a value, where it may be meant.
         if (ConflictMarkers.Hint(document.Text) is { } conflict)

@@ -1,3 +1,4 @@
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Resolution;
@@ -48,7 +49,7 @@ public readonly record struct SettingsPage(string Contains, int Skip, int Limit)
             // A long word that nearly matches everywhere takes seconds in a large view.
             checkpoint();
             if (
-                !setting.Key.AsSpan().Contains(Contains.AsSpan()[word], StringComparison.OrdinalIgnoreCase)
+                !KeySearch.Matches(setting.Key, Contains.AsSpan()[word])
                 && !setting.Value.AsSpan().Contains(Contains.AsSpan()[word], StringComparison.OrdinalIgnoreCase)
             )
             {

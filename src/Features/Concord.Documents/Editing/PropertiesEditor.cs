@@ -97,9 +97,14 @@ public static class PropertiesEditor
             {
                 output.Append('[').Append(part).Append(']');
             }
-            else if (hasSpringKeys && SpringKeys.Written(part) is ['[', ..] bracketed)
+            else if (hasSpringKeys && part.StartsWith('['))
             {
-                output.Append(EscapeKey(bracketed, asciiOnly));
+                output.Append(EscapeKey(part, asciiOnly));
+            }
+            else if (hasSpringKeys && SpringKeys.Written(part) != part)
+            {
+                // The escapes tell these brackets from the author's: see SpringKeys.AddedBrackets.
+                output.Append(@"\[").Append(EscapeKey(part, asciiOnly)).Append(@"\]");
             }
             else
             {

@@ -58,7 +58,7 @@ public static partial class ValueReplacer
     private static IEnumerable<TextChange> InYaml(string text, Dictionary<ConfigValue, string> targets)
     {
         var byPosition = targets.ToLookup(static one => (one.Key.Line, one.Key.Column), static one => one.Value);
-        for (var parser = new Parser(new StringReader(text)); parser.MoveNext(); )
+        for (var parser = new Parser(YamlInput.Of(text)); parser.MoveNext(); )
         {
             if (
                 parser.Current is Scalar scalar

@@ -23,10 +23,8 @@ internal static class YamlEditor
             if (YamlSyntax.Read(text, "set") is not { } top)
             {
                 var head = text.Length == 0 || text.EndsWith('\n') ? text : text + newline;
-                text =
-                    head
-                    + Lines(Spelled(KeyText.Normalise(set[0].Key).Split(KeyText.Separator)), set[0].Value, "", newline)
-                    + newline;
+                var parts = KeyText.Normalise(set[0].Key).Split(KeyText.Separator);
+                text = head + Noted(Lines(Spelled(parts), set[0].Value, "", newline) + newline, parts);
                 set = [.. set.Skip(1)];
                 continue;
             }
@@ -52,12 +50,21 @@ internal static class YamlEditor
                     continue;
                 }
 
-                changes.Add(
+                var change =
                     rest.Length == 0 ? Written(text, node, key, value)
                     : node.IsEmptyPlace && way.Count > 0 && way[^1].Node.IsBlockMapping
                         ? Fill(text, way, Spelled(rest), value, newline)
-                    : Append(text, way.Count, node, before.Count, Spelled(rest), key, value, newline)
-                );
+                    : Append(
+                        text,
+                        way.Count,
+                        node,
+                        before.Count,
+                        LikeSibling(text, node, Spelled(rest)),
+                        key,
+                        value,
+                        newline
+                    );
+                changes.Add(change with { Text = Noted(change.Text, rest) });
                 written += changes[^1].Text.Length;
                 DocumentEditor.CheckWritten(written);
                 before.Add(rest.Length == 0 ? "" : rest[0]);
@@ -71,6 +78,40 @@ internal static class YamlEditor
 
         string[] Spelled(string[] parts) =>
             SpringKeys.IsMarked(text) ? Array.ConvertAll(parts, SpringKeys.Written) : parts;
+
+        string Noted(string lines, string[] parts) =>
+            parts is [.., var last] && SpringKeys.IsMarked(text) && SpringKeys.Written(last) != last
+                ? lines[..^newline.Length] + SpringKeys.AddedBrackets + newline
+                : lines;
+    }
+
+    /// <summary>
+    /// Joins the first parts of a new key as its closest sibling does: <c>db.port</c> beside <c>db.host</c>, and
+    /// <c>zones[1]</c> beside <c>zones[0]</c>. Only Spring reads a nested group as the same key.
+    /// </summary>
+    private static string[] LikeSibling(string text, YamlSyntax node, string[] rest)
+    {
+        var siblings = node.Members.FindAll(one =>
+            one.Parts is [var first, _, ..] && KeyText.Identity.Equals(first.Name, rest[0])
+        );
+        if (siblings.Count == 0)
+        {
+            return rest;
+        }
+
+        var sibling = siblings.MaxBy(one =>
+            one.Parts.Zip(rest).TakeWhile(static pair => KeyText.Identity.Equals(pair.First.Name, pair.Second)).Count()
+        );
+        var hasColons = text[(int)sibling.Start.Index..sibling.KeyEnd]
+            .Split('[')[0]
+            .Contains(':', StringComparison.Ordinal);
+        var joined = rest.TakeWhile(static part => part.All(static c => char.IsLetterOrDigit(c) || c is '-' or '_'))
+            .Zip(sibling.Parts, (part, model) =>
+                model.IsIndex && part.All(char.IsAsciiDigit) ? $"[{part}]" : (hasColons ? ":" : ".") + part
+            )
+            .Skip(1)
+            .ToList();
+        return [rest[0] + string.Concat(joined), .. rest[(joined.Count + 1)..]];
     }
 
     /// <summary>
@@ -323,8 +364,8 @@ internal static class YamlEditor
     )
     {
         var count = node.Members.Count + added;
-        var isNext = rest is [var index] && index == count.ToString(CultureInfo.InvariantCulture);
-        if (node.IsFlowSequence && isNext)
+        var isNext = rest[0] == count.ToString(CultureInfo.InvariantCulture);
+        if (node.IsFlowSequence && isNext && rest.Length == 1)
         {
             var last = node.Members.Count > 0 ? node.Members[^1].Value.End : node.End - 1;
             return new(last, last, (count > 0 ? ", " : "") + YamlText.Name(value));
@@ -337,7 +378,7 @@ internal static class YamlEditor
         }
         else if (node is { IsBlockSequence: true, Members.Count: > 0 } && isNext)
         {
-            lines = $"{new string(' ', (int)node.Start.Column - 1)}- {YamlText.Quote(value)}";
+            lines = Below(["0", .. rest[1..]], value, new string(' ', (int)node.Start.Column - 1), newline);
         }
         else
         {

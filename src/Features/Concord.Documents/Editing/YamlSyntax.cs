@@ -51,6 +51,9 @@ internal sealed class YamlSyntax
     {
         /// <summary>After the last character of its key. 0 in a sequence.</summary>
         public int KeyEnd { get; init; }
+
+        /// <summary>The parts of its key, if Spring's rules split it.</summary>
+        public KeyPart[] Parts { get; init; } = [];
     }
 
     /// <summary>The top node, or null for a document without one.</summary>
@@ -58,7 +61,7 @@ internal sealed class YamlSyntax
     {
         try
         {
-            var parser = new Parser(new Scanner(new StringReader(text), skipComments: true));
+            var parser = new Parser(new Scanner(YamlInput.Of(text), skipComments: true));
             parser.Consume<StreamStart>();
             if (!parser.TryConsume<DocumentStart>(out var start))
             {
@@ -156,13 +159,14 @@ internal sealed class YamlSyntax
                         _ => throw DocumentEditor.CannotEdit("A key of the document is not a text.", field),
                     };
                     var value = ReadNode(parser, depth + 1, field, hasSpringKeys, ref items);
+                    KeyPart[] parts = [];
                     if (hasSpringKeys)
                     {
-                        var parts = SpringKeys.WithBrackets(SpringKeys.Split(name), value.Members.Count == 0);
+                        parts = SpringKeys.WithBrackets(SpringKeys.Split(name), value.Members.Count == 0);
                         name = string.Join(KeyText.Separator, parts.Select(static part => part.Name));
                     }
 
-                    node.Members.Add(new(name, key.Start, value) { KeyEnd = written.End });
+                    node.Members.Add(new(name, key.Start, value) { KeyEnd = written.End, Parts = parts });
                 }
 
                 node.EndAt(parser, node.IsBlockMapping);

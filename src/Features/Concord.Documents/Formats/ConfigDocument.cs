@@ -54,7 +54,10 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// for a published one: it is read as far as it can be understood. A new server with stricter rules must not take
     /// settings away from a service.</param>
     /// <exception cref="ConfigException">It is malformed (with line and column) or beyond a limit.</exception>
-    public ConfigNode Parse(string name, bool isNew = false)
+    public ConfigNode Parse(string name, bool isNew = false) =>
+        ParseInto(name, new DocumentTree(KeepsReferences is true, isNew) { IsReleased = IsReleased });
+
+    internal ConfigNode ParseInto(string name, DocumentTree tree)
     {
         // Root can write the key of a draft by hand, with a longer text.
         if (!IsReleased)
@@ -62,7 +65,7 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
             CheckSize(Text.Length);
         }
 
-        var (text, tree) = (Text, new DocumentTree(KeepsReferences is true, isNew) { IsReleased = IsReleased });
+        var text = Text;
         if (Format == ConfigFormat.Text)
         {
             tree.SetValue(tree.Root.Child(name), text, ScalarKind.Text, 1, 1);
@@ -70,7 +73,7 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
         }
 
         // Only in this format is every line a valid setting.
-        if (isNew && Format == ConfigFormat.Properties)
+        if (tree.IsNew && Format == ConfigFormat.Properties)
         {
             ConflictMarkers.Refuse(text);
         }

@@ -10,7 +10,7 @@ namespace Concord.Documents.Formats;
 internal static class ConfusableCharacters
 {
     private const string Quotes = "“”„‟«»‘’‚";
-    private const string Spaces = "\u00a0\u2007\u200b\u202f\u2060\u3000\uFEFF";
+    public const string Spaces = "\u00a0\u2007\u200b\u202f\u2060\u3000\uFEFF";
 
     private static readonly SearchValues<char> All = SearchValues.Create(Quotes + Spaces);
 

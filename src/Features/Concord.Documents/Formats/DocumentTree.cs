@@ -30,6 +30,12 @@ public sealed class DocumentTree(bool keepsReferences, bool isNew)
 
     public ConfigNode Root { get; } = new("");
 
+    /// <summary>The first name at the top that <see cref="Descend"/> has split.</summary>
+    internal string? TopNameWithColon { get; private set; }
+
+    /// <summary>The first such name inside a group.</summary>
+    internal string? NestedNameWithColon { get; private set; }
+
     public void SetValue(ConfigNode node, string text, ScalarKind kind, int line, int column)
     {
         if (node.Value is { } first)
@@ -88,6 +94,15 @@ public sealed class DocumentTree(bool keepsReferences, bool isNew)
             if (colon < 0)
             {
                 return node;
+            }
+
+            if (parent == Root)
+            {
+                TopNameWithColon ??= name;
+            }
+            else
+            {
+                NestedNameWithColon ??= name;
             }
 
             rest = rest[(colon + 1)..];

@@ -15,6 +15,12 @@ public static partial class SpringKeys
 {
     public const string Mark = "# concord: spring-keys";
 
+    /// <summary>
+    /// Follows a line of YAML whose name has brackets only because an editor had to keep its dots. In .properties,
+    /// which has no such comments, these brackets are escaped instead.
+    /// </summary>
+    internal const string AddedBrackets = " # concord: brackets for Java";
+
     public static bool IsMarked(string text) =>
         text.StartsWith(Mark, StringComparison.Ordinal)
         && text.AsSpan(Mark.Length) is [] or ['\n', ..] or ['\r', '\n', ..];
@@ -22,8 +28,19 @@ public static partial class SpringKeys
     public static bool IsMarked(ConfigDocument? document) =>
         document is { Format: ConfigFormat.Yaml or ConfigFormat.Properties } && IsMarked(document.Text);
 
-    public static string WithoutMark(ConfigDocument document) =>
-        !IsMarked(document) ? document.Text : document.Text.Split('\n', 2).ElementAtOrDefault(1) ?? "";
+    /// <param name="isForJava">Other clients look for an added name as it was given, without brackets.</param>
+    public static string WithoutMark(ConfigDocument document, bool isForJava = true)
+    {
+        if (!IsMarked(document))
+        {
+            return document.Text;
+        }
+
+        var text = document.Text.Split('\n', 2).ElementAtOrDefault(1) ?? "";
+        return document.Format == ConfigFormat.Yaml
+            ? AddedYamlName().Replace(text, isForJava ? "$1[$2]$3" : "$1$2$3")
+            : AddedPropertyName().Replace(text, isForJava ? "$1[$2]" : "$1.$2");
+    }
 
     /// <summary>Formats without this dialect stay as they are.</summary>
     public static ConfigDocument WithMark(ConfigDocument document) =>
@@ -194,6 +211,18 @@ public static partial class SpringKeys
 
     [GeneratedRegex(@"\[(?:(?<index>[0-9]+)|(?<name>[^\[\]]+))\]|(?<name>[^.][^.\[]*)|(?<![^.])(?<name>)(?![^.])")]
     private static partial Regex Part();
+
+    [GeneratedRegex(
+        @"^((?>[ -]*)"")\[((?>(?:[^""\\\]\n]|\\.|\](?!""))*))\]("": .*)" + AddedBrackets,
+        RegexOptions.Multiline
+    )]
+    private static partial Regex AddedYamlName();
+
+    [GeneratedRegex(
+        @"^((?>(?:[^\\\s=:#!]|\\[^\[\n])+))\\\[((?>(?:[^\\\s=:]|\\[^\]\n])+))\\\](?==)",
+        RegexOptions.Multiline
+    )]
+    private static partial Regex AddedPropertyName();
 
     /// <summary>The integers of YAML 1.1 that fit into 63 bits.</summary>
     [GeneratedRegex(@"\A(?=.{1,17}\z)[-+]?(?:0b[01_]+|0x[0-9a-fA-F_]+|0[0-7_]+|[1-9][0-9_]*(?::[0-5]?[0-9])*)\z")]

@@ -4,17 +4,17 @@ using YamlDotNet.Core;
 namespace Concord.Documents.Formats;
 
 /// <summary>Turns an error of the YAML parser into one that names the place where a person has to look.</summary>
-internal static class YamlFaults
+public static class YamlFaults
 {
-    public static ConfigException Malformed(string text, YamlException e)
-    {
-        var (line, column) = ((int)e.Start.Line, (int)e.Start.Column);
-        if (e.Message.Contains("tab", StringComparison.Ordinal) && TabIndent(text, line) is { } place)
-        {
-            // For a tab the parser names the start of the mapping, not the tab.
-            (line, column) = place;
-        }
+    /// <summary>For a tab the parser names the start of the mapping, not the tab.</summary>
+    public static (int Line, int Column) PlaceOf(string text, YamlException e) =>
+        e.Message.Contains("tab", StringComparison.Ordinal) && TabIndent(text, (int)e.Start.Line) is { } place
+            ? place
+            : ((int)e.Start.Line, (int)e.Start.Column);
 
+    internal static ConfigException Malformed(string text, YamlException e)
+    {
+        var (line, column) = PlaceOf(text, e);
         return DocumentTree.Malformed(
             $"The YAML is malformed: {Reason(e)}",
             "Correct the document at this place; indent with spaces.",

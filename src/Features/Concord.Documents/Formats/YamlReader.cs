@@ -27,7 +27,7 @@ internal sealed class YamlReader
         _text = text;
         _tree = tree;
         _hasSpringKeys = SpringKeys.IsMarked(text);
-        _scanner = new Scanner(new StringReader(text), skipComments: true);
+        _scanner = new Scanner(YamlInput.Of(text), skipComments: true);
         _parser = new Parser(_scanner);
     }
 

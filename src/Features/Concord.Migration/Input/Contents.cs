@@ -95,7 +95,7 @@ public static partial class Contents
                 .Select(static one => new Setting(SpringKeys.Split(one.Key), one.Value)),
             _ => SettingsOf(Parse(origin, document), []),
         };
-        return new(origin, ForeignKeys.Normalise(Limited(origin, settings).Select(WithCaveat)))
+        return new(origin, ForeignKeys.Normalise(Limited(origin, settings)))
         {
             Original = document,
             Rule = isJava ? OverrideRule.Spring : OverrideRule.ByKey,
@@ -106,14 +106,6 @@ public static partial class Contents
                 ? top.Flatten([], isJava ? SpringKeys.Split : ForeignKeys.DotNet)
                 : throw MigrationException.Malformed(origin, "it is a list or a single value.");
     }
-
-    private static Setting WithCaveat(Setting setting) =>
-        Credentials.IsEncryptedBySops(setting.Text)
-            ? setting with
-            {
-                Caveat = "The file is still encrypted with sops. Decrypt it, and migrate with --secrets.",
-            }
-            : setting;
 
     private static List<Setting> Limited(string origin, IEnumerable<Setting> settings) =>
         settings.Take(ConfigLimits.KeysPerView + 1).ToList() is { Count: <= ConfigLimits.KeysPerView } all

@@ -16,7 +16,7 @@ internal static class ForeignKeys
     public static List<Setting> Normalise(IEnumerable<Setting> written)
     {
         var settings = written
-            .Select(static one => one with { Parts = SpringKeys.WithBrackets(one.Parts) })
+            .Select(static one => WithCaveat(one) with { Parts = SpringKeys.WithBrackets(one.Parts) })
             .GroupBy(static one => one.Key, static (_, same) => same.Last())
             .ToList();
         if (settings.Find(static one => one.Key.Length > ConfigLimits.KeyCharacters) is { } tooLong)
@@ -38,4 +38,12 @@ internal static class ForeignKeys
         bool IsInList(Setting one, int at) =>
             one.Parts[at].IsIndex && keys.Contains(KeyText.Join(Setting.Join(one.Parts.Take(at)), "0"));
     }
+
+    private static Setting WithCaveat(Setting setting) =>
+        Credentials.IsEncryptedBySops(setting.Text)
+            ? setting with
+            {
+                Caveat = "The file is still encrypted with sops. Decrypt it, and migrate with --secrets.",
+            }
+            : setting;
 }

@@ -20,7 +20,7 @@ public sealed partial class ForeignYaml
     private readonly bool _isJava;
     private long _repeated;
 
-    private ForeignYaml(string text, bool isJava) => (_parser, _isJava) = (new(new StringReader(text)), isJava);
+    private ForeignYaml(string text, bool isJava) => (_parser, _isJava) = (new(YamlInput.Of(text)), isJava);
 
     /// <summary>A line --- always ends a document, also inside a block text (YAML 1.2.2, section 9.1.2).</summary>
     public static IReadOnlyList<string> Split(string text)
@@ -58,7 +58,7 @@ public sealed partial class ForeignYaml
         }
         catch (YamlException e)
         {
-            throw MigrationException.Malformed(origin, $"line {e.Start.Line}: {e.Message}", e);
+            throw MigrationException.Malformed(origin, $"line {YamlFaults.PlaceOf(document, e).Line}: {e.Message}", e);
         }
         catch (Exception e) when (e is InvalidOperationException or ArgumentException or JsonException)
         {

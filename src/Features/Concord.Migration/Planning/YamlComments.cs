@@ -22,7 +22,7 @@ internal static class YamlComments
         }
 
         var comments = new List<(string Key, string Text)>();
-        for (var scanner = new Scanner(new StringReader(original.Text), skipComments: false); scanner.MoveNext(); )
+        for (var scanner = new Scanner(YamlInput.Of(original.Text), skipComments: false); scanner.MoveNext(); )
         {
             if (scanner.Current is Comment comment)
             {

@@ -13,7 +13,7 @@ public readonly record struct ForeignValue(string Key, string Text, ScalarKind K
 /// <summary>The keys of a text as other systems send them: flat, in their spelling and in their order.</summary>
 public static class ForeignValues
 {
-    /// <param name="separator">Consul's keys have '/'.</param>
+    /// <param name="separator">Consul's keys have '/', also before an index.</param>
     /// <exception cref="MigrationException">The text is malformed.</exception>
     public static List<ForeignValue> Of(string origin, string text, ConfigFormat format, char separator = '.')
     {
@@ -40,7 +40,7 @@ public static class ForeignValues
                         )
                     ),
                 JsonValueKind.Array when node.GetArrayLength() > 0 => node.Items()
-                    .SelectMany((one, i) => Flatten(one, $"{key}[{i}]")),
+                    .SelectMany((one, i) => Flatten(one, separator == '.' ? $"{key}[{i}]" : $"{key}{separator}{i}")),
                 _ when key is null => [],
                 JsonValueKind.Number => [new(key, node.Text()!, ScalarKind.Number)],
                 JsonValueKind.True or JsonValueKind.False => [new(key, node.Text()!, ScalarKind.Boolean)],

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Concord.Documents.Formats;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 
@@ -48,6 +49,7 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
                 .Uses.Where(static use => !use.IsMounted)
                 .SelectMany(static use => use.Entries)
                 .ToLookup(static one => one.Name);
+            NoteSpellings(container.Name, variables.Select(static one => one.Key));
             var layers = container.Uses.SelectMany(
                 (use, i) =>
                     LayersOf(container.Name, use)
@@ -81,6 +83,21 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
             : map.Manifest.Name;
     }
 
+    /// <summary>Programs differ in which one they read: curl takes http_proxy, and ignores HTTP_PROXY.</summary>
+    private void NoteSpellings(string container, IEnumerable<string> variables)
+    {
+        foreach (
+            var same in variables.GroupBy(static name => name, KeyText.Identity).Where(static one => one.Count() > 1)
+        )
+        {
+            set.Doubt(
+                container,
+                $"The variables {string.Join(" and ", same)} are one key in Concord, "
+                    + "so a program gets only one of them. Keep them in the manifest."
+            );
+        }
+    }
+
     private void Add(string application, IEnumerable<Layer> layers, string? profiles)
     {
         // Without a variable, the environment stands for the profile.
@@ -105,7 +122,12 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
             .Top.At(isSecret ? "data" : "binaryData")
             .Members()
             .Select(one =>
-                (one.Name, Value: Base64Text.Decode(set, $"{manifest.Origin}, {one.Name}", one.Value.Text()))
+                (
+                    one.Name,
+                    Value: one.Value.Text() is { } text && Credentials.IsEncryptedBySops(text)
+                        ? text
+                        : Base64Text.Decode(set, $"{manifest.Origin}, {one.Name}", one.Value.Text())
+                )
             );
         var plain = manifest
             .Top.At(isSecret ? "stringData" : "data")
@@ -238,7 +260,9 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
     private IEnumerable<Layer> LayersOf(string application, Use use)
     {
         var origin = use.Map.Manifest.Origin;
-        var isFile = use.Entries.ToLookup(static one => EmbeddedFiles.IsFile(one.Name, one.Value));
+        var isFile = use.Entries.ToLookup(static one =>
+            !Credentials.IsEncryptedBySops(one.Value) && EmbeddedFiles.IsFile(one.Name, one.Value)
+        );
         var files =
             from file in isFile[true]
             from layer in EmbeddedFiles.Layers(

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
@@ -37,6 +38,12 @@ internal static class KubernetesReader
         {
             foreach (var manifest in left)
             {
+                if (Credentials.IsEncryptedBySops(manifest.Kind))
+                {
+                    set.Doubt(manifest.File.Path, "The file is still encrypted with sops. Decrypt it first.");
+                    continue;
+                }
+
                 set.LeaveOut(manifest.Origin, left.Key!);
             }
         }

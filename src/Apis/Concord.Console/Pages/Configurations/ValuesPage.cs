@@ -1,3 +1,4 @@
+using Concord.Documents.Formats;
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
 using Grpc.Core;
@@ -39,7 +40,10 @@ public sealed record ValuesModel(
             : field ??= [
                 .. Drafted
                     .SelectMany(static changes => changes)
-                    .Where(one => one.Kind == KeyChange.Types.Kind.Added && (Matches(one.Key) || Matches(one.NewValue)))
+                    .Where(one =>
+                        one.Kind == KeyChange.Types.Kind.Added
+                        && (KeySearch.Matches(one.Key, Filter.Trim()) || Matches(one.NewValue))
+                    )
                     .Where(one => !Entries.Any(entry => entry.Key.Equals(one.Key, StringComparison.OrdinalIgnoreCase)))
                     .Take(AddedShown),
             ];
