@@ -42,7 +42,8 @@ internal static partial class JavaDocument
     public static string Properties(IEnumerable<KeyValuePair<string, string>> values, bool asciiOnly = true) =>
         string.Concat(
             values.Select(one =>
-                $"{PropertiesEditor.EscapeKey(one.Key, asciiOnly)}={PropertiesEditor.EscapeValue(one.Value, asciiOnly)}\n"
+                PropertiesEditor.EscapeKey(one.Key, asciiOnly)
+                + $"={PropertiesEditor.EscapeValue(one.Value, asciiOnly)}\n"
             )
         );
 

@@ -116,6 +116,26 @@ public sealed class AwkwardExportTests
             ("a/PRO/db.properties", "n=1")
         );
 
+        var second = await store.MigrateAsync("apollo", new(), ("b/PRO/db.properties", "m=1"));
+
         Assert.Equal("prod/a/TEAM.db", Assert.Single(plan.Differences).Path);
+        Assert.Equal("prod/b/db", Assert.Single(second.Differences).Path);
+    }
+
+    [Fact]
+    public async Task A_later_part_keeps_the_sections_of_a_layer_that_it_only_reads()
+    {
+        await using var store = new MigratedStore { Forces = false };
+        await store.MigrateAsync("nacos", new(), ("G_GROUP/shop-prod.yaml", "a: 1\n---\nb: 1\n"));
+
+        await store.MigrateAsync(
+            "nacos",
+            new(),
+            ("G_GROUP/shop.yaml", "c: 1\n"),
+            ("G_GROUP/application-prod.yaml", "d: 1\n")
+        );
+
+        Assert.Equal("a: 1\n---\nb: 1\n", store.Nacos("public", "shop-prod.yaml", "G_GROUP"));
+        Assert.Equal("c: 1\n", store.Nacos("public", "shop.yaml", "G_GROUP"));
     }
 }

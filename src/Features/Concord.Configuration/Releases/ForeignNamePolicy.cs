@@ -21,7 +21,7 @@ public sealed class ForeignNamePolicy : IChangePolicy
         change.After is not null
         && (NameList.IsList(change.Path) || change.Path.IsSection || SpringKeys.IsMarked(change.After));
 
-    /// <summary>Members without <see cref="Store.Feature.NacosNamespaces"/> would register instances elsewhere.</summary>
+    /// <summary>Members without <see cref="Store.Feature.NacosNamespaces"/> would put instances elsewhere.</summary>
     public static bool MapsInstances(DocumentChange change) =>
         change.After is not null
         && NameList.IsList(change.Path)

@@ -19,6 +19,7 @@ internal static class Base64Text
         }
 
         set.LeaveOut(origin, "It is binary data, or text in another encoding than UTF-8.");
+        set.Doubt(origin, "Its value is not migrated, because it is not text in UTF-8.");
         return null;
     }
 }

@@ -27,7 +27,7 @@ public static partial class Names
 
     internal static string Configuration(string name) => ForeignNames.Configuration(Valid(name));
 
-    /// <summary>For a name that is taken. It depends only on the old name, so a repeated migration finds it again.</summary>
+    /// <summary>Replaces a taken name. It depends only on the old name, so every run gives the same.</summary>
     internal static string Apart(string taken, string old) => ForeignNames.WithHash(taken, old);
 
     internal static bool IsUsualEnvironment(string name) => UsualEnvironment().IsMatch(name);

@@ -9,6 +9,9 @@ public sealed record SourceFile(string Name, ConfigFormat Format)
 {
     public bool IsPublic { get; init; }
 
+    /// <summary>A namespace of Apollo whose export does not say whether it is public.</summary>
+    public bool MayBePublic { get; init; }
+
     public string? DeclaredType { get; init; }
 
     public string? InstanceEnvironment { get; init; }

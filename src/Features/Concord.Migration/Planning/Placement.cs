@@ -1,4 +1,3 @@
-using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Model;
@@ -14,13 +13,8 @@ internal static class Placement
     /// </summary>
     public static void AvoidOtherNames(SourceSet source, TargetState state)
     {
-        var own = source
-            .Sections.Select(static one => one.File.Name)
-            .ToHashSet(source.System == ForeignSystems.Apollo ? Names.Comparer : StringComparer.Ordinal);
         var taken = state
-            .NameLists()
-            .Values.SelectMany(static names => names)
-            .Where(name => name.System == source.System && !own.Contains(name.Name))
+            .OtherNames(source)
             .SelectMany(static name => name.Parts, static (name, part) => (SpaceOf(name.Name), part.Path.Main))
             .ToHashSet();
         var renamed = new Dictionary<Import, string>();

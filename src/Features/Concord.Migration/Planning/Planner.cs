@@ -197,7 +197,7 @@ public sealed class Planner
     {
         var (path, hadMain) = (Sections.CopiesOf(view.Path), _state.Has(view.Path));
         var hasOwn = layout.Arrange(view, hasMain: true);
-        if (hadMain && !hasOwn && RepeatsOnly(view.Path, expected))
+        if (hadMain && !hasOwn && !layout.IsOfOtherName(view.Path) && RepeatsOnly(view.Path, expected))
         {
             // An earlier version has stored its copies there. They would hide all later edits.
             Add(new(view.Path, Empty, []));
@@ -277,6 +277,7 @@ public sealed class Planner
             .. source.System == ForeignSystems.Spring
                 ? source.Views.SelectMany(view => check.OfSpringService(view, source.Base))
                 : [],
+            .. PublicNamespaces.Undecided(source, check.Names),
             .. names.Differences(),
         ];
     }

@@ -15,6 +15,8 @@ internal sealed class SectionLayout
     private readonly Dictionary<SourceSection, ConfigDocument?> _readable;
     private readonly Dictionary<SourceSection, ConfigPath> _paths = [];
 
+    private readonly HashSet<ConfigPath> _ofOtherNames;
+
     /// <summary>The last number of a section in each layer.</summary>
     private readonly Dictionary<ConfigPath, int> _numbers = [];
 
@@ -23,10 +25,15 @@ internal sealed class SectionLayout
     {
         (_source, _state) = (source, state);
         _readable = source.Sections.Where(static one => one.Home is not null).ToDictionary(static one => one, Readable);
+        _ofOtherNames =
+        [
+            .. state.OtherNames(source).SelectMany(static name => name.Parts, static (_, part) => part.Path),
+        ];
         Replaced =
         [
             .. source
                 .Views.Select(static view => view.Path)
+                .Except(_ofOtherNames.Select(static path => path.Main))
                 .Union(_readable.Keys.Select(static one => one.Home!))
                 .SelectMany(state.SectionsOf),
         ];
@@ -56,6 +63,9 @@ internal sealed class SectionLayout
     /// <summary>Concord cannot read the settings of these, so they are texts, and its own clients get copies.</summary>
     public IEnumerable<SourceSection> Unreadable =>
         _readable.Where(static one => one.Value is null).Select(static one => one.Key);
+
+    /// <summary>True for a document of an earlier part of the export.</summary>
+    public bool IsOfOtherName(ConfigPath path) => _ofOtherNames.Contains(path);
 
     /// <summary>Stores the sections of a view's own layer. It may be called again.</summary>
     /// <param name="hasMain">The highest one is the main document, which <c>config put APP/ENV</c> edits.</param>

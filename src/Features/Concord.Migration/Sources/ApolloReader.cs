@@ -15,10 +15,6 @@ internal static partial class ApolloReader
 {
     private const string DefaultCluster = "default";
 
-    private const string MayLackPublicKeys =
-        "The export does not say whether this namespace is public. If it is, other applications lack its owner's keys. "
-        + $"Use the administrator's export, or add 'public: true' to the owner's name in {NameList.Application}/apollo.";
-
     public static void Read(Export export, MigrationOptions options, SourceSet set)
     {
         var declared = export
@@ -33,10 +29,15 @@ internal static partial class ApolloReader
         var all = export
             .Files.Where(static file => file.Name[0] != '.' && Contents.FormatOf(file.Extension) is not null)
             .Select(file => ReadFile(file, export, options, set))
-            .Select(one => one with { IsPublic = owners[one.Id.Name].Contains(one.Id.Application) })
+            .Select(one =>
+                one with
+                {
+                    IsPublic = owners[one.Id.Name].Contains(one.Id.Application),
+                    IsDeclared = declared.Contains(one.Id.Name),
+                }
+            )
             .ToLookup(static one => one.Id);
         var ofApplication = all.Select(static one => one.Key).ToLookup(static id => id.Application);
-        var ofName = all.Select(static one => one.Key).ToLookup(static id => (id.Environment, id.Name));
         foreach (var own in all)
         {
             var id = own.Key;
@@ -45,11 +46,6 @@ internal static partial class ApolloReader
             if (owner != id && !inherited.Any())
             {
                 set.Doubt(id.ToString(), $"The export lacks the keys of this public namespace. Migrate {owner} too.");
-            }
-
-            if (!declared.Contains(id.Name) && !own.All(static one => one.IsCached) && MayBePublic(id))
-            {
-                set.Doubt(id.ToString(), MayLackPublicKeys);
             }
 
             // Apollo creates each namespace in every cluster. An empty one has no release, so clients skip it.
@@ -83,12 +79,6 @@ internal static partial class ApolloReader
 
         set.Note(export.Name, "The portal exports edits that are not released yet, and no grey releases.");
 
-        bool MayBePublic(NamespaceId id) =>
-            Contents.StemOf(id.Name) != ConfigNames.DefaultName
-            && (
-                ofName[(id.Environment, id.Name)].Skip(1).Any() || DepartmentPrefix().IsMatch(Contents.StemOf(id.Name))
-            );
-
         string NameOf(NamespaceId id) =>
             Contents.StemOf(id.Name) is var stem
             && ofApplication[id.Application].Any(other => other.Name != id.Name && Contents.StemOf(other.Name) == stem)
@@ -106,6 +96,7 @@ internal static partial class ApolloReader
         )
         {
             IsPublic = space.IsPublic,
+            MayBePublic = !space.IsDeclared && !space.IsCached && Contents.StemOf(id.Name) != ConfigNames.DefaultName,
             HasByteOrderMark = space.HasByteOrderMark,
             Items = items
                 ?.Where(static one => one.Key.Length > 0)
@@ -249,10 +240,6 @@ internal static partial class ApolloReader
     [GeneratedRegex(@"\A(?:#Persisted by|#\w{3} \w{3} \d\d \d\d:\d\d:\d\d )")]
     private static partial Regex JavaHeader();
 
-    /// <summary>By default, the portal starts the name of a public namespace with the id of its department.</summary>
-    [GeneratedRegex(@"\A[A-Z][A-Z0-9_-]*\.")]
-    private static partial Regex DepartmentPrefix();
-
     private sealed record Item(string Key, string Value, string? Comment);
 
     private sealed record NamespaceId(string Application, string Environment, string Name)
@@ -271,10 +258,13 @@ internal static partial class ApolloReader
 
         public bool IsPublic { get; init; }
 
+        /// <summary>The export has its metadata.</summary>
+        public bool IsDeclared { get; init; }
+
         /// <summary>It is from the cache of a client, so it has a release, and includes the public keys.</summary>
         public bool IsCached { get; init; }
 
-        /// <summary>An empty public namespace keeps its name, so that later keys reach the other applications.</summary>
+        /// <summary>An empty public namespace keeps its name, so that later keys reach other applications.</summary>
         public bool IsServed => HasItems || (Cluster == DefaultCluster && Items is not null && (IsPublic || IsCached));
     }
 }

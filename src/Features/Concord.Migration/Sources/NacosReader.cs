@@ -101,7 +101,7 @@ internal static class NacosReader
         return isMetadata;
     }
 
-    /// <summary>Any text in the folder of a group is a data id. Beside the groups, a repository has other files.</summary>
+    /// <summary>Any text in a group's folder is a data id. A repository has other files at its top.</summary>
     private static bool IsDataId(ExportFile file, SourceSet set)
     {
         if (file.Name[0] != '.' && file.Extension is not ("zip" or "sql" or "md" or "sh" or "png" or "jpg" or "jar"))
