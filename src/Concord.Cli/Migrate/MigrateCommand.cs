@@ -53,6 +53,11 @@ internal sealed class MigrateCommand : CliCommand
         "PATTERN",
         "Leave out this file or folder; * stands for any text"
     );
+    private readonly Option<string[]> _searchPaths = Several(
+        "--search-paths",
+        "PATTERN",
+        "The Config Server's search-paths, such as {application}; / if it has none. Default: a guess"
+    );
     private readonly Option<string?> _prefix = new("--prefix")
     {
         HelpName = "FOLDER",
@@ -93,6 +98,7 @@ internal sealed class MigrateCommand : CliCommand
         Add(_profiles);
         Add(_shared);
         Add(_prefix);
+        Add(_searchPaths);
         Add(_namespace);
         Add(_exclude);
         Add(_encoding);
@@ -102,6 +108,7 @@ internal sealed class MigrateCommand : CliCommand
         Add(OutputOption.TableOrJson());
         OnlyFor(_compare.Url, "spring", "nacos", "apollo", "consul");
         OnlyFor(_prefix, "consul");
+        OnlyFor(_searchPaths, "spring");
         OnlyFor(_namespace, "nacos");
         OnlyFor(_shared, "spring", "nacos", "consul");
     }
@@ -238,6 +245,7 @@ internal sealed class MigrateCommand : CliCommand
             Shared = call.Get(_shared) ?? [],
             Environment = call.Get(_environment),
             Prefix = call.Get(_prefix),
+            SearchPaths = [.. (call.Get(_searchPaths) ?? []).SelectMany(static one => one.Split(','))],
             Namespace = call.Get(_namespace),
         };
 

@@ -112,9 +112,9 @@ internal sealed class MigratedStore : IAsyncDisposable
     }
 
     /// <summary>Highest first.</summary>
-    public JsonElement Spring(string applications, string profiles) =>
+    public JsonElement Spring(string applications, string profiles, string label = "") =>
         JsonElement.Parse(
-            new SpringRequest(applications.Split(','), profiles.Split(','), new(0, []), "default", Asker)
+            new SpringRequest(applications.Split(','), profiles.Split(','), SpringLabel.Parse(label), "default", Asker)
             {
                 IsNewest = true,
             }

@@ -110,7 +110,8 @@ internal sealed class ConsulApi(
     private Task ReadKeysAsync(HttpContext http)
     {
         var read = new KeyRead(new(http));
-        return documents.Has(read) ? documents.ReadAsync(read)
+        return read is { Key: "", IsPrefix: true } ? keys.ReadAsync(read, () => documents.ListAsync(read))
+            : documents.Has(read) ? documents.ReadAsync(read)
             : read.Key.StartsWith(ConsulSettings.Root, StringComparison.Ordinal) ? settings.ReadAsync(read)
             : keys.ReadAsync(read);
     }

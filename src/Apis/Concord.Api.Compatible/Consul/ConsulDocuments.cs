@@ -58,6 +58,12 @@ internal sealed class ConsulDocuments(
         await read.RespondAsync(answer.Index, answer.Body);
     }
 
+    /// <summary>The entries for a list that has the store's keys too.</summary>
+    public async Task<IReadOnlyList<KeyBody>> ListAsync(KeyRead read) =>
+        Has(read)
+            ? (await views.ReadAsync(read.Query.Http.Context(), new Listing(NameOf(read)), isDelivered: true)).Answer
+            : [];
+
     private Keys NameOf(KeyRead read)
     {
         var (http, named) = (read.Query.Http, read.Query.Environment);
@@ -69,6 +75,13 @@ internal sealed class ConsulDocuments(
         return new(read, datacenter, options.Environment, asker);
     }
 
+    private sealed class Listing(Keys keys) : IForeignName<List<KeyBody>>
+    {
+        public bool DependsOn(string application) => false;
+
+        public List<KeyBody> Read(Reading reading) => keys.Find(reading).Entries();
+    }
+
     /// <param name="datacenter">The environment that the request names.</param>
     internal sealed class Keys(KeyRead read, string? datacenter, string fallback, Asker asker)
         : IForeignName<(long Index, byte[]? Body)>
@@ -78,9 +91,33 @@ internal sealed class ConsulDocuments(
         public List<ForeignDocument> Matching(ConfigSnapshot published)
         {
             var names = published.ForeignNames;
-            return names.All.Count == 0 || read.Key.Length == 0 ? []
-                : In(Names.Environment(datacenter ?? fallback)) is [_, ..] found ? found
-                : In(ConfigNames.DefaultEnvironment);
+            if (names.All.Count == 0 || read is { Key: "", IsPrefix: false })
+            {
+                return [];
+            }
+
+            var local = Names.Environment(fallback);
+            var asked = datacenter ?? local;
+            var found = In(asked);
+
+            // A datacenter with an export of its own has only those keys.
+            if (found.Count > 0 || (datacenter is not null && All(datacenter).Any()))
+            {
+                return found;
+            }
+
+            found = In(ConfigNames.DefaultEnvironment);
+            return asked == local || (found.Count == 0 && In(local).Count == 0) || IsEnvironment(asked)
+                ? found
+                : throw AdapterErrors.UnknownDatacenter(asked);
+
+            IEnumerable<ForeignDocument> All(string space) => names.StartingWith(ForeignSystems.Consul, $"{space}/");
+
+            bool IsEnvironment(string name) =>
+                All(ConfigNames.DefaultEnvironment)
+                    .Select(static one => one.Parts[0].Path.Application)
+                    .Distinct()
+                    .Any(application => published.HasEnvironment(application, name));
 
             List<ForeignDocument> In(string space)
             {
@@ -103,8 +140,17 @@ internal sealed class ConsulDocuments(
 
         public (long Index, byte[]? Body) Read(Reading reading)
         {
+            var (index, readable, entries) = Find(reading);
+            var question = (read.Question, readable, asker.Style);
+            return (index, reading.Share(question, () => read.Encode(entries()), static body => body?.Length ?? 0));
+        }
+
+        /// <summary>The names that the caller may read, and a function that makes their entries.</summary>
+        public (long Index, string Names, Func<List<KeyBody>> Entries) Find(Reading reading)
+        {
             var names = Matching(reading.Published);
-            var isListing = names.DistinctBy(static one => one.Parts[0].Path.Application).Count() > 1;
+            var isListing =
+                read.Key.Length == 0 || names.DistinctBy(static one => one.Parts[0].Path.Application).Count() > 1;
             var readable = new List<(string Name, IEnumerable<(string Key, string Value)> Keys)>();
             foreach (var name in names)
             {
@@ -119,11 +165,10 @@ internal sealed class ConsulDocuments(
             }
 
             var index = Math.Max(reading.Revision, ConsulQuery.FirstIndex);
-            var question = (read.Question, string.Join(' ', readable.Select(static one => one.Name)), asker.Style);
-            return (index, reading.Share(question, Encode, static body => body?.Length ?? 0));
+            return (index, string.Join(' ', readable.Select(static one => one.Name)), Entries);
 
-            byte[]? Encode() =>
-                read.Encode([
+            List<KeyBody> Entries() =>
+                [
                     .. readable
                         .SelectMany(static one => one.Keys)
                         .Where(one => read.Selects(one.Key))
@@ -134,7 +179,7 @@ internal sealed class ConsulDocuments(
                             index,
                             index
                         )),
-                ]);
+                ];
         }
 
         private static string KeyOf(ForeignDocument name) =>

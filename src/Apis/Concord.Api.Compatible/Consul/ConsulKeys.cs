@@ -1,6 +1,7 @@
 using System.Text;
 using Concord.Admission;
 using Concord.Api.Errors;
+using Concord.Documents.Formats;
 using Concord.Http;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -19,7 +20,8 @@ internal sealed class ConsulKeys(IStore store, SharedAnswers answers, IHostAppli
 
     private static readonly byte[] Settings = Encoding.UTF8.GetBytes(ConsulSettings.Root);
 
-    public async Task ReadAsync(KeyRead read)
+    /// <param name="migrated">Reads further entries, which hide the store's. Their releases are in the range.</param>
+    public async Task ReadAsync(KeyRead read, Func<Task<IReadOnlyList<KeyBody>>>? migrated = null)
     {
         var (query, request) = (read.Query, read.Query.Http.Context());
         var key = Encoding.UTF8.GetBytes(read.Key);
@@ -32,18 +34,35 @@ internal sealed class ConsulKeys(IStore store, SharedAnswers answers, IHostAppli
             await store.ReadAsync(request.Cancellation);
         }
 
+        if (query.Index > 0 && (migrated is null || await migrated() is []))
+        {
+            RightsIn(store.View, range, request);
+        }
+
         var isUnchanged =
-            CurrentUntil(store.View, range, query.Index, request) is > 0 and var revision
+            CurrentUntil(store.View, range, query.Index) is > 0 and var revision
             && !await WaitForChangeAsync(range, revision, query.Wait, request.Cancellation);
 
+        // The index must not be newer than the migrated entries, or the client would miss a release.
+        var known = store.View.Revision;
+        var named = migrated is null ? [] : await migrated();
         var isShort = store.View.HasAtMost(range, ShortRangeKeys, ShortRangeBytes);
         (long Index, byte[]? Body) answer;
         using (await request.AcquireAsync(isShort ? WorkClass.ShortRange : WorkClass.LongRange))
         {
-            answer = Answer(store.View);
+            answer = named.Count > 0 ? Merged(store.View) : Answer(store.View);
         }
 
         await read.RespondAsync(answer.Index, answer.Body);
+
+        (long, byte[]?) Merged(KeySpaceView view)
+        {
+            view.Auth.Identify(request.Caller, out var rights);
+            var entries = named
+                .UnionBy(rights is null ? [] : Entries(view, range, rights), static one => one.Key)
+                .OrderBy(static one => one.Key, KeyText.ByteOrder);
+            return (isUnchanged ? query.Index : known, read.Encode([.. request.Retain(entries, BytesOf)]));
+        }
 
         (long, byte[]?) Answer(KeySpaceView view)
         {
@@ -61,10 +80,8 @@ internal sealed class ConsulKeys(IStore store, SharedAnswers answers, IHostAppli
     }
 
     /// <summary>The revision up to which the client's answer is known to be current. 0 if it needs a new one.</summary>
-    private static long CurrentUntil(KeySpaceView view, KeyRange range, long index, RequestContext request)
+    private static long CurrentUntil(KeySpaceView view, KeyRange range, long index)
     {
-        RightsIn(view, range, request);
-
         // Only the history shows deletions. A key that exists needs none, so a compaction does not end its queries.
         return index > view.Revision ? 0
             : ExistingKey(view, range) is not { } key ? index

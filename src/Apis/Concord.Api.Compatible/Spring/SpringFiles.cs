@@ -1,8 +1,10 @@
 using System.Text.RegularExpressions;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Kernel;
 using Concord.Migration.Serving;
 
 namespace Concord.Api.Compatible.Spring;
@@ -13,11 +15,28 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
     /// <summary>A value may name further placeholders.</summary>
     private const int PlaceholderDepthMax = 16;
 
+    /// <summary>What a Config Server writes for an escaped placeholder while it fills in the others.</summary>
+    private const string Masked = "$_{";
+
+    private List<SpringSource>? _sources;
+
     public ForeignIndex Names => reading.Names;
 
-    /// <summary>Null if the request names only applications that were made in Concord.</summary>
+    /// <summary>The applications were made in Concord, so the repository adds only its shared files.</summary>
+    public bool AreOwn { get; private init; }
+
+    /// <summary>Null if no migrated repository has anything for the request.</summary>
+    /// <exception cref="AdapterException">The label is unknown.</exception>
     public static SpringFiles? Find(Reading reading, SpringRequest request)
     {
+        var branch = Migration.Model.Names.Environment(request.Label.Branch);
+        var isBranch =
+            request.Label.Branch.Length > 0 && reading.Names.StartingWith(ForeignSystems.Spring, $"{branch}/").Any();
+        if (request.Label.NeedsBranch && !isBranch)
+        {
+            throw request.IsNewest ? request.Label.Unknown() : NamedViews.Uncertain();
+        }
+
         var areOwn = request
             .Applications.Select(ForeignNames.Application)
             .All(one =>
@@ -30,6 +49,7 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
                 .Append(request.Fallback)
                 .Where(static one => one != ConfigNames.DefaultEnvironment)
                 .Select(Migration.Model.Names.Environment),
+            .. isBranch ? (string[])[branch] : [],
             ConfigNames.DefaultEnvironment,
         ];
         reading.Importers =
@@ -38,13 +58,29 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
             from environment in environments
             select new Configuration.Model.Scope(application, environment),
         ];
-        return !areOwn && SpringSources.SpaceOf(reading.Names, request.Applications, environments) is { } found
-            ? new(reading, request, found)
-            : null;
+        var found = isBranch
+            ? branch
+            : SpringSources.SpaceOf(reading.Names, areOwn ? [] : request.Applications, environments);
+        if (found is null)
+        {
+            return null;
+        }
+
+        // A branch such as 2024 is no release.
+        var asked = isBranch
+            ? request with
+            {
+                Asker = request.Asker with { Release = 0 },
+                Label = request.Label with { Release = 0 },
+            }
+            : request;
+        var files = new SpringFiles(reading, asked, found) { AreOwn = areOwn };
+        return areOwn && !files.MayRead() ? null : files;
     }
 
     /// <summary>Lowest first.</summary>
-    public List<SpringSource> Sources() => new SpringSources(this, space, request.Applications).For(request.Profiles);
+    public List<SpringSource> Sources() =>
+        _sources ??= new SpringSources(this, space, request.Applications).For(request.Profiles);
 
     /// <summary>All settings as one document.</summary>
     public Answer? Document(ConfigFormat format, bool fillsPlaceholders) =>
@@ -54,13 +90,13 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
             )
             : null;
 
-    /// <summary>A file of the repository. That of a profile, or in the application's folder, comes first.</summary>
+    /// <summary>A file of the repository. The top folder comes first, and in each folder the first profile.</summary>
     public Answer? File(string path, bool fillsPlaceholders)
     {
         var extension = Path.GetExtension(path);
         var candidates =
-            from folder in request.Applications.Reverse().Select(static one => $"{one}/").Append("")
-            from suffix in request.Profiles.Reverse().Select(static one => $"-{one}").Append("")
+            from folder in request.Applications.Concat(request.Profiles).Select(static one => $"{one}/").Prepend("")
+            from suffix in request.Profiles.Select(static one => one == "default" ? "" : $"-{one}").Append("")
             select Names.Find(ForeignSystems.Spring, $"{space}/{folder}{path[..^extension.Length]}{suffix}{extension}");
         if (
             candidates.OfType<ForeignDocument>().FirstOrDefault() is not { } name
@@ -93,13 +129,45 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
             request.Asker.Labels,
             request.Asker.Release
         );
-        return reading.Unnamed(ForeignSystems.Spring, new(key, request.Asker.Instance), isProfile) is { } find
+        var query = new ConfigQuery(key, request.Asker.Instance);
+        var isOwn = AreOwn && request.Applications.Any(one => ForeignNames.Application(one) == application);
+        return (isOwn ? Own(query, isProfile) : reading.Unnamed(ForeignSystems.Spring, query, isProfile)) is { } find
             ? reading.Share(
-                (nameof(Unnamed), key.Text, isProfile, request.Asker.Style),
+                (nameof(Unnamed), key.Text, isProfile, isOwn, request.Question),
                 () => SpringRequest.ValuesOf(find(), request.Asker.Style),
                 Reading.BytesOf
             )
             : [];
+    }
+
+    /// <summary>The views of an application that was made in Concord stand for its files.</summary>
+    private Func<FoundView>? Own(ConfigQuery query, bool isProfile)
+    {
+        var (application, environment) = (query.Key.Application, query.Key.Environment);
+        if (isProfile)
+        {
+            return reading.Published.HasEnvironment(application, environment)
+                ? reading.Find(ForeignSystems.Spring, query, isProfile)
+                : null;
+        }
+
+        return request.Stack(reading, application, ConfigNames.DefaultName) is [var first, ..]
+            ? () => new(first, null)
+            : null;
+    }
+
+    /// <summary>Without the right for the shared files, a service made in Concord gets only its own.</summary>
+    private bool MayRead()
+    {
+        try
+        {
+            Sources();
+            return true;
+        }
+        catch (RequestException e) when (e.Error.Kind == ErrorKind.PermissionDenied)
+        {
+            return false;
+        }
     }
 
     private static Dictionary<string, string> ByKey(List<ForeignValue> values) =>
@@ -113,7 +181,9 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
         return fillsPlaceholders ? values.ConvertAll(one => one with { Text = Filled(one.Text, known) }) : values;
     }
 
-    /// <summary>A placeholder that names no setting and has no default stays, for the service to fill in.</summary>
+    /// <summary>
+    /// A placeholder stays for the service if it names no setting and has no default, or if a backslash escapes it.
+    /// </summary>
     private static string Filled(string text, Dictionary<string, string> values)
     {
         var left = ConfigLimits.DocumentBytes;
@@ -121,7 +191,7 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
         {
             before = text;
             text = Placeholder()
-                .Replace(text, one =>
+                .Replace(Escaped().Replace(text, static _ => Masked), one =>
                     (
                         values.GetValueOrDefault(one.Groups[1].Value)
                         ?? (one.Groups[2].Success ? one.Groups[2].Value : null)
@@ -133,7 +203,7 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
                 );
         }
 
-        return text;
+        return text.Replace(Masked, "${", StringComparison.Ordinal);
 
         string Spend(string value)
         {
@@ -177,4 +247,7 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
 
     [GeneratedRegex(@"\$\{([^${}:]+)(?::([^{}]*))?\}")]
     private static partial Regex Placeholder();
+
+    [GeneratedRegex(@"\\{1,2}\$\{")]
+    private static partial Regex Escaped();
 }

@@ -51,15 +51,30 @@ internal sealed record SpringName(
 /// <summary>What takes the place of a branch: the newest release, a fixed one, or the labels of overlays.</summary>
 internal sealed record SpringLabel(long Release, KeyValuePair<string, string>[] Overlays)
 {
-    /// <exception cref="AdapterException">404, on which a client tries its next label.</exception>
+    /// <summary>As it was sent. It selects the repository that was migrated to the environment of this name.</summary>
+    public string Branch { get; private init; } = "";
+
+    /// <summary>It can be nothing else than a branch.</summary>
+    public bool NeedsBranch { get; private init; }
+
     public static SpringLabel Parse(string text) =>
+        (OfConcord(text) ?? new(0, []) { NeedsBranch = true }) with
+        {
+            Branch = text.Replace("(_)", "/", StringComparison.Ordinal),
+        };
+
+    /// <summary>404, on which a client tries its next label.</summary>
+    public AdapterException Unknown() =>
+        AdapterErrors.NotFound(
+            $"There is no label '{ConfigNames.Shorten(Branch)}'.",
+            "Use main, the --environment of a migration, the number of a release, or labels such as zone=eu-1."
+        );
+
+    private static SpringLabel? OfConcord(string text) =>
         text is "" or "main" or "master" ? new(0, [])
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var release) ? new(release, [])
         : Array.ConvertAll(text.Split(',', '&'), static one => one.Split('=')) is var pairs
         && Array.TrueForAll(pairs, static pair => pair.Length == 2)
             ? new(0, Array.ConvertAll(pairs, static pair => KeyValuePair.Create(pair[0], pair[1])))
-        : throw AdapterErrors.NotFound(
-            $"There is no label '{ConfigNames.Shorten(text)}'.",
-            "Use main, the number of a release, or the labels of an overlay such as zone=eu-1."
-        );
+        : null;
 }

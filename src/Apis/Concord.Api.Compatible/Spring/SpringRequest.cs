@@ -21,7 +21,7 @@ internal sealed record SpringRequest(
     public bool IsNewest { get; init; }
 
     /// <summary>Together with the views that are read, it decides the answer.</summary>
-    public object Question => (string.Join(',', Applications), string.Join(',', Profiles), Asker.Style);
+    public object Question => (string.Join(',', Applications), string.Join(',', Profiles), Label.Branch, Asker.Style);
 
     public static List<ForeignValue> ValuesOf(FoundView found, KeyStyle style) =>
         [
@@ -42,7 +42,7 @@ internal sealed record SpringRequest(
             throw NamedViews.Uncertain();
         }
 
-        var sources = reading.Share(Question, () =>
+        var sources = reading.Share((Question, named is null), () =>
             Answer.Of(new JsonArray([.. (named ?? SourcesOf(reading, views)).AsEnumerable().Reverse().Select(Json)]))
         );
         return (sources, reading.Views.Select(static one => one.View.Release).DefaultIfEmpty().Max());
@@ -53,6 +53,12 @@ internal sealed record SpringRequest(
     public Answer Document(Reading reading, DocumentName document, string? path, bool fillsPlaceholders)
     {
         var files = SpringFiles.Find(reading, this);
+        var configuration = path is null ? ConfigNames.DefaultName : ForeignNames.Fold(document.Stem);
+        if (path is not null && files is { AreOwn: true } && Stack(reading, Applications[^1], configuration) is not [])
+        {
+            files = null;
+        }
+
         if (
             (
                 path is null
@@ -65,7 +71,6 @@ internal sealed record SpringRequest(
             return named;
         }
 
-        var configuration = path is null ? ConfigNames.DefaultName : ForeignNames.Fold(document.Stem);
         return Stack(reading, string.Join(',', Applications), configuration) switch
         {
             [] => throw AdapterErrors.NotFound("Nothing is published under this name.", "See 'concord config list'."),
@@ -111,7 +116,7 @@ internal sealed record SpringRequest(
         ];
 
     /// <summary>The view of each profile that is an environment, lowest first.</summary>
-    private List<ResolvedView> Stack(Reading reading, string application, string configuration)
+    public List<ResolvedView> Stack(Reading reading, string application, string configuration)
     {
         var name = new SpringName(
             ForeignNames.Application(application),

@@ -136,6 +136,11 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 store.Require(Feature.NacosNamespaces);
             }
 
+            if (context.Change.Documents.Any(ForeignNamePolicy.HasSpringImports))
+            {
+                store.Require(Feature.SpringImports);
+            }
+
             if (context.Change.Documents.Any(static one => one.After is { } after && JoinedQuotes.AreIn(after)))
             {
                 store.Require(Feature.JoinedQuotes);

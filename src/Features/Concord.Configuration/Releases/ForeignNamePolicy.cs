@@ -29,6 +29,12 @@ public sealed class ForeignNamePolicy : IChangePolicy
             .Parse(change.Path, change.After.Parse(change.Path.Name))
             .Exists(static one => one.InstanceEnvironment is not null);
 
+    /// <summary>Members without <see cref="Store.Feature.SpringImports"/> would leave out the imported files.</summary>
+    internal static bool HasSpringImports(DocumentChange change) =>
+        change is { Path.Environment: ForeignSystems.Spring, After: { } list }
+        && NameList.IsList(change.Path)
+        && NameList.Parse(change.Path, list.Parse(change.Path.Name)).Exists(static name => name.IsPublic);
+
     internal static bool MayName(ConfigRights rights) =>
         rights.Has(ConfigurationRight.Owner, NameList.Application, "*");
 

@@ -57,7 +57,7 @@ public sealed record ForeignPart(ConfigPath Path, string Profiles = "")
 /// <param name="Format">What these clients expect. A part in the format text is served as it is.</param>
 public sealed record ForeignDocument(string System, string Name, ConfigFormat Format, IReadOnlyList<ForeignPart> Parts)
 {
-    /// <summary>A namespace of Apollo that every application can read.</summary>
+    /// <summary>A namespace of Apollo that every application can read, or a file that Spring can import.</summary>
     public bool IsPublic { get; init; }
 
     /// <summary>The type that Nacos tells its clients, if it is not that of the format.</summary>

@@ -13,12 +13,15 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
     public const int BytesMax = 128 * 1024 * 1024;
     public const int FilesMax = 100_000;
 
+    /// <summary>The branch that is checked out, if the export is a work tree of Git.</summary>
+    public string? Branch { get; init; }
+
     /// <exception cref="MigrationException">It is missing, damaged or too large.</exception>
     public static Export Open(string path) => Reading(path, () =>
         {
             if (Directory.Exists(path))
             {
-                return new Export(new DirectoryInfo(path).Name, OfFolder(path));
+                return new Export(new DirectoryInfo(path).Name, OfFolder(path)) { Branch = BranchOf(path) };
             }
 
             var bytes = ReadFile(path);
@@ -47,6 +50,14 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
 
     private static bool Matches(string pattern, ExportFile file) =>
         FileSystemName.MatchesSimpleExpression($"*/{pattern.Replace('\\', '/').Trim('/')}/*", $"/{file.Path}/");
+
+    private static string? BranchOf(string folder)
+    {
+        const string Start = "ref: refs/heads/";
+        var head = Path.Combine(folder, ".git", "HEAD");
+        var text = File.Exists(head) ? File.ReadAllText(head).Trim() : "";
+        return text.StartsWith(Start, StringComparison.Ordinal) ? text[Start.Length..] : null;
+    }
 
     private static bool IsOfTools(ReadOnlySpan<char> folder) => folder is ['.', _, ..] or "node_modules" or "__MACOSX";
 

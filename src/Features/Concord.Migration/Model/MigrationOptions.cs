@@ -21,5 +21,8 @@ public sealed record MigrationOptions
     /// <summary>The folder of Consul that holds the applications.</summary>
     public string? Prefix { get; init; }
 
+    /// <summary>The <c>search-paths</c> of a Config Server. Empty if they are not known.</summary>
+    public IReadOnlyList<string> SearchPaths { get; init; } = [];
+
     internal string? OnlyApplication => Applications is [var only] ? only : null;
 }

@@ -25,6 +25,9 @@ public static partial class Names
             var other => other,
         };
 
+    /// <summary>The environment of a profile whose usual one belongs to another, as dev does for development.</summary>
+    internal static string Apart(string profile) => Valid($"{profile}-profile");
+
     internal static string Configuration(string name) => ForeignNames.Configuration(Valid(name));
 
     /// <summary>Replaces a taken name. It depends only on the old name, so every run gives the same.</summary>

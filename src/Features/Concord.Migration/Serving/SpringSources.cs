@@ -19,7 +19,11 @@ public interface ISpringDocuments
     IReadOnlyList<ForeignValue> Unnamed(string application, string environment, bool isProfile);
 }
 
-public sealed record SpringSource(string Name, IReadOnlyList<ForeignValue> Values);
+public sealed record SpringSource(string Name, IReadOnlyList<ForeignValue> Values)
+{
+    /// <summary>Its foreign name without the first part, or else its name.</summary>
+    internal string File { get; init; } = "";
+}
 
 /// <summary>Chooses and orders the property sources for a request, as a Config Server does.</summary>
 /// <param name="space">The first part of the names: the environment that the repository was migrated to.</param>
@@ -56,42 +60,49 @@ public sealed class SpringSources(ISpringDocuments documents, string space, IRea
     public List<SpringSource> For(IReadOnlyList<string> profiles)
     {
         var active = Activate(profiles);
-        string?[] suffixes = [null, .. active, .. profiles.Count > 1 ? (string[])[string.Join('.', profiles)] : []];
-        return
-        [
-            .. from suffix in suffixes
-            from stem in _stems
-            from source in Files(stem, suffix, part => Applies(part, active)).Prepend(Unnamed(stem, suffix))
-            where source.Values.Count > 0
-            select source,
-        ];
+        string[] suffixes = [.. active, .. profiles.Count > 1 ? (string[])[string.Join('.', profiles)] : []];
+        return Imports(part => Applies(part, active))
+            .Follow(Of(null), [.. suffixes.SelectMany(Of)], active)
+            .FindAll(static source => source.Values.Count > 0);
+
+        List<SpringSource> Of(string? suffix) =>
+            [
+                .. _stems.SelectMany(stem =>
+                    Files(stem, suffix, part => Applies(part, active)).Prepend(Unnamed(stem, suffix))
+                ),
+            ];
     }
 
     private static bool Applies(ForeignPart part, List<string> active) =>
         part.Profiles.Length == 0
         || (active.Count > 0 && new ProfileExpression(part.Path.Text, part.Profiles).Matches(active));
 
-    private static IEnumerable<string> Members(IEnumerable<SpringSource> sources, params string[] key) =>
-        from value in sources.SelectMany(static one => one.Values)
+    /// <summary>The elements of a list below <c>spring</c>, in either of its spellings.</summary>
+    private static IEnumerable<string> Members(SpringSource source, params string[] key) =>
+        from value in source.Values
         where
-            value.Key.StartsWith("spring.profiles", StringComparison.Ordinal)
+            value.Key.StartsWith("spring.", StringComparison.Ordinal)
+            && value.Key.AsSpan("spring.".Length).StartsWith(key[0], StringComparison.Ordinal)
             && SpringKeys
                 .Split(value.Key)
                 .Where(static part => !part.IsIndex)
-                .Skip(2)
+                .Skip(1)
                 .Select(static part => part.Name)
                 .SequenceEqual(key, Names.Comparer)
         from name in value.Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
         select name;
 
-    /// <summary>Included profiles come before the requested ones, and the members of a group after it.</summary>
+    /// <summary>
+    /// Included profiles come after the requested ones, those of the highest file first. The members of a group come
+    /// after it, and the highest file decides them.
+    /// </summary>
     private List<string> Activate(IReadOnlyList<string> requested)
     {
-        var always = _stems.SelectMany(stem => Files(stem, null, static part => part.Profiles.Length == 0)).ToList();
-        var (active, waiting) = (
-            new List<string>(),
-            new Stack<string>(Members(always, "include").Concat(requested).Reverse())
-        );
+        var always = Imports(IsUnconditional)
+            .Follow([.. _stems.SelectMany(stem => Files(stem, null, IsUnconditional))], [], []);
+        always.Reverse();
+        var included = always.SelectMany(static one => Members(one, "profiles", "include"));
+        var (active, waiting) = (new List<string>(), new Stack<string>(requested.Concat(included).Reverse()));
         while (active.Count < ProfilesMax && waiting.TryPop(out var profile))
         {
             if (!active.Contains(profile))
@@ -101,8 +112,10 @@ public sealed class SpringSources(ISpringDocuments documents, string space, IRea
                     Files(stem, null, part => part.Profiles.Length > 0 && Applies(part, [profile]))
                         .Concat(Files(stem, profile, part => Applies(part, [profile])))
                 );
-                Members(always, "group", profile)
-                    .Concat(Members(own, "include"))
+                always
+                    .Select(one => Members(one, "profiles", "group", profile).ToList())
+                    .FirstOrDefault(static members => members.Count > 0, [])
+                    .Concat(own.SelectMany(static one => Members(one, "profiles", "include")))
                     .Reverse()
                     .ToList()
                     .ForEach(waiting.Push);
@@ -112,15 +125,53 @@ public sealed class SpringSources(ISpringDocuments documents, string space, IRea
         return active;
     }
 
+    private static bool IsUnconditional(ForeignPart part) => part.Profiles.Length == 0;
+
+    private SpringImports<SpringSource> Imports(Func<ForeignPart, bool> applies) =>
+        new(
+            static source => source.File,
+            source => Members(source, "config", "import").Select(one => Imported(source, one)).OfType<string>(),
+            file => Parts(file, applies)
+        );
+
+    /// <summary>
+    /// Only public names can be imported. The name of an application's file lacks its folder, so that is tried too.
+    /// </summary>
+    private string? Imported(SpringSource importer, string location)
+    {
+        var folder = importer.File[..(importer.File.LastIndexOf('/') + 1)];
+        if (SpringPaths.Resolve(folder, location) is not { } path)
+        {
+            return null;
+        }
+
+        var candidates = _stems
+            .Where(stem => importer.File.StartsWith(stem, StringComparison.Ordinal))
+            .Select(stem => SpringPaths.Resolve(stem, location))
+            .Append(path)
+            .Select(file => documents.Names.Find(ForeignSystems.Spring, $"{space}/{file}"));
+        var name = candidates.FirstOrDefault(static one => one is { IsPublic: true })
+            ?? documents
+                .Names.StartingWith(ForeignSystems.Spring, $"{space}/")
+                .FirstOrDefault(one => one.IsPublic && one.Name.EndsWith($"/{path}", StringComparison.Ordinal));
+        return name?.Name[(space.Length + 1)..];
+    }
+
     private IEnumerable<SpringSource> Files(string stem, string? profile, Func<ForeignPart, bool> applies) =>
-        from extension in Extensions
-        let file = $"{stem}{(profile is null ? "" : $"-{profile}")}.{extension}"
-        let name = documents.Names.Find(ForeignSystems.Spring, $"{space}/{file}")
+        Extensions.SelectMany(extension =>
+            Parts($"{stem}{(profile is null ? "" : $"-{profile}")}.{extension}", applies)
+        );
+
+    private IEnumerable<SpringSource> Parts(string file, Func<ForeignPart, bool> applies) =>
+        from name in (ForeignDocument?[])[documents.Names.Find(ForeignSystems.Spring, $"{space}/{file}")]
         from part in name?.Parts.Index() ?? []
         where applies(part.Item)
         let values = documents.Values(name!, part.Item) ?? []
         where !values.Any(static one => one.Key.EndsWith(".on-cloud-platform", StringComparison.Ordinal))
-        select new SpringSource(name!.Parts.Count == 1 ? file : $"{file} (document #{part.Index})", values);
+        select new SpringSource(name!.Parts.Count == 1 ? file : $"{file} (document #{part.Index})", values)
+        {
+            File = file,
+        };
 
     /// <summary>
     /// What was added in Concord lies just below the file of its name, which has its overrides anyway.
@@ -131,11 +182,15 @@ public sealed class SpringSources(ISpringDocuments documents, string space, IRea
         var environment =
             profile is null ? space
             : profile == "default" ? Names.NoProfile
-            : ForeignNames.Fold(profile);
-        return new(
-            $"{stem}{(profile is null ? "" : $"-{profile}")} (Concord)",
-            application is null ? [] : documents.Unnamed(application, environment, profile is not null)
-        );
+            : documents
+                .Names.StartingWith(ForeignSystems.Spring, $"{space}/{stem}-{profile}.")
+                .Select(static name => name.Parts[0].Path.Environment)
+                .FirstOrDefault(one => one == Names.Apart(profile), ForeignNames.Fold(profile));
+        var source = $"{stem}{(profile is null ? "" : $"-{profile}")} (Concord)";
+        return new(source, application is null ? [] : documents.Unnamed(application, environment, profile is not null))
+        {
+            File = source,
+        };
     }
 
     private string? CommonApplication() =>

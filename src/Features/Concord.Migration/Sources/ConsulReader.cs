@@ -58,10 +58,16 @@ internal static partial class ConsulReader
         foreach (var item in items)
         {
             var key = item.Text("key")!;
-            if (
-                Base64Text.Decode(set, $"{file.Path}, {key}", item.Text("value")) is { } value
-                && (value.Length > 0 || !key.EndsWith('/'))
-            )
+            if (item.Text("flags") is not (null or "0"))
+            {
+                set.Doubt(key, $"Its Flags are {item.Text("flags")}. Concord stores none, so clients get 0.");
+            }
+
+            if (Base64Text.Decode(set, $"{file.Path}, {key}", item.Text("value")) is not { } value)
+            {
+                set.Doubt(key, "Its value is binary, so it is left out.");
+            }
+            else if (value.Length > 0 || !key.EndsWith('/'))
             {
                 yield return (key, value);
             }

@@ -1,5 +1,6 @@
 using Concord.Documents.Model;
 using Concord.Migration.Model;
+using Concord.Migration.Serving;
 
 namespace Concord.Migration.Sources;
 
@@ -19,6 +20,12 @@ internal sealed record Layer(string Application, string? Profile, SourceDocument
     /// <summary>The profiles that it adds to a group. The group "" is always active.</summary>
     public IReadOnlyList<(string Group, string Profile)> Activates { get; init; } = [];
 
+    /// <summary>Its file in a repository of Spring Cloud Config.</summary>
+    public string File { get; init; } = "";
+
+    /// <summary>The locations in its <c>spring.config.import</c>.</summary>
+    public IReadOnlyList<string> Imports { get; init; } = [];
+
     /// <summary>It depends on something else than profiles.</summary>
     public bool IsInactive { get; init; }
 
@@ -35,6 +42,10 @@ internal sealed record Layer(string Application, string? Profile, SourceDocument
         IsInactive ? []
         : Profile is not null ? [Profile]
         : [.. Condition?.Profiles ?? [], .. Activates.Select(static one => one.Group)];
+
+    /// <summary>The files of the repository among its imports.</summary>
+    public IEnumerable<string> ImportedFiles =>
+        Imports.Select(one => SpringPaths.Resolve(File[..(File.LastIndexOf('/') + 1)], one)).OfType<string>();
 
     public bool AppliesTo(IReadOnlyList<string> profiles) =>
         !IsInactive

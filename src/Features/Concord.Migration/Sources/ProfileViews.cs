@@ -1,6 +1,7 @@
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Model;
+using Concord.Migration.Serving;
 
 namespace Concord.Migration.Sources;
 
@@ -10,6 +11,15 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
     private const string DefaultProfile = "default";
 
     private readonly string _base = Names.Environment(options.Environment ?? ConfigNames.DefaultEnvironment);
+
+    /// <summary>The profiles that would share their environment with another profile of the same service.</summary>
+    private readonly HashSet<string> _apart = new(Names.Comparer);
+
+    /// <summary>The layers that can be imported, by their file.</summary>
+    private ILookup<string, Layer> _files = Array.Empty<Layer>().ToLookup(static one => one.File);
+
+    /// <summary>Concord's imports do not nest, so the applications that others import have none of their own.</summary>
+    private HashSet<string> _imported = [];
 
     /// <summary>
     /// In Spring Cloud Config, application-prod.yml wins over orders.yml. In the other systems, a service's own
@@ -52,10 +62,26 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
             )
             .Where(IsOfSettings)
             .ToList();
+        var all = byOwner.SelectMany(static one => one).ToList();
+        _files = all.ToLookup(static one => one.File);
+        _imported = all.SelectMany(importer =>
+                importer
+                    .ImportedFiles.SelectMany(file => _files[file])
+                    .Select(static one => one.Application)
+                    .Except([importer.Application], Names.Comparer)
+            )
+            .ToHashSet(Names.Comparer);
+        foreach (var own in byOwner)
+        {
+            KeepApart(WithImported([.. shared, .. own]));
+        }
+
         foreach (var name in byOwner.Select(static one => one.Key).Union(options.Applications, Names.Comparer))
         {
             var isService =
-                !owners.Contains(name, Names.Comparer) && (!byOwner.Contains(name) || byOwner[name].Any(IsOfSettings));
+                !owners.Contains(name, Names.Comparer)
+                && (!_imported.Contains(name) || options.Applications.Contains(name, Names.Comparer))
+                && (!byOwner.Contains(name) || byOwner[name].Any(IsOfSettings));
             Add(
                 name,
                 isService ? [.. shared, .. byOwner[name]] : byOwner[name],
@@ -76,13 +102,16 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
             var used = new List<(Layer Layer, string Environment)>();
             var home = new ConfigPath(set.Application(application), _base, configuration.Key, Labels.Empty);
 
-            foreach (var (environment, profiles) in Environments(configuration))
+            var followsImports = asked is not null;
+            List<Layer> known = followsImports ? WithImported([.. configuration]) : [.. configuration];
+            KeepApart(known);
+            foreach (var (environment, profiles) in Environments(known))
             {
-                var stack = Stack([.. configuration], profiles);
+                var (direct, stack) = Stack([.. configuration], profiles, followsImports);
                 var hasDefaults = _base == ConfigNames.DefaultEnvironment && environment != _base;
-                var own = stack.Where(one => IsOwn(one) && !(hasDefaults && one.IsUnconditional));
+                var own = direct.Where(one => IsOwn(one) && !(hasDefaults && one.IsUnconditional));
                 var imports = stack
-                    .Where(one => !IsOwn(one))
+                    .Where(one => !IsOwn(one) && !_imported.Contains(application))
                     .Select(one => new Import(set.Application(one.Application), one.Name));
                 unused.ExceptWith(stack);
                 used.AddRange(own.Select(layer => (layer, environment)));
@@ -145,10 +174,52 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
         }
     }
 
-    private static string EnvironmentOf(string profiles) =>
-        Names.Comparer.Equals(profiles, DefaultProfile)
-            ? Names.NoProfile
-            : Names.Environment(profiles.Replace(',', '.'));
+    private string EnvironmentOf(string profiles) =>
+        _apart.Contains(profiles) ? Names.Apart(profiles)
+        : Names.Comparer.Equals(profiles, DefaultProfile) ? Names.NoProfile
+        : Names.Environment(profiles.Replace(',', '.'));
+
+    /// <summary>The profile that is spelled as the environment keeps it.</summary>
+    private void KeepApart(IEnumerable<Layer> layers)
+    {
+        var others = layers
+            .SelectMany(static one => one.NamedProfiles)
+            .Concat(options.Profiles)
+            .Where(static one => one.Length > 0)
+            .Distinct(Names.Comparer)
+            .GroupBy(EnvironmentOf)
+            .SelectMany(static same => same.OrderBy(one => !Names.Comparer.Equals(one, same.Key)).Skip(1))
+            .ToList();
+        foreach (var profile in others)
+        {
+            set.Note(
+                profile,
+                $"Another profile is the environment '{EnvironmentOf(profile)}', so this one is "
+                    + $"'{Names.Apart(profile)}'. The old clients keep their profile."
+            );
+            _apart.Add(profile);
+        }
+    }
+
+    /// <summary>Adds the files that these layers import, with their variants for profiles.</summary>
+    private List<Layer> WithImported(List<Layer> layers)
+    {
+        var seen = new HashSet<string>();
+        for (var i = 0; i < layers.Count; i++)
+        {
+            foreach (var file in layers[i].ImportedFiles.Where(seen.Add))
+            {
+                var start = $"{file[..^Path.GetExtension(file).Length]}-";
+                layers.AddRange(
+                    _files
+                        .Where(one => one.Key == file || one.Key.StartsWith(start, StringComparison.Ordinal))
+                        .SelectMany(static one => one)
+                );
+            }
+        }
+
+        return layers;
+    }
 
     /// <summary>Each environment with its active profiles. The defaults have none, not even 'default'.</summary>
     private IEnumerable<(string Environment, string? Profiles)> Environments(IEnumerable<Layer> layers)
@@ -171,7 +242,7 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
         var all = named
             .Where(static one => one.Length > 0)
             .Distinct(Names.Comparer)
-            .Select(static one => (Environment: EnvironmentOf(one), (string?)one))
+            .Select(one => (Environment: EnvironmentOf(one), (string?)one))
             .ToList();
         foreach (
             var name in named
@@ -202,23 +273,45 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
             : all.Prepend((_base, _base == ConfigNames.DefaultEnvironment ? null : _base));
     }
 
-    private static List<Layer> Stack(List<Layer> layers, string? profiles)
+    /// <summary>The layers that apply, lowest first: without and with what they import.</summary>
+    private (List<Layer> Direct, List<Layer> All) Stack(List<Layer> layers, string? profiles, bool followsImports)
     {
-        var active = Activate(layers, profiles?.Split(',', StringSplitOptions.TrimEntries) ?? []);
-        var applying = layers.Where(one =>
-            one.AppliesTo(active) && (profiles is not null || one.Condition?.Matches([]) is not true)
-        );
-        return
-        [
-            .. applying.OrderBy(one => (one.Rank, active.FindIndex(name => Names.Comparer.Equals(name, one.Profile)))),
-        ];
+        var always = Imports(static one => one.Condition is null)
+            .Follow(layers.FindAll(static one => one.IsUnconditional), [], []);
+        var active = Activate(layers, always, profiles?.Split(',', StringSplitOptions.TrimEntries) ?? []);
+        var direct = layers
+            .Where(one => one.AppliesTo(active) && Applies(one))
+            .OrderBy(one => (one.Rank, active.FindIndex(name => Names.Comparer.Equals(name, one.Profile))))
+            .ToList();
+        if (!followsImports || direct.TrueForAll(static one => one.Imports.Count == 0))
+        {
+            return (direct, direct);
+        }
+
+        var isPlain = direct.ToLookup(static one => one.Profile is null);
+        return (direct, Imports(Applies).Follow([.. isPlain[true]], [.. isPlain[false]], active));
+
+        bool Applies(Layer layer) =>
+            !layer.IsInactive
+            && layer.Condition?.Matches(active) != false
+            && (profiles is not null || layer.Condition?.Matches([]) is not true);
+
+        SpringImports<Layer> Imports(Func<Layer, bool> applies) =>
+            new(static one => one.File, static one => one.ImportedFiles, file => _files[file].Where(applies));
     }
 
-    /// <summary>Included profiles come before the requested ones, and the members of a group after it.</summary>
-    private static List<string> Activate(List<Layer> layers, string[] requested)
+    /// <summary>
+    /// A client puts included profiles before the requested ones, and a Config Server after them. The members of a
+    /// group come after it.
+    /// </summary>
+    /// <param name="always">The layers that apply to all profiles, lowest first.</param>
+    private List<string> Activate(List<Layer> layers, List<Layer> always, string[] requested)
     {
-        var active = new List<string>();
-        var waiting = new Stack<string>(MembersOf("", static one => one.IsUnconditional).Concat(requested).Reverse());
+        var highestFirst = always.AsEnumerable().Reverse().ToList();
+        var first = ProfileWinsOverOwner
+            ? requested.Concat(MembersOf("", highestFirst))
+            : MembersOf("", always).Concat(requested);
+        var (active, waiting) = (new List<string>(), new Stack<string>(first.Reverse()));
         while (waiting.TryPop(out var profile))
         {
             if (active.Contains(profile, Names.Comparer))
@@ -227,8 +320,8 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
             }
 
             active.Add(profile);
-            var members = MembersOf(profile, static one => one.IsUnconditional)
-                .Concat(MembersOf("", one => !one.IsUnconditional && one.AppliesTo([profile])));
+            var members = MembersOf(profile, highestFirst.Where(one => MembersOf(profile, [one]).Any()).Take(1))
+                .Concat(MembersOf("", layers.Where(one => !one.IsUnconditional && one.AppliesTo([profile]))));
             foreach (var member in members.Reverse())
             {
                 waiting.Push(member);
@@ -237,10 +330,8 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
 
         return active;
 
-        IEnumerable<string> MembersOf(string group, Func<Layer, bool> counts) =>
-            layers
-                .Where(counts)
-                .SelectMany(static one => one.Activates)
+        static IEnumerable<string> MembersOf(string group, IEnumerable<Layer> some) =>
+            some.SelectMany(static one => one.Activates)
                 .Where(one => Names.Comparer.Equals(one.Group, group))
                 .Select(static one => one.Profile);
     }

@@ -11,7 +11,8 @@ internal static partial class SpringLayers
         SourceSet set,
         string application,
         string? profile,
-        IEnumerable<SourceDocument> documents
+        IEnumerable<SourceDocument> documents,
+        bool followsImports = false
     )
     {
         foreach (var document in documents)
@@ -25,7 +26,11 @@ internal static partial class SpringLayers
                 set.LeaveOut(document.Origin, "It depends on 'on-cloud-platform'. Give it a profile to migrate it.");
             }
 
-            if (byRole["import"].Any(static one => !one.Text.Contains("configserver:", StringComparison.Ordinal)))
+            var imports = byRole["import"]
+                .SelectMany(Elements)
+                .Where(static one => !one.Contains("configserver:", StringComparison.Ordinal))
+                .ToList();
+            if (imports.Count > 0 && !followsImports)
             {
                 set.Note(document.Origin, "Concord does not follow 'spring.config.import'. Copy what it imports.");
             }
@@ -36,6 +41,7 @@ internal static partial class SpringLayers
             yield return new(application, profile, document with { Settings = [.. settings] })
             {
                 IsInactive = needsPlatform,
+                Imports = followsImports ? imports : [],
                 Condition = expression.Length == 0 ? null : new(document.Origin, expression),
                 Activates =
                 [
