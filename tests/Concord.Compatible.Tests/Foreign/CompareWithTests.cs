@@ -182,7 +182,8 @@ public sealed class CompareWithTests : IDisposable
             connect { enabled = false }
             primary_datacenter = "dc1"
             acl { enabled = true, default_policy = "allow", tokens { master = "hunter" } }
-            ports { http = {{url.Port}}, server = {{ReservedPorts.Next()}}, serf_lan = {{ReservedPorts.Next()}}, serf_wan = -1, dns = -1, grpc = -1 }
+            ports { http = {{url.Port}}, server = {{ReservedPorts.Next()}}, serf_lan = {{ReservedPorts.Next()}},
+                serf_wan = -1, dns = -1, grpc = -1 }
             """;
         await using var consul = new OutsideProgram(
             "consul",

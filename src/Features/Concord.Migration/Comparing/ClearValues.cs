@@ -9,7 +9,7 @@ using Concord.Migration.Planning;
 
 namespace Concord.Migration.Comparing;
 
-/// <summary>Puts the values that a Config Server has decrypted in place of <c>{cipher}</c> values, as secrets.</summary>
+/// <summary>Replaces <c>{cipher}</c> values with what the Config Server has decrypted, as secrets.</summary>
 public sealed partial class ClearValues
 {
     private readonly Dictionary<string, string> _byCipher;

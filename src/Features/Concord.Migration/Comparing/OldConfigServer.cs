@@ -9,7 +9,7 @@ using Concord.Migration.Serving;
 
 namespace Concord.Migration.Comparing;
 
-/// <summary>Asks for each service with each of its profiles, and for the plain files, under the default label.</summary>
+/// <summary>Asks for each service in each profile, and for the plain files, under the default label.</summary>
 internal sealed class OldConfigServer(OldServerClient client, OldCredentials credentials, SourceSet source)
     : OldServer(client, credentials, source)
 {
@@ -28,7 +28,7 @@ internal sealed class OldConfigServer(OldServerClient client, OldCredentials cre
                 .Where(static text => !ClearValues.IsEncrypted(text)),
         ];
 
-    /// <summary>Each value comes from the property source of its own file, because a higher one may override it.</summary>
+    /// <summary>Each value comes from the source of its own file, because a higher one may override it.</summary>
     public override ClearValues Decrypted()
     {
         var found = new List<KeyValuePair<string, string>>();
