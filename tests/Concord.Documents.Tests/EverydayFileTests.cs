@@ -7,6 +7,7 @@ public sealed class EverydayFileTests
 {
     [Theory]
     [InlineData("a: |\n    \n    x\nb: 1\n", "\nx\n")]
+    [InlineData("a: |\r    \r    x\rb: 1\r", "\nx\n")]
     [InlineData("a: |- # why\r\n  \r\n  \r\n    x\r\nb: 1\r\n", "\n\nx")]
     [InlineData("a: |\n  \n  c: |\n      \n      x\nb: 1\n", "\nc: |\n    \n    x\n")]
     [InlineData("a: |\n  | x |\n    \n  y\nb: 1\n", "| x |\n  \ny\n")]

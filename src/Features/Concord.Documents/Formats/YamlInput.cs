@@ -57,6 +57,6 @@ public static partial class YamlInput
 
     private static string Moved(Match found) => found.Result("${header}${spaces}${end}");
 
-    [GeneratedRegex(@"(?<header>\|[+-]?(?>[ \t]*)(?>#[^\r\n]{0,200})?)(?<end>\r?\n)(?<spaces>(?> {2,}))(?=[\r\n])")]
+    [GeneratedRegex(@"(?<header>\|[+-]?(?>[ \t]*)(?>#[^\r\n]{0,200})?)(?<end>\r\n?|\n)(?<spaces>(?> {2,}))(?=[\r\n])")]
     private static partial Regex BlankFirstLine();
 }
