@@ -87,9 +87,9 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
             when (e.Error is { Code: ConfigErrorCode.MalformedDocument, Line: > 0 and var line }
                 && (
                     ConflictMarkers.Hint(text)
+                    ?? ConfusableCharacters.Hint(text, line)
                     ?? ForeignExports.Hint(this)
                     ?? ForeignExports.Hint(this, line)
-                    ?? ConfusableCharacters.Hint(text, line)
                 )
                     is { } hint
             )
