@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Concord.Cli.Errors;
 using Concord.Cli.Snapshot;
 using Concord.Migration.Comparing;
 using Concord.Migration.Input;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Foreign;
 using Concord.Documents.Formats;

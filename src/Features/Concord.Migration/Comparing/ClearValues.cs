@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
-using Concord.Documents.Model;
 using Concord.Migration.Input;
 using Concord.Migration.Planning;
 
