@@ -13,6 +13,7 @@ public sealed class ListenerTests(SecuredCluster cluster)
     [InlineData("listen-nacos-urls", "http://127.0.0.1:65000", "lower port")]
     [InlineData("compatible-environment", "a b", "Use letters")]
     [InlineData("consul-config-format", "xml", "use keys")]
+    [InlineData("nacos-health-check", "http", "use tcp or none")]
     public void A_wrong_flag_is_refused_with_the_remedy(string flag, string value, string remedy)
     {
         var problem = Assert.Single(Read(flag, value).Problems);

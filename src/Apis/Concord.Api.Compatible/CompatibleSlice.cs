@@ -54,6 +54,7 @@ public static class CompatibleSlice
             services.AddSingleton<NacosConfigs>().AddSingleton<NacosNaming>().AddSingleton<NacosSpaces>();
             services.AddSingleton<NacosDocuments>().AddSingleton<DubboMetadata>().AddSingleton<NacosCallers>();
             services.AddSingleton<NacosHttpConfigs>().AddSingleton<NacosHttpNaming>().AddSingleton<NacosClock>();
+            services.AddSingleton<Registry.Checks.ImplicitChecks>();
             services.AddHostedService(static all => all.GetRequiredService<NamedViews>());
         }
 

@@ -86,6 +86,14 @@ internal static class CompatibleFlags
                     ? null
                     : $"'{text}' is not a list of names; write FROM=TO, with each FROM once"
         ),
+        Text(
+            "nacos-health-check",
+            "KIND",
+            "Check that persistent instances of Nacos clients get when they register: tcp or none",
+            static c => c.NacosHealthCheck,
+            static (c, text) => c with { NacosHealthCheck = text },
+            static text => text is "tcp" or "none" ? null : $"'{text}' is not known; use tcp or none"
+        ),
         Listener(
             "apollo",
             "Apollo clients, such as http://127.0.0.1:8080",

@@ -295,6 +295,40 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         }
     }
 
+    /// <summary>Sets an instance's weight and metadata as an operator. Null restores its own.</summary>
+    public Task<long?> OverrideAsync(
+        string service,
+        string id,
+        InstanceOverride? wanted,
+        CancellationToken cancellation
+    )
+    {
+        if (wanted is not null)
+        {
+            // An older member would drop it when the instance registers again.
+            store.Require(Feature.InstanceOverrides);
+        }
+
+        return WriteAsync(
+            state => DrainPlanner.Override(state, service, id, wanted, Room),
+            $"{service}/{id}",
+            cancellation,
+            new("instance.override", $"{service}/{id}") { Detail = wanted is null ? "off" : "on" }
+        );
+    }
+
+    /// <summary>Makes an instance passing if it is critical by its own report. A drain stays.</summary>
+    public Task<long?> HealAsync(string service, string id, CancellationToken cancellation) =>
+        WriteAsync(
+            state =>
+                state.Instance(service, id)?.Record
+                    is { State: InstanceState.Critical, Said: InstanceState.Critical } record
+                    ? RegistryPlanner.SetState(state, service, id, record.Generation, InstanceState.Passing, "", Now)
+                    : null,
+            $"{service}/{id}",
+            cancellation
+        );
+
     /// <summary>Stores the result of a check by this server.</summary>
     /// <param name="isHostForgotten">True if the gossip group no longer knows the host of the instance.</param>
     public Task<long?> CheckedAsync(

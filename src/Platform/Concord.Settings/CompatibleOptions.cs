@@ -30,6 +30,9 @@ public sealed record CompatibleOptions
     /// <summary>Other names for namespaces and groups, such as an environment for a UUID.</summary>
     public IReadOnlyDictionary<string, string> NacosNames { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>"tcp" or "none": the check that a persistent instance gets when it registers.</summary>
+    public string NacosHealthCheck { get; init; } = "tcp";
+
     public IReadOnlyList<Uri> ApolloUrls { get; init; } = [];
 
     /// <summary>The APIs that are on.</summary>

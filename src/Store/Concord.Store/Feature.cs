@@ -49,6 +49,8 @@ public sealed class Feature
     public static readonly Feature TranslatedSchemas = new(Fourth, "This '$schema'");
 
     public static readonly Feature PacedRestarts = new(Fifth, "Paced restarts");
+    public static readonly Feature InstanceOverrides = new(Fifth, "An operator's weight and metadata");
+    public static readonly Feature NacosClock = new(Fifth, "The clock of lists for Nacos clients");
     public static readonly Feature NacosNamespaces = new(Fifth, "Environments for the namespaces of Nacos");
     public static readonly Feature SpringImports = new(Fifth, "Imports among Spring's files");
     public static readonly Feature Sharing = new(Fifth, "Sharing");

@@ -237,7 +237,15 @@ internal static partial class Samples
         - PUT /nacos/v1/ns/instance?namespaceId=prod&serviceName=shop&ip=127.0.0.1&port=81
         - PUT /nacos/v1/ns/instance/beat?namespaceId=prod&serviceName=shop&ip=127.0.0.1&port=81
         - DELETE /nacos/v1/ns/instance?namespaceId=prod&serviceName=shop&ip=127.0.0.1&port=81
+        - GET /nacos/v1/ns/instance?namespaceId=prod&serviceName=shop&ip=127.0.0.1&port=80
         - GET /nacos/v1/ns/operator/metrics
+        - GET /nacos/v1/console/health/liveness
+        - GET /nacos/v1/console/health/readiness
+        - GET /nacos/v2/console/health/liveness
+        - GET /nacos/v2/console/health/readiness
+        - GET /nacos/v3/admin/core/state/liveness
+        - GET /nacos/v3/admin/core/state/readiness
+        - GET /nacos/actuator/health
         - POST /nacos/v1/auth/login?username=guest&password=guest
         - POST /nacos/v1/auth/users/login?username=guest&password=guest
         - POST /nacos/v3/auth/user/login?username=guest&password=guest

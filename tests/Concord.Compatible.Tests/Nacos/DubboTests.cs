@@ -69,6 +69,7 @@ public sealed class DubboTests(SecuredCluster cluster) : SecuredClusterTests(clu
     [InlineData("dubbo", "demo.Clock:1.0::provider:a1", "{}", 0)]
     [InlineData("dubbo", "demo.Clock:::consumer:a1", "{}", 0)]
     [InlineData("8779b9e7a01b9c86b40a6adccd846b42", "a1", """{"app":"a1"}""", 0)]
+    [InlineData("AB79B9E7A01B9C86B40A6ADCCD846B42", "a1", """{"app":"a1"}""", 0)]
     [InlineData("8779b9e7a01b9c86b40a6adccd846b42", "a1.json", """{"limit":1}""", 403)]
     [InlineData("dubbo", "demo.Clock:::provider:foreign", "{}", 403)]
     [InlineData("dubbo", "dubbo.properties", "a=1", 403)]

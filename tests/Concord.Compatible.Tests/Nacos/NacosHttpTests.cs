@@ -1,7 +1,11 @@
+using System.Net;
 using System.Net.Sockets;
+using Concord.AccessControl;
+using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Api.Compatible;
 using Concord.Api.Compatible.Nacos;
+using Concord.Registry;
 using Concord.Tests.Client;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -41,6 +45,13 @@ public sealed class NacosHttpTests(SecuredCluster cluster) : SecuredClusterTests
     [InlineData("POST ns/instance?serviceName=foreign&ip=127.0.0.1&port=80", SecuredCluster.Alice, 403)]
     [InlineData("POST ns/instance?serviceName=a&ip=127.0.0.1&port=http", SecuredCluster.Alice, 400)]
     [InlineData("GET ns/instance/list?serviceName=foreign", SecuredCluster.Alice, 403)]
+    [InlineData("GET ns/instance?serviceName=foreign&ip=127.0.0.1&port=80", SecuredCluster.Alice, 403)]
+    [InlineData("GET ns/instance?serviceName=a&ip=127.0.0.1&port=1", SecuredCluster.Alice, 404)]
+    [InlineData("GET ns/instance?serviceName=a", SecuredCluster.Alice, 400)]
+    [InlineData("GET console/health/readiness?a", "", 200)]
+    [InlineData("GET ns/instance/list?serviceName=a&username=alice&password=alice", "", 200)]
+    [InlineData("GET ns/instance/list?serviceName=a&username=alice&password=wrong", "", 403)]
+    [InlineData("GET ns/instance/list?serviceName=foreign&username=alice&password=alice", "", 403)]
     [InlineData("GET ns/operator/metrics?namespaceId=public", "", 200)]
     public async Task A_refusal_has_the_status_on_which_clients_raise_an_error(
         string request,
@@ -60,7 +71,7 @@ public sealed class NacosHttpTests(SecuredCluster cluster) : SecuredClusterTests
         (await AskAsync(List)).Is(200, "\"name\":\"Shop@@a-Legacy\"").Is(200, """{"v":"1"}""");
         (await AskAsync("GET ns/service/list?groupName=Shop&namespaceId=v1")).Is(200, """["a-Legacy"]""");
 
-        (await AskAsync($"PUT ns/instance?{Name}&weight=2")).Is(400, "enabled");
+        (await AskAsync($"PUT ns/instance?{Name}&weight=-2")).Is(400, "weight");
         (await AskAsync($"PUT ns/instance?{Name}&enabled=false&weight=1.0")).Is(200);
         (await AskAsync(List)).Is(200, "\"hosts\":[]");
         (await AskAsync($"PUT ns/instance?{Name}&enabled=true")).Is(200);
@@ -88,6 +99,122 @@ public sealed class NacosHttpTests(SecuredCluster cluster) : SecuredClusterTests
             200,
             "\"Passing\":1,"
         );
+    }
+
+    [Fact]
+    public async Task An_update_outlasts_a_registration_and_ends_with_the_next_update()
+    {
+        const string Name = "serviceName=a-tuned&ip=127.0.0.1&port=80";
+        (await AskAsync($"POST ns/instance?{Name}&weight=2&metadata=a=1,b=1")).Is(200);
+
+        (await AskAsync($"PUT ns/instance?{Name}&weight=0&metadata=a=1,b=op")).Is(200);
+        (await AskAsync($"POST ns/instance?{Name}&weight=3&metadata=a=2,b=2")).Is(200);
+
+        (await AskAsync($"GET ns/instance?{Name}")).Is(200, "\"weight\":0,").Is(200, """{"b":"op","a":"2"}""");
+        (await InConsulAsync()).Is(200, "\"Passing\":0,").Is(200, "\"b\":\"op\"");
+
+        (await AskAsync($"PUT ns/instance?{Name}&enabled=true")).Is(200);
+        (await AskAsync($"GET ns/instance?{Name}")).Is(200, "\"weight\":3,").Is(200, """{"a":"2","b":"2"}""");
+        (await InConsulAsync()).Is(200, "\"Passing\":3,").Is(200, "\"b\":\"2\"");
+
+        Task<Reply> InConsulAsync() =>
+            Host.SendAsync("consul", "GET /v1/health/service/a-tuned", user: SecuredCluster.Alice);
+    }
+
+    [Fact]
+    public async Task An_update_needs_the_right_to_register()
+    {
+        const string Name = "serviceName=seen&ip=127.0.0.1&port=80";
+        await Host.CliAsync("role", "grant", "r", "read", "/concord/registry/instances/seen/", "--prefix");
+        (await AskAsync($"POST ns/instance?{Name}", SecuredCluster.Root)).Is(200);
+
+        (await AskAsync($"PUT ns/instance?{Name}&weight=0")).Is(403);
+
+        (await AskAsync($"GET ns/instance?{Name}")).Is(200, "\"weight\":1,");
+    }
+
+    [Fact]
+    public async Task A_beat_heals_an_instance_but_does_not_end_its_drain()
+    {
+        const string Name = "serviceName=a-go&ip=127.0.0.1&port=80";
+        (await AskAsync($"POST ns/instance?{Name}&healthy=false")).Is(200);
+        (await AskAsync($"PUT ns/instance?{Name}&enabled=false")).Is(200);
+
+        (await AskAsync($"PUT ns/instance/beat?{Name}")).Is(200);
+        (await AskAsync($"GET ns/instance?{Name}")).Is(200, "\"enabled\":false");
+
+        (await AskAsync($"PUT ns/instance?{Name}&enabled=true")).Is(200);
+        (await AskAsync($"GET ns/instance?{Name}")).Is(200, "\"healthy\":false");
+        (await AskAsync($"PUT ns/instance/beat?{Name}")).Is(200);
+        (await AskAsync($"GET ns/instance?{Name}")).Is(200, "\"healthy\":true");
+    }
+
+    [Theory]
+    [InlineData("tcp", "ip=127.0.0.1&ephemeral=false", true)]
+    [InlineData("none", "ip=127.0.0.1&ephemeral=false", false)]
+    [InlineData("tcp", "ip=127.0.0.1&ephemeral=false&metadata=concord.check=none", false)]
+    [InlineData("tcp", "ip=127.0.0.2&ephemeral=false", false)]
+    [InlineData("tcp", "ip=localhost&ephemeral=false", false)]
+    [InlineData("tcp", "ip=127.0.0.1", false)]
+    public async Task A_persistent_instance_gets_a_check_only_where_it_is_allowed(
+        string kind,
+        string instance,
+        bool isChecked
+    )
+    {
+        await using var host = await AdapterHost.StartAsync(configure: options =>
+            options with
+            {
+                CheckPrivateTargets = [IPNetwork.Parse("127.0.0.1/32")],
+                Compatible = options.Compatible with { NacosHealthCheck = kind },
+            }
+        );
+        var port = host.Url("nacos").Port;
+
+        (await host.SendAsync("nacos", $"POST /nacos/v1/ns/instance?serviceName=a&port={port}&{instance}")).Is(200);
+
+        var stored = host.Server().Services.GetRequiredService<RegistryStore>().State().Instances("a");
+        Assert.Equal(isChecked ? $"127.0.0.1:{port}" : null, Assert.Single(stored).Record.Check?.Target);
+    }
+
+    [Fact]
+    public async Task A_password_in_each_request_is_hashed_once_and_may_be_a_token()
+    {
+        const string List = "GET ns/instance/list?serviceName=a&username=alice&password=";
+        var passwords = Host.Server().Services.GetRequiredService<PasswordVerifier>();
+        var created = await Host.CliAsync("token", "create", "node", "--role", "r");
+        var token = created.Split().First(MachineTokens.HasShape);
+        (await AskAsync($"{List}alice", "")).Is(200);
+        var computed = passwords.Computed;
+
+        (await AskAsync($"{List}alice", "")).Is(200);
+        (await AskAsync(List + token, "")).Is(200);
+
+        Assert.Equal(computed, passwords.Computed);
+    }
+
+    [Fact]
+    public async Task Times_of_lists_grow_between_members_and_from_a_former_cluster_to_a_new_one()
+    {
+        // The lists of 0.4 have this time plus their revision.
+        var held = 10_000_000_000_000 + int.MaxValue;
+        foreach (var member in (int[])[0, 1, 0, 1])
+        {
+            (await AskAsync($"POST ns/instance?serviceName=a-time&ip=127.0.0.1&port={80 + member}")).Is(200);
+            var time = await TimeAsync(Host, member);
+            Assert.True(time > held, $"{time} follows {held}");
+            held = time;
+        }
+
+        await using var next = await AdapterHost.StartAsync();
+        Assert.True(await TimeAsync(next, 0) > held);
+
+        static async Task<long> TimeAsync(AdapterHost host, int member)
+        {
+            const string List = $"GET /nacos/v1/ns/instance/list?serviceName=a-time&accessToken={SecuredCluster.Alice}";
+            var reply = await host.SendAsync("nacos", List, member: member);
+            return reply.Is(200).Json.GetProperty("lastRefTime").GetInt64();
+        }
     }
 
     [Fact]

@@ -49,6 +49,7 @@ internal sealed class NacosApi(
             v1.MapMethods("/cs/configs", ["POST", "DELETE"], Identified(configs.WriteAsync));
             v1.MapPost("/cs/configs/listener", Identified(configs.PollAsync))
                 .WithMetadata(Policy with { IsSubscription = true });
+            v1.MapGet("/ns/instance", Identified(naming.GetAsync));
             v1.MapPost("/ns/instance", Identified(naming.RegisterAsync));
             v1.MapPut("/ns/instance", Identified(naming.UpdateAsync));
             v1.MapDelete("/ns/instance", Identified(naming.DeregisterAsync));
@@ -58,11 +59,19 @@ internal sealed class NacosApi(
             v1.MapGet("/ns/operator/metrics", http =>
                 http.RespondAsync(new JsonObject { ["status"] = store.Status.HasLeader ? "UP" : "DOWN" })
             );
+            NacosHealth.Map(group, store);
             group.Map("/nacos/{**path}", static http =>
                 throw AdapterErrors.Unsupported(http, "It serves gRPC, and what clients use of the v1 API.")
             );
         });
     }
+
+    /// <summary>The client for Node never signs in, but sends its password with each request.</summary>
+    private static string? CredentialsOf(NacosForm form) =>
+        (form["accessToken"] ?? form.Http.Request.Headers["accessToken"].ToString()) is [_, ..] token ? token
+        : form["password"] is not { } password ? null
+        : MachineTokens.HasShape(password) ? password
+        : $"{form["username"]}:{password}";
 
     private RequestDelegate Identified(Func<NacosForm, RequestContext, Task> handle) =>
         async http =>
@@ -71,10 +80,7 @@ internal sealed class NacosApi(
             using var anonymous =
                 http.Policy().IsSubscription && store.View.Auth.IsEnabled ? anonymousStreams.Add(http.Abort) : null;
             var form = await NacosForm.ReadAsync(http, FormBytesMax);
-            using var request = await clients.IdentifyAsync(
-                http,
-                form["accessToken"] ?? http.Request.Headers["accessToken"]
-            );
+            using var request = await clients.IdentifyAsync(http, CredentialsOf(form));
             anonymous?.Dispose();
             await handle(form, request);
         };

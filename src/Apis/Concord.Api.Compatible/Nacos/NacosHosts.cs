@@ -28,23 +28,42 @@ internal static class NacosHosts
             ["allIPs"] = false,
             ["reachProtectionThreshold"] = false,
             ["hosts"] = new JsonArray([
-                .. view
-                    .Instances.Where(one => healthyOnly ? one.State.IsHealthy() : IsListed(one))
-                    .Where(one => service.Group.Has(one, service.Scope))
-                    .Select(static one => new Host(one, one.AsSent()))
-                    .Where(one =>
-                        one.Address is not null
-                        && (service.Clusters.Length == 0 || service.Clusters.Split(',').Contains(one.Cluster))
-                    )
+                .. HostsOf(service, view.Instances.Where(one => healthyOnly ? one.State.IsHealthy() : IsListed(one)))
                     .GroupBy(static one => one.Address)
                     .SelectMany(Distinct)
                     .Select(one => one.ToJson(service)),
             ]),
         };
 
+    /// <summary>The instance at an address, also if lists leave it out. Null if there is none.</summary>
+    public static JsonObject? DetailOf(this NacosService service, ResolvedInstances view, string ip, int port)
+    {
+        var found = HostsOf(service, view.Instances).Where(one => one.Address == (ip, port)).ToList();
+        if (found.Count == 0)
+        {
+            return null;
+        }
+
+        var detail = Distinct(found).First().ToJson(service);
+        detail["service"] = $"{service.Group.Name}@@{service.Name}";
+        return detail;
+    }
+
+    private static IEnumerable<Host> HostsOf(NacosService service, IEnumerable<RegistryInstance> instances) =>
+        instances
+            .Where(one => service.Group.Has(one, service.Scope))
+            .Select(static one => new Host(one, one.AsSent()))
+            .Where(one =>
+                one.Address is not null
+                && (service.Clusters.Length == 0 || service.Clusters.Split(',').Contains(one.Cluster))
+            );
+
+    private static bool IsEnabled(RegistryInstance instance) =>
+        instance.State is not (InstanceState.Draining or InstanceState.Maintenance);
+
     /// <summary>Some clients ignore "healthy", so an instance whose process has gone is left out.</summary>
     private static bool IsListed(RegistryInstance instance) =>
-        instance.State is not (InstanceState.Draining or InstanceState.Maintenance)
+        IsEnabled(instance)
         && instance.Record
             is not (
                 { IsSilent: true }
@@ -76,18 +95,23 @@ internal static class NacosHosts
                 ["ip"] = Sent?.Ip ?? Address!.Value.Ip,
                 ["port"] = Address!.Value.Port,
                 ["weight"] =
-                    Sent?.Weight is { } weight && double.IsFinite(weight)
+                    (Instance.Record.Override?.Factor ?? Sent?.Weight) is { } weight && double.IsFinite(weight)
                         ? weight
                         : (double)Instance.Record.Weight / RegistryLimits.WeightDefault,
                 ["healthy"] = Instance.State.IsHealthy(),
-                ["enabled"] = true,
+                ["enabled"] = IsEnabled(Instance),
                 ["ephemeral"] = !Instance.Record.Persistent,
                 ["clusterName"] = Cluster,
                 ["serviceName"] = $"{service.Group.Name}@@{service.Name}",
                 ["metadata"] = new JsonObject(
-                    from entry in Sent?.Metadata ?? Instance.ShownMetadata()
+                    from entry in Metadata()
                     select KeyValuePair.Create<string, JsonNode?>(entry.Key, entry.Value ?? "")
                 ),
             };
+
+        private IEnumerable<KeyValuePair<string, string>> Metadata() =>
+            Instance.Record.Override is { } set && Sent?.Metadata is { } own
+                ? set.Metadata.Concat(own).DistinctBy(static one => one.Key)
+                : Sent?.Metadata ?? Instance.ShownMetadata();
     }
 }

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Concord.Registry;
 using Concord.Registry.Model;
+using Concord.Registry.Records;
 using Concord.Store;
 
 namespace Concord.Api.Compatible.Nacos;
@@ -34,27 +36,35 @@ internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry regist
         await OkAsync(form);
     }
 
-    /// <summary>Spring Cloud Alibaba takes an instance out of service with this. It is an operator's drain.</summary>
+    public async Task GetAsync(NacosForm form, RequestContext request)
+    {
+        var (service, wanted) = (ServiceOf(form), InstanceOf(form));
+        if (wanted is not { Ip: { } ip, Port: { } port })
+        {
+            throw AdapterErrors.Invalid("The address is missing.", "ip", "Give the instance's ip and port.");
+        }
+
+        var all = await new RegistryReader(registry.Store(request)).InstancesAsync(service.Query, request.Cancellation);
+        await form.Http.RespondAsync(
+            (service with { Clusters = wanted.ClusterName ?? "" }).DetailOf(all, ip, port) ?? throw NoInstance()
+        );
+    }
+
+    /// <summary>An operator's drain, weight and metadata. As in Nacos, it replaces the earlier update.</summary>
     public async Task UpdateAsync(NacosForm form, RequestContext request)
     {
         var wanted = InstanceOf(form);
-        var known = await FindAsync(request, ServiceOf(form), wanted)
-            ?? throw AdapterErrors.NotFound("There is no such instance.", "Register it.");
-        var sent = known.AsSent();
-        if (
-            (wanted.Weight is { } weight && weight != (sent?.Weight ?? 1))
-            || wanted.Metadata?.Except(sent?.Metadata ?? []).Any() == true
-        )
-        {
-            throw AdapterErrors.Invalid(
-                "An update can only change 'enabled'.",
-                "weight",
-                "Register the instance again with its new weight or metadata."
-            );
-        }
+        var known = await FindAsync(request, ServiceOf(form), wanted) ?? throw NoInstance();
+        var (sent, writer) = (known.AsSent(), registry.Writer(request));
+
+        // Spring Cloud Alibaba repeats its own values when it drains itself. They must not hold for its next version.
+        var changes = InstanceOverride.From(
+            sent is not null && wanted.Weight == (sent.Weight ?? 1) ? null : wanted.Weight,
+            [.. (wanted.Metadata ?? []).Except(sent?.Metadata ?? [])]
+        );
+        await writer.OverrideAsync(known.Service, known.Id, changes, request.Cancellation);
 
         // An instance may register as disabled until it has warmed up. That is no operator's drain.
-        var writer = registry.Writer(request);
         await (
             wanted.Enabled != false
             && sent?.Enabled == false
@@ -90,6 +100,12 @@ internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry regist
         if (!isAlive && instance is not null)
         {
             await naming.RegisterAsync(request, service, instance, TtlOf(instance));
+        }
+
+        // Go's client registers as unhealthy by default, and relies on its beats.
+        if (known is { Record: { Persistent: false, Said: InstanceState.Critical } })
+        {
+            await registry.Writer(request).HealAsync(known.Service, known.Id, request.Cancellation);
         }
 
         await form.Http.RespondAsync(
@@ -169,6 +185,9 @@ internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry regist
 
     private static string? TextOf(JsonElement value) =>
         value.ValueKind is JsonValueKind.String or JsonValueKind.Null ? value.GetString() : value.GetRawText();
+
+    private static AdapterException NoInstance() =>
+        AdapterErrors.NotFound("There is no such instance.", "Register it.");
 
     private static AdapterException NoObject(string field) =>
         AdapterErrors.Invalid($"The parameter '{field}' is not valid.", field, "Send a JSON object.");

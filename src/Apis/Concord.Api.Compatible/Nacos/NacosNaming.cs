@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Concord.Registry;
+using Concord.Registry.Checks;
 using Concord.Registry.Model;
 using Concord.Registry.Push;
 using Concord.Store;
@@ -7,7 +8,13 @@ using Concord.Store;
 namespace Concord.Api.Compatible.Nacos;
 
 /// <summary>Registers, finds and follows instances.</summary>
-internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, NacosClock clock, NacosSpaces spaces)
+internal sealed class NacosNaming(
+    AdapterRegistry registry,
+    RegistryHub hub,
+    NacosClock clock,
+    NacosSpaces spaces,
+    ImplicitChecks checks
+)
 {
     /// <summary>Dubbo asks for this service to test its connection, and stops if that is refused.</summary>
     private const string DubboProbe = "Dubbo-Nacos-Test";
@@ -39,7 +46,12 @@ internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, Nac
             instance,
             await registry.Store(request).ReadAsync(request.Cancellation)
         );
-        await registry.RegisterAsync(request, registration with { Persistent = ttlSeconds is null }, ttlSeconds ?? 0);
+        if (ttlSeconds is null)
+        {
+            registration = registration with { Persistent = true, Check = CheckOf(registration, instance) };
+        }
+
+        await registry.RegisterAsync(request, registration, ttlSeconds ?? 0);
     }
 
     public async Task DeregisterAsync(RequestContext request, NacosService service, NacosInstance? instance)
@@ -58,7 +70,7 @@ internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, Nac
 
     public async Task<JsonObject> InfoAsync(RequestContext request, NacosService service, bool healthyOnly)
     {
-        await clock.StartAsync();
+        await clock.AdvanceAsync();
         var store = registry.Store(request);
         var found =
             service.Name == DubboProbe
@@ -136,6 +148,14 @@ internal sealed class NacosNaming(AdapterRegistry registry, RegistryHub hub, Nac
                 "Use registerInstance or deregisterInstance."
             ),
         };
+
+    /// <summary>As in Nacos, a persistent instance is healthy while its port accepts connections.</summary>
+    private HealthCheck? CheckOf(Registration registration, NacosInstance? instance) =>
+        spaces.Options.NacosHealthCheck == "tcp"
+        && instance?.Metadata?.GetValueOrDefault("concord.check") != "none"
+        && registration.Endpoints is [var endpoint]
+            ? checks.TcpOf(endpoint)
+            : null;
 
     private Task ReplaceAsync(NacosCall call, NacosInstance?[] instances)
     {

@@ -24,12 +24,12 @@ internal static class ServerLogging
                 options.LogLevel == LogLevel.Debug ? LogLevel.Information : LogLevel.Warning
             );
 
-            if (options.LogLevel > LogLevel.Debug && !OtlpExport.IsWanted(options))
-            {
-                // This category writes nothing at these levels, but would still create an activity and a scope for
-                // every request.
-                logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
-            }
+            // Below warnings, this category writes each request's query, where clients of other systems have passwords
+            // and tokens. Unless it is off, it also creates an activity and a scope for every request.
+            logging.AddFilter(
+                "Microsoft.AspNetCore.Hosting.Diagnostics",
+                OtlpExport.IsWanted(options) ? LogLevel.Warning : LogLevel.None
+            );
 
             // Program.cs already writes why the server could not start.
             logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.Critical);

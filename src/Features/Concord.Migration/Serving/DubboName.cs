@@ -50,7 +50,8 @@ public sealed partial record DubboName(DubboKind Kind, string Application, strin
         }
     }
 
-    [GeneratedRegex(@"\A[0-9a-f]{32}\z")]
+    /// <summary>Dubbo 2.7 writes capitals.</summary>
+    [GeneratedRegex(@"\A[0-9a-fA-F]{32}\z")]
     private static partial Regex Digest();
 
     [GeneratedRegex(@"\A[\w.-]+(?:, ?[\w.-]+)*\z")]

@@ -1,10 +1,11 @@
+using Concord.Mvcc;
 using Concord.Registry.Model;
 using Concord.Registry.Records;
 using Concord.Registry.Views;
 
 namespace Concord.Registry.Planning;
 
-/// <summary>The drains of operators. Pure, like <see cref="RegistryPlanner"/>.</summary>
+/// <summary>The drains and overrides of operators. Pure, like <see cref="RegistryPlanner"/>.</summary>
 internal static class DrainPlanner
 {
     /// <summary>Restores the last known state, so a failing instance gets no calls. Null without a drain.</summary>
@@ -33,6 +34,28 @@ internal static class DrainPlanner
                 ? (worst.State, worst.Reason)
             : (known.Record.BeforeDrain ?? known.Record.Said ?? InstanceState.Passing, "");
         return RegistryPlanner.SetState(state, service, id, 0, next, reason, now);
+    }
+
+    /// <summary>Replaces the override of an instance, or ends it. Null if there is nothing to change.</summary>
+    public static RegistryPlan? Override(
+        RegistryState state,
+        string service,
+        string id,
+        InstanceOverride? wanted,
+        RegistryRoom? room
+    )
+    {
+        var required = state.RequireRegister(service, id);
+        var known = RegistryPlanner.Require(state.Instance(service, id), service, id, 0);
+        var encoded = RegistryRecords.Encode(InstanceOverride.Apply(wanted, known.Record));
+        if (encoded.AsSpan().SequenceEqual(RegistryRecords.Encode(known.Record)))
+        {
+            return null;
+        }
+
+        var key = RegistryKeys.Instance(service, id);
+        room?.Require(state.Store, encoded, state.Get(key));
+        return RegistryPlanner.Known([RegistryPlanner.Unchanged(known)], [new PutOperation(key, encoded)], required);
     }
 
     /// <summary>Empty unless the callers of some environment have no other healthy instance.</summary>

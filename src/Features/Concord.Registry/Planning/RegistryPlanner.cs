@@ -115,7 +115,7 @@ public static class RegistryPlanner
                 };
             }
 
-            record = record with
+            record = InstanceOverride.Apply(known.Record.Override, record) with
             {
                 RegisteredUnixMs = known.Record.RegisteredUnixMs,
                 StateSinceUnixMs = known.Record.State == record.State ? known.Record.StateSinceUnixMs : now,

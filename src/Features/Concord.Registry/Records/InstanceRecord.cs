@@ -36,6 +36,9 @@ public sealed record InstanceRecord(
 
     public IReadOnlyDictionary<string, string> Metadata { get; init; } = new Dictionary<string, string>();
 
+    /// <summary><see cref="Weight"/> and <see cref="Metadata"/> include it. Null if there is none.</summary>
+    public InstanceOverride? Override { get; init; }
+
     public bool Persistent { get; init; }
 
     public HealthCheck? Check { get; init; }

@@ -91,7 +91,17 @@ internal static class RegistryRecords
         && record.Checks?.All(IsWhole) != false
         && record.Endpoints.All(static one => one is { Name: not null, Scheme: not null, Host: not null })
         && !record.Tags.Contains(null!)
-        && !record.Metadata.Values.Contains(null);
+        && !record.Metadata.Values.Contains(null)
+        && (record.Override is not { } set || IsWhole(set));
+
+    private static bool IsWhole(InstanceOverride set) =>
+        set
+            is {
+                Factor: null or (>= 0 and <= InstanceOverride.FactorMax),
+                Metadata.Count: <= RegistryLimits.Metadata,
+                OwnMetadata.Count: <= RegistryLimits.Metadata
+            }
+        && !set.Metadata.Values.Concat(set.OwnMetadata.Values).Contains(null);
 
     private static bool IsWhole(InstanceCheck? check) =>
         check is { Id: not null, Reason: not null, Check: { Target: not null, GrpcService: not null } }
