@@ -209,6 +209,33 @@ public sealed class RolloutControllerTests
     }
 
     [Theory]
+    [InlineData("shop.default.svc", true, RolloutState.Completed)]
+    [InlineData("shop.default.svc", false, RolloutState.Aborted)]
+    [InlineData("stable", true, RolloutState.Completed)]
+    public void All_registrations_count_while_no_pod_of_a_canary_has_one(string host, bool isHealthy, RolloutState end)
+    {
+        _fleet[0] = _fleet[0] with { Pods = new(1, 1, [new("new", [], true)]) };
+        _fleet[1] = _fleet[1] with { Pods = new(1, 1, [new("stable", [], true)]) };
+        _registered.Add(new([host], [], "", isHealthy, isHealthy ? null : new(host, "", [])));
+        Start("instance:h0");
+        Assert.Equal(end, Run(200));
+    }
+
+    [Fact]
+    public void A_replaced_pod_does_not_count_while_its_successor_starts()
+    {
+        _fleet.RemoveRange(1, 9);
+        _fleet[0] = _fleet[0] with { Pods = new(1, 1, [new("old", [], true)]) };
+        _registered.Add(new(["old"], [], "", true, null));
+        Start("instance:h0");
+        _fleet[0] = _fleet[0] with { Pods = new(0, 1, [new("new", [], false)]) };
+        _registered[0] = new(["old"], [], "", false, new("old", "", []));
+        Run(45);
+        _registered.Add(new(["new"], [], "", true, null));
+        Assert.Equal(RolloutState.Completed, Run(200));
+    }
+
+    [Theory]
     [InlineData("2:0 2:1 2:2", RolloutState.Completed)]
     [InlineData("2:0 2:1 2:2 3:0 3:1 3:2", RolloutState.Completed)]
     [InlineData("2:0 2:1 2:0 2:1 2:0", RolloutState.Aborted)]

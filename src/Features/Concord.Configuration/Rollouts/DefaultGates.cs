@@ -29,16 +29,21 @@ internal static class DefaultGates
     public static GateReading Connected(Fleet fleet, int limit, bool isOverdue) =>
         Count("connected", fleet, fleet.Counts.Disconnected, limit, FailIf(isOverdue), "disconnected");
 
-    public static GateReading Healthy(Fleet fleet, int limit, int unregistered)
+    public static GateReading Healthy(
+        Fleet fleet,
+        IReadOnlyList<RegisteredInstance> watched,
+        int limit,
+        int unregistered
+    )
     {
-        var failures = fleet.Failures;
+        var failures = watched.Select(static one => one.Failure).OfType<Finding>().ToList();
         if (failures.Count <= limit && failures.Count + unregistered > limit)
         {
             // An outage also ends registrations, so this is not held against the release.
             return new(HealthName, GateVerdict.NoData, null, limit, "a connected canary has lost its registration");
         }
 
-        if (failures.Count <= limit && !fleet.Watched.Any(static one => one.IsHealthy))
+        if (failures.Count <= limit && !watched.Any(static one => one.IsHealthy))
         {
             return new(HealthName, GateVerdict.NoData, null, limit, "no canary has a healthy registration");
         }

@@ -130,23 +130,9 @@ internal sealed class Fleet
 
     public InstanceCounts Counts { get; }
 
-    /// <summary>
-    /// The registrations that may belong to canaries. Only the host links the two. So if a canary has no registration
-    /// on its host, all count that are not known to be of another host. A workload names its pods, so it needs no
-    /// such guess, which would count the pods that it has replaced.
-    /// </summary>
-    public IReadOnlyList<RegisteredInstance> Watched =>
-        field ??=
-            Counts.Disconnected == 0 && Canaries.All(one => one.Pods is not null || IsRegistered(one))
-                ? [.. RegistrationsOf(Canaries)]
-                : [.. Registered.Except(RegistrationsOf(Rest)).Union(RegistrationsOf(Canaries))];
-
     /// <summary>The canaries that have rejected the release, by whether they are locked out.</summary>
     public ILookup<bool, Subscriber> Rejecting =>
         field ??= Canaries.Where(static one => one.Uptake == Uptake.Rejected).ToLookup(static one => one.IsLockedOut);
-
-    public IReadOnlyList<Finding> Failures =>
-        field ??= [.. Watched.Select(static one => one.Failure).OfType<Finding>()];
 
     private ILookup<string, Subscriber> ById => field ??= Subscribers.ToLookup(static one => one.Id);
 
@@ -155,6 +141,18 @@ internal sealed class Fleet
         one.Workload is null
             ? [one]
             : Processes[one.Name].SelectMany(process => ById[process.Id]).DistinctBy(static other => other.Name);
+
+    /// <summary>
+    /// The registrations that may belong to canaries. Only the host links the two. So if a canary has no registration
+    /// on its host, all count that are not on the host of another subscriber. A workload whose pods are known to
+    /// register under their own names needs no such guess, which would count the pods that it has replaced.
+    /// </summary>
+    /// <param name="onceRegistered">The names of the subscribers that have had a registration.</param>
+    public IReadOnlyList<RegisteredInstance> Watched(IReadOnlySet<string> onceRegistered) =>
+        Counts.Disconnected == 0
+        && Canaries.All(one => IsRegistered(one) || (one.Pods is not null && onceRegistered.Contains(one.Name)))
+            ? [.. RegistrationsOf(Canaries)]
+            : [.. Registered.Except(Rest.SelectMany(one => _byHost[one.Host])).Union(RegistrationsOf(Canaries))];
 
     public bool IsRegistered(Subscriber one) => one.Hosts.Any(_byHost.Contains);
 

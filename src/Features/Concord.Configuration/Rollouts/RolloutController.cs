@@ -44,7 +44,9 @@ internal sealed class RolloutController
     private readonly RestartGate _restarted = new();
     private readonly RestartPacer _pacer = new();
     private readonly PodProgress _pods = new();
-    private (Fleet? Fleet, int Count) _unregistered;
+    private Fleet? _matched;
+    private IReadOnlyList<RegisteredInstance> _watched = [];
+    private int _unregistered;
     private (int Begun, int Passed, RolloutState State) _phase;
     private Streak _passing;
     private Streak _blocked;
@@ -105,7 +107,7 @@ internal sealed class RolloutController
     private IEnumerable<GateReading> Measure(Rollout rollout, Observation seen)
     {
         var (fleet, plan) = (seen.Fleet, rollout.Plan);
-        var unregistered = CountUnregistered(fleet);
+        MatchRegistrations(fleet);
         if (fleet.Chosen.Count == 0)
         {
             yield break;
@@ -164,7 +166,11 @@ internal sealed class RolloutController
             // A process that a signal has ended is critical until its successor registers.
             yield return restarts is { IsUnderway: true }
                 ? new(DefaultGates.HealthName, GateVerdict.NoData, null, tolerated, "a canary is restarting")
-                : Confirm(DefaultGates.Healthy(fleet, tolerated, unregistered), rollout.Instances, seen.NowMs);
+                : Confirm(
+                    DefaultGates.Healthy(fleet, _watched, tolerated, _unregistered),
+                    rollout.Instances,
+                    seen.NowMs
+                );
         }
 
         foreach (var reading in seen.Remote)
@@ -184,17 +190,16 @@ internal sealed class RolloutController
             : health;
     }
 
-    /// <summary>The connected canaries whose registration has vanished. Some instances never register.</summary>
-    private int CountUnregistered(Fleet fleet)
+    /// <summary>Finds the canaries' registrations, and those that have vanished. Some never register.</summary>
+    private void MatchRegistrations(Fleet fleet)
     {
-        if (_unregistered.Fleet != fleet)
+        if (_matched != fleet)
         {
             _onceRegistered.UnionWith(fleet.Subscribers.Where(fleet.IsRegistered).Select(static one => one.Name));
-            var count = fleet.Canaries.Count(one => !fleet.IsRegistered(one) && _onceRegistered.Contains(one.Name));
-            _unregistered = (fleet, count);
+            _unregistered = fleet.Canaries.Count(one => !fleet.IsRegistered(one) && _onceRegistered.Contains(one.Name));
+            _watched = fleet.Watched(_onceRegistered);
+            _matched = fleet;
         }
-
-        return _unregistered.Count;
     }
 
     private Transition Decide(Rollout rollout, Observation seen)
