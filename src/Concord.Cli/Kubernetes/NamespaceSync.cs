@@ -63,9 +63,7 @@ internal sealed class NamespaceSync(SyncContext context, NamespaceGrant space)
             var seen = new NamespaceContent(
                 pods.Values.ToLookup(static pod => pod.Owner),
                 secrets,
-                workloads
-                    .Where(one => one.Options is { Secret: not null } options && space.Allows(options.View))
-                    .ToLookup(static one => one.Options!.Secret!),
+                NamespaceContent.ClaimsOf(workloads, secrets, space),
                 context.Time.GetElapsedTime(start)
             );
             await Parallel.ForEachAsync(workloads, parallel, (one, end) => _syncs[one.Uid].StepAsync(one, seen, end));

@@ -12,7 +12,7 @@ internal sealed record Pin(string Container, string List, string Name, string Se
 /// merges by name, so an apply neither removes them nor conflicts with them.
 /// </summary>
 /// <param name="Manifest">The template without pins. JSON text is several times smaller than its nodes.</param>
-/// <param name="Fingerprint">Of the pins. It ignores their order, which an apply may change.</param>
+/// <param name="Fingerprint">Of the pins. Their order counts only where a variable needs it.</param>
 internal sealed record PodTemplate(string Manifest, SecretReference Pinned, string Fingerprint)
 {
     /// <summary>An entry costs about 300 bytes with its managed fields, and etcd takes 1.5 MiB for an object.</summary>
@@ -24,6 +24,9 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
     private const string Marker = "SETTINGS_FROM_CONCORD";
 
     private static readonly string[] Lists = ["env", "envFrom", "volumeMounts"];
+
+    /// <summary>In these volumes, the kubelet makes each nested mount point a directory, which takes no file.</summary>
+    private static readonly string[] Projections = ["secret", "configMap", "projected", "downwardAPI"];
 
     public static IEnumerable<JsonNode> ContainersOf(JsonNode spec) =>
         spec.Items("containers").Concat(spec.Items("initContainers"));
@@ -79,6 +82,24 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
 
         bool Requires(JsonNode? source, string field) =>
             source.Text(field) == secret && (bool?)source!["optional"] != true;
+    }
+
+    /// <summary>Whether a kubelet can mount a file at this path, beside the manifest's mounts.</summary>
+    public static bool CanMount(JsonNode spec, JsonNode container, string file)
+    {
+        var nearest = container
+            .Items("volumeMounts")
+            .Where(one => !IsVolume(one) && $"{file}/".StartsWith($"{PathOf(one)}/", StringComparison.Ordinal))
+            .MaxBy(static one => PathOf(one).Length);
+        if (nearest is null)
+        {
+            return true;
+        }
+
+        var volume = spec.Items("volumes").FirstOrDefault(one => one.Text("name") == nearest.Text("name"));
+        return PathOf(nearest) != file && Projections.All(kind => volume?[kind] is null);
+
+        static string PathOf(JsonNode mount) => mount.Text("mountPath").TrimEnd('/');
     }
 
     public bool HasManifestOf(PodTemplate other) =>
@@ -203,10 +224,20 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
         return copy;
     }
 
+    /// <summary>The pins that follow a <c>$(NAME)</c> for them. An apply may put a new entry first.</summary>
+    private static IEnumerable<string> LatePinsOf(JsonNode spec) =>
+        from container in ContainersOf(spec)
+        from entry in container.Items("env").Index()
+        let value = entry.Item.Text("value")
+        where value.Contains("$(", StringComparison.Ordinal)
+        from later in container.Items("env").Skip(entry.Index + 1)
+        where SecretOf("env", later) is not null && value.Contains($"$({later.Text("name")})", StringComparison.Ordinal)
+        select $"{container.Text("name")} late {later.Text("name")}";
+
     private static string FingerprintOf(JsonNode spec)
     {
         var pins = PinsOf(spec).Select(static pin => $"{pin.Container} {pin.List} {pin.Name} {pin.Secret}");
-        var text = string.Join('\n', pins.Order(StringComparer.Ordinal));
+        var text = string.Join('\n', pins.Concat(LatePinsOf(spec)).Order(StringComparer.Ordinal));
         return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 }

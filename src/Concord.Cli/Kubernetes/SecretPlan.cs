@@ -16,7 +16,7 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
     public static SecretReference Unpinned(Workload workload, IReadOnlyDictionary<string, StoredSecret> secrets)
     {
         if (
-            workload is not { NamesSecret: true, Options: { Secret: { } name } options }
+            workload is not { NamesSecret: true, Options.Secret: { } name }
             || secrets.GetValueOrDefault(name) is not { } stored
             || stored.Owner != workload.Uid
             || secrets.GetValueOrDefault(stored.Source) is not { } source
@@ -25,9 +25,7 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
             return SecretReference.None;
         }
 
-        return stored.KeyList == (options.FileName ?? source.KeyList)
-            ? new(stored.Source, options.File)
-            : SecretReference.None;
+        return stored.KeyList == source.KeyList ? new(stored.Source) : SecretReference.None;
     }
 
     /// <param name="state">The Secret of its target must exist.</param>

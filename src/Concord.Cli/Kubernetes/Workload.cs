@@ -52,7 +52,9 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
     {
         var metadata = item["metadata"]!;
         var annotations = metadata["annotations"]?.AsObject();
-        if (annotations?[WorkloadOptions.Config] is null || metadata["deletionTimestamp"] is not null)
+        // With a typo in one of the two, it must still keep its fixed Secret.
+        var asks = annotations?[WorkloadOptions.Config] ?? annotations?[WorkloadOptions.Domain + "secret"];
+        if (annotations is null || asks is null || metadata["deletionTimestamp"] is not null)
         {
             return null;
         }

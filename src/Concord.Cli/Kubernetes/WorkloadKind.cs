@@ -12,8 +12,9 @@ internal sealed record WorkloadKind(string Name, string? Group, string[]? Templa
         History = "controllerrevisions",
     };
     public static readonly WorkloadKind DaemonSet = StatefulSet with { Name = "DaemonSet" };
+    public static readonly WorkloadKind Job = new("Job", "batch");
 
-    /// <summary>A ServiceAccount stands for pods of any other kind. The first to name a fixed Secret owns it.</summary>
+    /// <summary>A ServiceAccount stands for pods of any other kind. The order is that of claims to a Secret.</summary>
     public static readonly WorkloadKind[] All =
     [
         Deployment,
@@ -21,7 +22,7 @@ internal sealed record WorkloadKind(string Name, string? Group, string[]? Templa
         DaemonSet,
         new("CronJob", "batch", ["spec", "jobTemplate", "spec", "template"]),
         new("ServiceAccount", null),
-        new("Job", "batch"),
+        Job,
     ];
 
     public string Resource => $"{Name.ToLowerInvariant()}s";

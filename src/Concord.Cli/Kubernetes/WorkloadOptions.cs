@@ -67,7 +67,7 @@ internal sealed record WorkloadOptions(
         }
 
         Require(
-            ConfigurationPath.TryParse(Get("config")!, out var path, out _),
+            ConfigurationPath.TryParse(Get("config") ?? "", out var path, out _),
             "config",
             "APP/ENV[/NAME][@LABEL=VALUE,…]"
         );
@@ -109,13 +109,28 @@ internal sealed record WorkloadOptions(
         var containers = PodTemplate.ContainersOf(pod).ToList();
         var known = containers.ConvertAll(static one => one.Text("name"));
         Require(options.Containers.All(known.Contains), "containers", $"some of {string.Join(", ", known)}");
+        if (options.File is not { } file)
+        {
+            return options;
+        }
+
+        var chosen = containers.FindAll(one =>
+            options.Containers.Length == 0 || options.Containers.Contains(one.Text("name"))
+        );
+        var users = options.Secret is null ? [] : PodTemplate.UsersOf(pod, options.Secret);
+        if (chosen.Select(static one => one.Text("name")).FirstOrDefault(users.Contains) is { } user)
+        {
+            throw new FormatException(
+                $"The container {user} gets {Domain}file, so it cannot use the Secret {options.Secret} too. "
+                    + "Let an init container copy the file from that Secret to an emptyDir, "
+                    + $"and name the other containers in {Domain}containers."
+            );
+        }
+
         Require(
-            !containers
-                .Where(one => options.Containers.Length == 0 || options.Containers.Contains(one.Text("name")))
-                .SelectMany(static one => one.Items("volumeMounts"))
-                .Any(one => one.Text("mountPath") == options.File && one.Text("name") != PodTemplate.Volume),
+            chosen.All(one => PodTemplate.CanMount(pod, one, file)),
             "file",
-            "a path at which the manifest mounts nothing. It may mount the file's directory"
+            "a path at which the manifest mounts nothing, and outside the mounts of Secrets and ConfigMaps"
         );
         return options;
 

@@ -79,8 +79,13 @@ internal sealed class WorkloadSync : IAsyncDisposable
     private static string? RivalryOf(Workload workload, NamespaceContent seen)
     {
         var (owner, options) = (seen.OwnerOfSecret(workload) ?? workload, workload.Options!);
-        var isShared = workload.Template is null && owner.Options!.View == options.View;
-        return owner.Uid == workload.Uid || (isShared && owner.Options!.Form == options.Form)
+        if (owner.Options is null)
+        {
+            return $"The Secret {options.Secret} belongs to {owner.Path}, which has a wrong annotation. Correct that.";
+        }
+
+        var isShared = workload.Template is null && owner.Options.View == options.View;
+        return owner.Uid == workload.Uid || (isShared && owner.Options.Form == options.Form)
             ? null
             : $"The Secret {options.Secret} belongs to {owner.Path}. Choose another name.";
     }

@@ -60,7 +60,7 @@ public sealed class SyncInputTests
     {
         var job = JsonNode.Parse("""{ "metadata": { "annotations": { "concord/config": "orders/prod" } } }""")!;
 
-        var problem = Workload.Of(WorkloadKind.All[^1], job)!.Problem;
+        var problem = Workload.Of(WorkloadKind.Job, job)!.Problem;
 
         Assert.StartsWith("The annotation concord/secret is missing", problem, StringComparison.Ordinal);
     }
@@ -92,6 +92,24 @@ public sealed class SyncInputTests
         Assert.True(pinned.IsComplete(keys, workload.Options!));
         Assert.False(pinned.IsComplete(keys, workload.Options! with { Containers = [] }));
         Assert.InRange(spec.ToJsonString().Length, 0, 64 << 10);
+    }
+
+    [Theory]
+    [InlineData("http://$(Host)/", false)]
+    [InlineData("http://$(Other)/", true)]
+    [InlineData("Host", true)]
+    public void Pins_are_written_again_if_an_apply_puts_a_reference_before_them(string value, bool isComplete)
+    {
+        var workload = With("concord/containers", "main");
+        var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), ["Host"], ["main"]);
+        spec["containers"]![0]!["env"]!.AsArray().Insert(0, new JsonObject { ["name"] = "Url", ["value"] = value });
+
+        var applied = PodTemplate.Of(new JsonObject { ["spec"] = spec });
+        var repaired = applied.SpecWith(applied.Pinned, ["Host"], ["main"]);
+
+        Assert.Equal(isComplete, applied.IsComplete(["Host"], workload.Options!));
+        Assert.Equal(["Host", "Url"], repaired["containers"]![0].Items("env").Select(one => one.Text("name")));
+        Assert.True(PodTemplate.Of(new JsonObject { ["spec"] = repaired }).IsComplete(["Host"], workload.Options!));
     }
 
     [Theory]
