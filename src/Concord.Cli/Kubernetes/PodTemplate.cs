@@ -124,6 +124,14 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
             container.Items("envFrom").Skip(1).Any(static one => SecretOf("envFrom", one) is not null);
     }
 
+    /// <summary>The keys for which a chosen container has an <c>env</c> entry of its own.</summary>
+    public IEnumerable<string> Hidden(string[] keys, string[] containers) =>
+        ContainersOf(JsonNode.Parse(Manifest)!["spec"]!)
+            .Where(one => containers.Length == 0 || containers.Contains(one.Text("name")))
+            .SelectMany(static one => one.Items("env"))
+            .Select(static one => one.Text("name"))
+            .Intersect(keys);
+
     /// <summary>The manifest's pod spec with pins.</summary>
     /// <param name="keys">Those of the Secret. Null: one entry in <c>envFrom</c> stands for all.</param>
     /// <param name="containers">The names of those that get the settings. Empty: all.</param>

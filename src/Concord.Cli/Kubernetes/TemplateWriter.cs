@@ -94,9 +94,9 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
     )
     {
         var patch = new JsonObject();
+        var keys = pins is null ? [] : seen.Secrets.GetValueOrDefault(pins.Secret)?.Keys() ?? [];
         if (pins is not null)
         {
-            var keys = seen.Secrets.GetValueOrDefault(pins.Secret)?.Keys() ?? [];
             var template = workload.Kind.TemplatePath!.Aggregate<string, JsonNode>(patch, static (node, field) =>
                 node[field] = new JsonObject()
             );
@@ -112,6 +112,14 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
                 workload,
                 $"The pods get {(isWanted ? $"release {state.Wanted.Release}" : "their earlier settings")}."
             );
+        }
+
+        if (
+            pins is { File: null }
+            && string.Join(", ", workload.Template!.Hidden(keys, workload.Options!.Containers)) is [_, ..] hidden
+        )
+        {
+            await events.NoteHiddenAsync(workload, hidden, stop);
         }
 
         if (state.IsApplied && !workload.State.IsApplied)

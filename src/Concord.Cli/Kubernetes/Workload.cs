@@ -24,7 +24,7 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
     /// </summary>
     public SecretReference? Reference { get; init; }
 
-    /// <summary>The managed fields without the sync's needless claim to <c>envFrom</c>, if it has one.</summary>
+    /// <summary>The managed fields without the sync's needless claims, if it has some.</summary>
     public string? ReleasedFields { get; init; }
 
     public string Images { get; init; } = "";
@@ -82,7 +82,7 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
                 State = SyncState.Parse((string?)annotations[SyncState.Annotation]),
                 Template = PodTemplate.Of(template),
                 NamesSecret = users.Length > 0 && options.Containers.All(users.Contains),
-                ReleasedFields = WithoutEnvFrom(metadata["managedFields"], pod),
+                ReleasedFields = ManagedFields.Release(metadata["managedFields"], kind, pod),
                 Images = string.Join(' ', PodTemplate.ContainersOf(pod).Select(static one => one.Text("image"))),
                 RestartedAt = (template["metadata"]?["annotations"]).Text("kubectl.kubernetes.io/restartedAt"),
             };
@@ -103,39 +103,6 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
             ["name"] = Name,
             ["uid"] = Uid,
         };
-
-    /// <summary>Removing its entry leaves the sync the owner of the list, which would block an apply.</summary>
-    private static string? WithoutEnvFrom(JsonNode? managedFields, JsonNode pod)
-    {
-        var entries = managedFields?.AsArray().OfType<JsonNode>() ?? [];
-        var own = entries.Where(static one => one.Text("manager") == SettingsSecret.Manager);
-        if (
-            !own.Any(static one => one.ToJsonString().Contains("\"f:envFrom\"", StringComparison.Ordinal))
-            || PodTemplate.PinsOf(pod).Any(static pin => pin.List == "envFrom")
-        )
-        {
-            return null;
-        }
-
-        foreach (var entry in own)
-        {
-            Remove(entry);
-        }
-
-        return managedFields!.ToJsonString();
-
-        static void Remove(JsonNode? node)
-        {
-            if (node is JsonObject fields)
-            {
-                fields.Remove("f:envFrom");
-                foreach (var (_, inner) in fields)
-                {
-                    Remove(inner);
-                }
-            }
-        }
-    }
 
     private Workload WithProgressOf(JsonNode item)
     {

@@ -20,23 +20,36 @@ internal sealed class WorkloadEvents(SyncContext context, NamespaceGrant space)
         }
 
         context.Log.Warn($"{NameOf(workload)}: {text}");
+        await RecordAsync(workload, "Warning", "SettingsNotSynced", text, stop);
+    }
+
+    /// <summary>It may be meant, but Concord calls such a release applied although the pods lack a part.</summary>
+    public Task NoteHiddenAsync(Workload workload, string names, CancellationToken stop)
+    {
+        var text = $"Own env entries hide these settings: {names}.";
+        Note(workload, text);
+        return RecordAsync(workload, "Normal", "SettingsHidden", text, stop);
+    }
+
+    private async Task RecordAsync(Workload workload, string type, string reason, string text, CancellationToken stop)
+    {
         var subject = workload.ToObjectReference();
         subject["namespace"] = space.Name;
         var now = context.Time.GetUtcNow().ToString("O", CultureInfo.InvariantCulture);
-        var warning = new JsonObject
+        var entry = new JsonObject
         {
             ["metadata"] = new JsonObject { ["generateName"] = "concord-sync-" },
             ["involvedObject"] = subject,
             ["source"] = new JsonObject { ["component"] = "concord-sync" },
-            ["type"] = "Warning",
-            ["reason"] = "SettingsNotSynced",
+            ["type"] = type,
+            ["reason"] = reason,
             ["message"] = text,
             ["firstTimestamp"] = now,
             ["lastTimestamp"] = now,
         };
         try
         {
-            await context.Api.SendAsync(HttpMethod.Post, space.PathOf("events"), warning, stop);
+            await context.Api.SendAsync(HttpMethod.Post, space.PathOf("events"), entry, stop);
         }
         catch (KubernetesException error)
         {

@@ -9,10 +9,28 @@ internal sealed class WorkloadHistory(KubernetesApi api, NamespaceGrant space, W
     private PodTemplate? _pruned;
     private bool _isForbidden;
 
-    /// <summary>Without its Secret, a revision with an aborted or rejected release can start no pod.</summary>
-    public async Task DeleteWithdrawnAsync(Workload workload, NamespaceContent seen, CancellationToken stop)
+    /// <summary>
+    /// The withdrawn Secrets that can go. Pods keep theirs only if they may have to start again: nothing replaces
+    /// them, a StatefulSet may create them from the old revision, or Concord still calls their release stable.
+    /// </summary>
+    public static IEnumerable<string> Deletable(Workload workload, SyncState state, IEnumerable<Pod> pods)
     {
-        foreach (var name in workload.State.WithdrawnSecrets().Except(seen.PodsOf(workload).Select(SecretOf)))
+        var areReplaced = workload.Rolls && workload.Kind != WorkloadKind.StatefulSet;
+        var stable = state.Wanted is { IsStaged: false } wanted ? wanted.Reference.Secret : null;
+        var needed = pods.Select(static pod => pod.Secret).Where(name => !areReplaced || name == stable);
+        return state.WithdrawnSecrets().Except(needed);
+    }
+
+    /// <summary>Without its Secret, a revision with an aborted or rejected release can start no pod.</summary>
+    /// <param name="state">It has been written.</param>
+    public async Task DeleteWithdrawnAsync(
+        Workload workload,
+        SyncState state,
+        NamespaceContent seen,
+        CancellationToken stop
+    )
+    {
+        foreach (var name in Deletable(workload, state, seen.PodsOf(workload)))
         {
             // Whoever edits the annotation must not make the sync delete the Secret of another workload.
             if (seen.Secrets.GetValueOrDefault(name) is { } secret && secret.Owner == workload.Uid)
@@ -20,8 +38,6 @@ internal sealed class WorkloadHistory(KubernetesApi api, NamespaceGrant space, W
                 await api.DeleteAsync(space.PathOf($"secrets/{name}"), secret.Uid, stop);
             }
         }
-
-        static string SecretOf(Pod pod) => pod.Secret;
     }
 
     /// <summary>

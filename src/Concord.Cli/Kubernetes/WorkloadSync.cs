@@ -220,9 +220,14 @@ internal sealed class WorkloadSync : IAsyncDisposable
             }
         }
 
+        // The patch has just made a withdrawn revision the target of an undo, so this must not wait for the next step.
+        if (isReady)
+        {
+            await _history.DeleteWithdrawnAsync(workload, state, seen, stop);
+        }
+
         if (isSettled)
         {
-            await _history.DeleteWithdrawnAsync(workload, seen, stop);
             await _history.PruneAsync(workload, stop);
         }
 

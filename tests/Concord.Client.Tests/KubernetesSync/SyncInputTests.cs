@@ -112,6 +112,43 @@ public sealed class SyncInputTests
         Assert.True(PodTemplate.Of(new JsonObject { ["spec"] = repaired }).IsComplete(["Host"], workload.Options!));
     }
 
+    [Fact]
+    public void An_own_entry_is_named_and_loses_the_claim_of_its_former_pin()
+    {
+        var own = JsonNode.Parse("""{ "spec": { "containers": [{ "name": "main", "env": [{ "name": "A" }] }] } }""")!;
+        var template = PodTemplate.Of(own);
+        var pod = template.SpecWith(new("web-concord-0123456789ab"), ["A", "B"], []);
+        var fields = JsonNode.Parse(
+            """
+            [{ "manager": "concord-sync", "fieldsV1": { "f:spec": { "f:template": { "f:spec": { "f:containers": {
+              "k:{\"name\":\"main\"}": { "f:envFrom": {},
+                "f:env": { "k:{\"name\":\"A\"}": {}, "k:{\"name\":\"B\"}": {} } } } } } } } }]
+            """
+        );
+
+        var released = JsonNode.Parse(ManagedFields.Release(fields, WorkloadKind.Deployment, pod)!)!;
+
+        var containers = released[0]!["fieldsV1"]!["f:spec"]!["f:template"]!["f:spec"]!["f:containers"]!;
+        var claims = Assert.Single(containers[0]!.AsObject()).Value!.AsObject();
+        Assert.Equal("""k:{"name":"B"}""", Assert.Single(claims).Key);
+        Assert.Null(ManagedFields.Release(released, WorkloadKind.Deployment, pod));
+        Assert.Equal(["A"], template.Hidden(["A", "B"], []));
+    }
+
+    [Theory]
+    [InlineData("Deployment", true, true, true)]
+    [InlineData("Deployment", true, false, false)]
+    [InlineData("Deployment", false, true, false)]
+    [InlineData("StatefulSet", true, true, false)]
+    public void A_withdrawn_secret_stays_only_for_pods_that_may_need_it(string kind, bool rolls, bool staged, bool goes)
+    {
+        var workload = new Workload(WorkloadKind.All.Single(one => one.Name == kind), "web", "", "") { Rolls = rolls };
+        var state = new SyncState(new(new("v2"), 2, staged)) { Withdrawn = "v2" };
+
+        Assert.Equal(goes, WorkloadHistory.Deletable(workload, state, [new("p", "", "", "v2", true, false, "")]).Any());
+        Assert.Equal(["v2"], WorkloadHistory.Deletable(workload, state, []));
+    }
+
     [Theory]
     [InlineData("main", false)]
     [InlineData("proxy", true)]

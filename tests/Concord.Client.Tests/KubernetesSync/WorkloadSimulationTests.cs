@@ -206,11 +206,15 @@ public sealed class WorkloadSimulationTests
 
             _state = SyncState.Parse(state.ToJson());
             _controller.Remember(_state);
-            foreach (var name in _state.WithdrawnSecrets().Except(pods.Select(pod => pod.Secret)))
+            foreach (var name in WorkloadHistory.Deletable(workload, _state, pods))
             {
                 _secrets.Remove(name);
             }
 
+            Check(
+                _state.WithdrawnSecrets().All(name => name == _stable.Reference.Secret || !_secrets.ContainsKey(name)),
+                "an aborted release loses its Secret at once"
+            );
             Check(
                 _secrets.Keys.All(name =>
                     name is Fixed or "v1"

@@ -145,9 +145,13 @@ with_kubectl() {
   runs '.variables.Own == "setting"'
   own='' one_revision apply d
   # The manifest takes the name of a pinned setting, as the reference says.
-  kubectl set env -n "$space" deployment/web Own=manifest
+  kubectl set env -n "$space" deployment/web Own=manifest --field-manager concord-sync
   apply e
   eventually runs '.image == "e" and .variables.Own == "manifest"'
+  eventually settled true
+  own='' apply f
+  eventually runs '.image == "f" and .variables.Own == "setting"'
+  api "api/v1/namespaces/$space/events" | jq -e 'any(.items[]; .message == "Own env entries hide these settings: Own.")'
 }
 
 # A Deployment as 0.4 leaves it: the sync owns the list that it shares with the manifest.
