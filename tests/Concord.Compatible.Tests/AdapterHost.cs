@@ -37,12 +37,21 @@ internal sealed class AdapterHost(TestCluster cluster) : IAsyncDisposable
         {
             await host.CliAsync("role", "add", "r");
             await host.CliAsync("user", "add", "alice:alice", "--role", "r");
-            await host.PipeAsync("root", "auth", "enable", "--root-password", "-");
-            host._variables["CONCORD_USER"] = "root:root";
-            await Wait.UntilAsync(() => replicas.All(static one => one.View.Auth.IsEnabled), "access control is on");
+            await host.EnableAuthAsync(members);
         }
 
         return host;
+    }
+
+    /// <summary>Adds root:root, and waits for this number of members.</summary>
+    public async Task EnableAuthAsync(int members)
+    {
+        await PipeAsync("root", "auth", "enable", "--root-password", "-");
+        _variables["CONCORD_USER"] = "root:root";
+        await Wait.UntilAsync(
+            () => Enumerable.Range(0, members).All(member => Server(member).Replica.View.Auth.IsEnabled),
+            "access control is on"
+        );
     }
 
     public ConcordServer Server(int member = 0) => cluster.Server(member);

@@ -64,6 +64,13 @@ internal sealed class JavaClient(Uri server) : IDisposable
         } while (!_stream.ResponseStream.Current.Body.Json.ToStringUtf8().Contains(part, StringComparison.Ordinal));
     }
 
+    /// <summary>Discards pushes until the stream ends, for whatever reason.</summary>
+    public async Task UntilEndedAsync()
+    {
+        Task reading = _stream!.ResponseStream.ReadAllAsync().CountAsync().AsTask();
+        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     public void Dispose()
     {
         _stream?.Dispose();

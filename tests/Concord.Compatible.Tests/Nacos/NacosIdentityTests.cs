@@ -103,6 +103,53 @@ public sealed class NacosIdentityTests(SecuredCluster cluster) : SecuredClusterT
     }
 
     [Fact]
+    public async Task A_batch_keeps_each_protocol_of_an_address_until_the_next_one_replaces_it()
+    {
+        using var client = await ConnectAsync();
+
+        await client.CallAsync("BatchInstanceRequest", Batch("dubbo", "tri", "tri"));
+        Assert.Equal(["dubbo", "tri"], await ProtocolsAsync());
+
+        await client.CallAsync("BatchInstanceRequest", Batch("tri"));
+        Assert.Equal(["tri"], await ProtocolsAsync());
+
+        async Task<IEnumerable<string>> ProtocolsAsync() =>
+            (await ListAsync(client, Batch(), "metadata"))
+                .Select(static one => $"{JsonElement.Parse(one).GetProperty("protocol")}")
+                .Order(StringComparer.Ordinal);
+
+        static object Batch(params string[] protocols) =>
+            new
+            {
+                serviceName = "a-protocols",
+                instances = protocols.Select(static protocol => new
+                {
+                    ip = "127.0.0.1",
+                    port = 80,
+                    metadata = new { protocol },
+                }),
+            };
+    }
+
+    [Fact]
+    public async Task A_late_request_over_HTTP_does_not_remove_the_instance_of_a_connection()
+    {
+        using var client = await ConnectAsync();
+        var body = new
+        {
+            type = "registerInstance",
+            serviceName = "a-late",
+            instance = new { ip = "127.0.0.1", port = 80 },
+        };
+        await client.CallAsync("InstanceRequest", body);
+
+        const string Delete = "DELETE /nacos/v1/ns/instance?serviceName=a-late&ip=127.0.0.1&port=80&accessToken=";
+        (await Host.SendAsync("nacos", Delete + SecuredCluster.Alice)).Is(200);
+
+        Assert.Equal(["80"], await ListAsync(client, body, "port"));
+    }
+
+    [Fact]
     public async Task A_drain_survives_a_reconnection_and_ends_with_the_instance()
     {
         using JavaClient former = await ConnectAsync(),

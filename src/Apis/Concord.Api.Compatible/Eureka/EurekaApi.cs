@@ -56,12 +56,10 @@ internal sealed class EurekaApi(EurekaLists lists, EurekaWrites writes) : IAdapt
                 response.Headers.WWWAuthenticate = "Basic realm=\"concord\"";
             }
 
-            // Spring's client would parse the text as the document that it expects, and report only that failure.
-            if (
-                EurekaFormat.Of(http) == EurekaFormat.Json
-                && !HttpMethods.IsPost(http.Request.Method)
-                && response.StatusCode is not (404 or 501)
-            )
+            // Clients parse a text as the document that they expect, and report only that failure. After a heartbeat,
+            // they would miss the 404 and never register again.
+            var expectsJson = EurekaFormat.Of(http) == EurekaFormat.Json && !HttpMethods.IsPost(http.Request.Method);
+            if (response.StatusCode == 404 || (expectsJson && response.StatusCode != 501))
             {
                 response.Headers["Concord-Message"] = string.Concat(
                     failure.Text().Where(static c => c is >= ' ' and <= '~')

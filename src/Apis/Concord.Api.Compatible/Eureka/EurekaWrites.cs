@@ -43,11 +43,7 @@ internal sealed class EurekaWrites(AdapterRegistry registry)
             throw EurekaApi.Unknown("version of the instance");
         }
 
-        try
-        {
-            await registry.Writer(http.Context()).RenewAsync(known.Service, known.Id, 0, http.RequestAborted);
-        }
-        catch (RegistryException e) when (e.Error.Code == RegistryErrorCode.Expired)
+        if (!await registry.TryRenewAsync(http.Context(), known))
         {
             throw EurekaApi.Unknown("lease");
         }

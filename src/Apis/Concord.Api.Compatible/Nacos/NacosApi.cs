@@ -27,6 +27,12 @@ internal sealed class NacosApi(
     /// <summary>Escapes can triple the largest content. A poll for 3,000 data ids is shorter.</summary>
     private const int FormBytesMax = 3 * DubboMetadata.ContentBytesMax;
 
+    /// <summary>
+    /// Without access control there is no key to sign a token. Clients sign in again this soon, so that they have a
+    /// real one before their leases end when it is enabled.
+    /// </summary>
+    private static readonly TimeSpan RenewPlaceholderAfter = TimeSpan.FromSeconds(5);
+
     /// <summary>Half the real lifetime, because clients look at their clock only now and then.</summary>
     private readonly TimeSpan _renewAfter =
         (AuthTokenOption.Parse(options.AuthToken) is { IsSimple: false } jwt ? jwt.Ttl : options.AuthTokenTtl) / 2;
@@ -89,11 +95,15 @@ internal sealed class NacosApi(
     {
         var form = await NacosForm.ReadAsync(http, 4 * RequestCredentials.CharactersMax);
         var (user, password) = (form["username"] ?? "", form["password"] ?? "");
+        var (token, renewAfter) =
+            store.View.Auth.IsEnabled ? (await IssueAsync(http.Context(), user, password), _renewAfter)
+            : MachineTokens.HasShape(password) ? (password, _renewAfter)
+            : ("none", RenewPlaceholderAfter);
         await http.RespondAsync(
             new JsonObject
             {
-                ["accessToken"] = store.View.Auth.IsEnabled ? await IssueAsync(http.Context(), user, password) : "none",
-                ["tokenTtl"] = (long)Math.Ceiling(_renewAfter.TotalSeconds),
+                ["accessToken"] = token,
+                ["tokenTtl"] = (long)Math.Ceiling(renewAfter.TotalSeconds),
                 ["globalAdmin"] = false,
                 ["username"] = user,
             }

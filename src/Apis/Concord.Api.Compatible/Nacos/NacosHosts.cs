@@ -70,13 +70,13 @@ internal static class NacosHosts
                 or { State: InstanceState.Critical, Persistent: false, Said: not InstanceState.Critical }
             );
 
-    /// <summary>An address may be registered through several APIs. Only Nacos' own clusters repeat it.</summary>
+    /// <summary>An address may be registered through several APIs. Only clusters and batches repeat it.</summary>
     private static IEnumerable<Host> Distinct(IEnumerable<Host> atOneAddress)
     {
         var best = atOneAddress.OrderBy(static one => (!one.Instance.State.IsHealthy(), one.Sent is null)).ToList();
         return best[0].Sent is null
             ? best.Take(1)
-            : best.Where(static one => one.Sent is not null).DistinctBy(static one => one.Cluster);
+            : best.Where(static one => one.Sent is not null).DistinctBy(static one => one.Instance.Record.Source);
     }
 
     private sealed record Host(RegistryInstance Instance, NacosInstance? Sent)

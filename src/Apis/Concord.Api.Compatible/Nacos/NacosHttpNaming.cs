@@ -96,7 +96,7 @@ internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry regist
         var (service, described) = (ServiceOf(form), form["beat"] is { } json ? InstanceOfBeat(json) : null);
         var known = await FindAsync(request, service, described ?? InstanceOf(form));
         var instance = known?.AsSent() ?? described;
-        var isAlive = known is not null && await TryRenewAsync(request, known);
+        var isAlive = known is not null && await registry.TryRenewAsync(request, known);
         if (!isAlive && instance is not null)
         {
             await naming.RegisterAsync(request, service, instance, TtlOf(instance));
@@ -222,24 +222,6 @@ internal sealed class NacosHttpNaming(NacosNaming naming, AdapterRegistry regist
             : null;
 
     private static Task OkAsync(NacosForm form) => form.Http.RespondAsync("ok"u8.ToArray(), NacosApi.Text);
-
-    private async Task<bool> TryRenewAsync(RequestContext request, RegistryInstance known)
-    {
-        try
-        {
-            if (known.Record.NeedsRenewal)
-            {
-                await registry.Writer(request).RenewAsync(known.Service, known.Id, 0, request.Cancellation);
-            }
-
-            return true;
-        }
-        catch (RegistryException e)
-            when (e.Error.Code is RegistryErrorCode.Expired or RegistryErrorCode.UnknownInstance)
-        {
-            return false;
-        }
-    }
 
     /// <summary>For a write, which checks its own right. An instance that the caller may not know is unknown.</summary>
     private async Task<RegistryInstance?> FindAsync(

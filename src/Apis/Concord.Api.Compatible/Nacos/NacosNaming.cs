@@ -57,7 +57,15 @@ internal sealed class NacosNaming(
     public async Task DeregisterAsync(RequestContext request, NacosService service, NacosInstance? instance)
     {
         var state = await registry.Store(request).ReadAsync(request.Cancellation);
-        var id = service.Find(instance, state)?.Id ?? service.RegistrationOf(instance, state).Id;
+        var known = service.Find(instance, state);
+        var id = known?.Id ?? service.RegistrationOf(instance, state).Id;
+        if (known.IsKeptByStream(state))
+        {
+            // As in Nacos, only its connection removes it. This request may come from its predecessor.
+            state.RequireRegister(service.Service, id);
+            return;
+        }
+
         await registry.Writer(request).DeregisterAsync(service.Service, id, 0, request.Cancellation);
     }
 

@@ -39,9 +39,11 @@ internal sealed record NacosService(NacosGroup Group, string Name, string Cluste
 
     public static string ClusterOf(string? named) => string.IsNullOrEmpty(named) ? DefaultCluster : named;
 
-    public Registration RegistrationOf(NacosInstance? instance, RegistryState state)
+    /// <param name="ordinal">Counts the entries of a batch that have the same address and cluster.</param>
+    public Registration RegistrationOf(NacosInstance? instance, RegistryState state, int ordinal = 1)
     {
         var (endpoint, identity) = IdentityOf(instance);
+        identity = ordinal == 1 ? identity : identity with { Id = $"{identity.Id}:{ordinal}" };
 
         // An update has enabled it, and its client still repeats the registration from before that.
         var wasEnabled =

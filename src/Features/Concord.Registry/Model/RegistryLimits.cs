@@ -66,9 +66,9 @@ public static class RegistryLimits
     public const int InstancesPerView = 50_000;
 
     /// <summary>
-    /// For one registration stream. Each instance is one entry to renew, and a process offers only a few services.
+    /// For one registration stream. A large Dubbo provider has 5,000 interfaces, each with up to two protocols.
     /// </summary>
-    public const int InstancesPerStream = 1_000;
+    public const int InstancesPerStream = 10_000;
 
     /// <summary>
     /// A client renews after a third of this time. Below two seconds, one garbage collection of the client could be too

@@ -26,6 +26,10 @@ public static class StreamOwnership
     public static bool HasMoved(RegistryInstance known, StreamClaim claim) =>
         known.BeatRevision > 0 && known.BeatRevision != claim.BeatRevision;
 
+    /// <summary>True if the lease of the instance is that of a stream.</summary>
+    public static bool IsOnStream(RegistryState state, RegistryInstance known) =>
+        state.Get(RegistryKeys.Beat(known.Service, known.Id)) is { ValueSpan: [(byte)Resumable, ..] };
+
     /// <summary>A lease with further instances would keep those alive too, whether they return or not.</summary>
     public static bool IsResumable(RegistryState state, RegistryInstance known, int ttlSeconds) =>
         state.Get(RegistryKeys.Beat(known.Service, known.Id)) is { ValueSpan: [(byte)Resumable, ..] } beat

@@ -50,6 +50,14 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
 
     private RegistryStore Store => server.Store;
 
+    public bool Holds(string service, string id)
+    {
+        lock (_lock)
+        {
+            return _held.ContainsKey((service, id));
+        }
+    }
+
     /// <summary>The memory that the list needs before it takes this instance. Null if it has it already.</summary>
     public long? BytesToAdd(Registration registration)
     {
