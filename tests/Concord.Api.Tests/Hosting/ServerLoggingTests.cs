@@ -14,4 +14,12 @@ public sealed class ServerLoggingTests
         Assert.True(logging.CreateLogger("Grpc.AspNetCore.Server.ServerCallHandler").IsEnabled(LogLevel.Error));
         Assert.True(logging.CreateLogger("Concord.Server").IsEnabled(LogLevel.Debug));
     }
+
+    /// <summary>Nacos' clients send passwords in the query.</summary>
+    [Fact]
+    public void Addresses_of_requests_are_not_logged()
+    {
+        using var logging = ServerLogging.Create(new() { LogLevel = LogLevel.Debug });
+        Assert.False(logging.CreateLogger("Microsoft.AspNetCore.Hosting.Diagnostics").IsEnabled(LogLevel.Information));
+    }
 }
