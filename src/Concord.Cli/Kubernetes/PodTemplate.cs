@@ -24,6 +24,7 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
     private const string Marker = "SETTINGS_FROM_CONCORD";
 
     private static readonly string[] Lists = ["env", "envFrom", "volumeMounts"];
+    private static readonly string[] ContainerLists = ["containers", "initContainers"];
 
     /// <summary>In these volumes, the kubelet makes each nested mount point a directory, which takes no file.</summary>
     private static readonly string[] Projections = ["secret", "configMap", "projected", "downwardAPI"];
@@ -35,7 +36,7 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
     {
         var spec = original["spec"]!;
         var manifest = Without(spec, ["volumes"], static (_, item) => IsVolume(item));
-        foreach (var kind in new[] { "containers", "initContainers" }.Where(kind => spec[kind] is not null))
+        foreach (var kind in ContainerLists.Where(kind => spec[kind] is not null))
         {
             manifest[kind] = new JsonArray([
                 .. spec.Items(kind)

@@ -10,12 +10,12 @@ internal sealed class WorkloadHistory(KubernetesApi api, NamespaceGrant space, W
     private bool _isForbidden;
 
     /// <summary>
-    /// The withdrawn Secrets that can go. Pods keep theirs only if they may have to start again: nothing replaces
-    /// them, a StatefulSet may create them from the old revision, or Concord still calls their release stable.
+    /// The withdrawn Secrets that can go. Pods keep theirs only if they may have to start again: no proven settings
+    /// replace them, a StatefulSet may create them from the old revision, or Concord still calls their release stable.
     /// </summary>
     public static IEnumerable<string> Deletable(Workload workload, SyncState state, IEnumerable<Pod> pods)
     {
-        var areReplaced = workload.Rolls && workload.Kind != WorkloadKind.StatefulSet;
+        var areReplaced = workload.Rolls && workload.Kind != WorkloadKind.StatefulSet && state.Target == state.Good;
         var stable = state.Wanted is { IsStaged: false } wanted ? wanted.Reference.Secret : null;
         var needed = pods.Select(static pod => pod.Secret).Where(name => !areReplaced || name == stable);
         return state.WithdrawnSecrets().Except(needed);

@@ -143,10 +143,24 @@ public sealed class SyncInputTests
     public void A_withdrawn_secret_stays_only_for_pods_that_may_need_it(string kind, bool rolls, bool staged, bool goes)
     {
         var workload = new Workload(WorkloadKind.All.Single(one => one.Name == kind), "web", "", "") { Rolls = rolls };
-        var state = new SyncState(new(new("v2"), 2, staged)) { Withdrawn = "v2" };
+        var state = new SyncState(new(new("v2"), 2, staged))
+        {
+            Withdrawn = "v2",
+            Good = new("v1"),
+            Rejection = new("It crashes.", ""),
+        };
 
         Assert.Equal(goes, WorkloadHistory.Deletable(workload, state, [new("p", "", "", "v2", true, false, "")]).Any());
         Assert.Equal(["v2"], WorkloadHistory.Deletable(workload, state, []));
+    }
+
+    [Fact]
+    public void Pods_keep_their_secret_while_an_unproven_release_replaces_them()
+    {
+        var workload = new Workload(WorkloadKind.Deployment, "web", "", "") { Rolls = true };
+        var state = new SyncState(new(new("v3"), 3, false)) { Withdrawn = "v2", Good = new("v1") };
+
+        Assert.Empty(WorkloadHistory.Deletable(workload, state, [new("p", "", "", "v2", true, false, "")]));
     }
 
     [Theory]

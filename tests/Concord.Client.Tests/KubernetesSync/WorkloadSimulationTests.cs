@@ -212,7 +212,10 @@ public sealed class WorkloadSimulationTests
             }
 
             Check(
-                _state.WithdrawnSecrets().All(name => name == _stable.Reference.Secret || !_secrets.ContainsKey(name)),
+                _state.Target != _state.Good
+                    || _state
+                        .WithdrawnSecrets()
+                        .All(name => name == _stable.Reference.Secret || !_secrets.ContainsKey(name)),
                 "an aborted release loses its Secret at once"
             );
             Check(
