@@ -225,6 +225,31 @@ public sealed class NacosTests
         Assert.Single(found.GetProperty("serviceInfo").GetProperty("hosts").EnumerateArray());
     }
 
+    [SystemTest]
+    [Fact]
+    public async Task A_stream_ends_when_its_client_cannot_register_on_it_because_access_control_is_off()
+    {
+        await using var host = await AdapterHost.StartAsync(secure: true);
+        using var client = await JavaClient.ConnectAsync(host);
+        client.Token = "root:root";
+        await client.CallAsync("InstanceRequest", Instance(81));
+        await host.CliAsync("auth", "disable");
+
+        await client.CallAsync("InstanceRequest", Instance(82), 503);
+
+        // The calls keep the stream from ending for its silence.
+        var stream = client.UntilEndedAsync();
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await Record.ExceptionAsync(() => client.SendAsync("HealthCheckRequest", "{}"));
+                return await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken) && stream.IsCompleted;
+            },
+            "the stream ends"
+        );
+    }
+
     private static object Instance(
         int port,
         string? space = null,
