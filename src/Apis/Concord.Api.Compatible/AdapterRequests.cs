@@ -6,7 +6,7 @@ namespace Concord.Api.Compatible;
 
 internal static class AdapterRequests
 {
-    /// <summary>Many times the largest registration.</summary>
+    /// <summary>Twice the largest registration.</summary>
     private const int BodyBytesMax = 256 << 10;
 
     /// <summary>The web server's own buffers have 4 KiB, and each costs a lock and a pinned segment to send.</summary>

@@ -31,6 +31,9 @@ public sealed record CheckSpec(
 public sealed record ProbeRequest(string Method, IReadOnlyList<KeyValuePair<string, string>> Headers, string Body)
 {
     public static ProbeRequest Get { get; } = new("GET", [], "");
+
+    /// <summary>The target's certificate is not verified. This also applies to a gRPC check.</summary>
+    public bool TrustsAnyCertificate { get; init; }
 }
 
 /// <summary>The possible results of a check. The numbers are those of the instance states in the protocol.</summary>

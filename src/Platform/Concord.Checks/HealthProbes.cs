@@ -67,7 +67,7 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
             {
                 CheckKind.Http => await HttpAsync(connections, new(check.Target), request, timeLimit.Token),
                 CheckKind.Tcp => await TcpAsync(connections, check.Target, timeLimit.Token),
-                CheckKind.Grpc => await GrpcAsync(connections, new(check.Target), check.GrpcService, timeLimit.Token),
+                CheckKind.Grpc => await GrpcAsync(connections, check, request, timeLimit.Token),
                 _ => throw new ArgumentOutOfRangeException(
                     nameof(check),
                     check.Kind,
@@ -108,13 +108,17 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
         return ((int)answer.StatusCode, Encoding.UTF8.GetString(body));
     }
 
-    private SocketsHttpHandler Handler(CheckConnections connections)
+    private SocketsHttpHandler Handler(CheckConnections connections, bool trustsAnyCertificate = false)
     {
         var handler = OutgoingHttp.Handler(
             (to, _) => connections.OpenAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port),
             resumes: false
         );
-        handler.SslOptions.RemoteCertificateValidationCallback = Trusts;
+#pragma warning disable CA5359 // The registration has asked for it, and only a status is taken from the response.
+        handler.SslOptions.RemoteCertificateValidationCallback = trustsAnyCertificate
+            ? static (_, _, _, _) => true
+            : Trusts;
+#pragma warning restore CA5359
         handler.MaxResponseHeadersLength = HeadersKilobytesMax;
         handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
 
@@ -179,7 +183,7 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
         CancellationToken cancellation
     )
     {
-        using var http = new HttpMessageInvoker(Handler(connections));
+        using var http = new HttpMessageInvoker(Handler(connections, sent.TrustsAnyCertificate));
         for (var redirects = 0; ; redirects++)
         {
             using var request = Message(url, sent);
@@ -241,22 +245,22 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
 
     private async Task<ProbeResult> GrpcAsync(
         CheckConnections connections,
-        Uri url,
-        string service,
+        CheckSpec check,
+        ProbeRequest request,
         CancellationToken cancellation
     )
     {
         using var channel = GrpcChannel.ForAddress(
-            url,
+            new Uri(check.Target),
             new GrpcChannelOptions
             {
-                HttpHandler = Handler(connections),
+                HttpHandler = Handler(connections, request.TrustsAnyCertificate),
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = GrpcAnswerBytesMax,
             }
         );
         var answer = await new Health.HealthClient(channel).CheckAsync(
-            new HealthCheckRequest { Service = service },
+            new HealthCheckRequest { Service = check.GrpcService },
             cancellationToken: cancellation
         );
         return answer.Status == HealthCheckResponse.Types.ServingStatus.Serving

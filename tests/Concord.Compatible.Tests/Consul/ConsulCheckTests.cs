@@ -1,6 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Concord.Tests.Client;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Concord.Tests.Compatible.Consul;
 
@@ -114,6 +120,98 @@ public sealed class ConsulCheckTests(SecuredCluster cluster) : SecuredClusterTes
 
             return lines;
         }
+    }
+
+    /// <summary>The cluster may check only 127.0.0.1, where this target listens.</summary>
+    [Fact]
+    public async Task The_rules_for_targets_apply_to_the_host_that_localhost_means()
+    {
+        var body =
+            $$"""{"Name": "near", "Check": {"TCP": "localhost:{{Host.Url("concord").Port}}", "Interval": "1s"} }""";
+
+        (await SendAsync(Register, body, from: "127.0.0.2")).Is(200);
+
+        await Wait.UntilAsync(
+            async () =>
+                (await SendAsync("GET /v1/health/checks/near")).Text.Contains(
+                    "127.0.0.2, which is not public",
+                    StringComparison.Ordinal
+                ),
+            "the check is refused"
+        );
+    }
+
+    [Theory]
+    [InlineData("tls-http", true, "\"Status\":\"passing\"")]
+    [InlineData("tls-grpc", true, "gRPC status Unauthenticated")]
+    [InlineData("tls-verified", false, "certificate")]
+    public async Task A_self_signed_target_with_a_password_is_reached_only_with_TLSSkipVerify(
+        string name,
+        bool skips,
+        string shown
+    )
+    {
+        using var key = ECDsa.Create();
+        using var certificate = new CertificateRequest("CN=own", key, HashAlgorithmName.SHA256).CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1)
+        );
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder
+            .WebHost.UseKestrelCore()
+            .UseKestrelHttpsConfiguration()
+            .ConfigureKestrel(kestrel =>
+                kestrel.Listen(IPAddress.Loopback, 0, listen =>
+                    listen.UseHttps(new HttpsConnectionAdapterOptions { ServerCertificate = certificate })
+                )
+            );
+        await using var target = builder.Build();
+        target.Run(static http =>
+        {
+            http.Response.StatusCode = http.Request.Headers.Authorization == "Basic dTpoaWRkZW4=" ? 200 : 401;
+            return Task.CompletedTask;
+        });
+        await target.StartAsync(TestContext.Current.CancellationToken);
+        var address = new Uri(target.Urls.Single()).Authority;
+        var check = new
+        {
+            HTTP = name == "tls-grpc" ? null : $"https://u:hidden@{address}/",
+            GRPC = name == "tls-grpc" ? address : null,
+            GRPCUseTLS = true,
+            Interval = "1s",
+            TLSSkipVerify = skips,
+        };
+
+        (await SendAsync(Register, JsonSerializer.Serialize(new { Name = name, Check = check }))).Is(200);
+
+        await Wait.UntilAsync(
+            async () =>
+                (await SendAsync($"GET /v1/health/checks/{name}")).Text.Contains(shown, StringComparison.Ordinal),
+            shown
+        );
+        var stored = await Host.CliAsync("kv", "get", $"/concord/registry/instances/{name}/", "--prefix");
+        Assert.Contains("https://127.0.0.1", stored, StringComparison.Ordinal);
+        Assert.DoesNotMatch("hidden|dTpoaWRkZW4", stored);
+        (await SendAsync($"PUT /v1/agent/service/deregister/{name}")).Is(200);
+    }
+
+    [Fact]
+    public async Task The_tags_of_go_micro_for_200_methods_fit()
+    {
+        await RegisterWithAsync(200, 200, "");
+        var found = (await SendAsync("GET /v1/health/service/micro")).Json[0].GetProperty("Service");
+        Assert.Equal(Tags(200), found.GetProperty("Tags").EnumerateArray().Select(static one => one.GetString()));
+        await RegisterWithAsync(400, 413, "131072 characters");
+        (await SendAsync("PUT /v1/agent/service/deregister/micro")).Is(200);
+
+        static IEnumerable<string> Tags(int methods) =>
+            Enumerable.Range(0, methods).Select(static one => $"e-{one}".PadRight(400, 'f'));
+
+        async Task RegisterWithAsync(int methods, int status, string part) =>
+            (await SendAsync(Register, JsonSerializer.Serialize(new { Name = "micro", Tags = Tags(methods) }))).Is(
+                status,
+                part
+            );
     }
 
     [Fact]

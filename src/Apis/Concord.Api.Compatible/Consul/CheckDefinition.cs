@@ -17,6 +17,7 @@ internal sealed record CheckDefinition(
     string? TCP = null,
     string? GRPC = null,
     bool? GRPCUseTLS = null,
+    bool? TLSSkipVerify = null,
     string? AliasService = null,
     string? Method = null,
     Dictionary<string, string?[]?>? Header = null,
@@ -38,7 +39,7 @@ internal sealed record CheckDefinition(
     public bool IsGiven() => $"{TTL}{HTTP}{TCP}{GRPC}{Interval}{AliasService}".Length > 0;
 
     /// <summary>For a check that is registered by itself. Returns the id of its service too.</summary>
-    public (string ServiceId, ConsulCheck Check) ToSeparateCheck()
+    public (string ServiceId, ConsulCheck Check) ToSeparateCheck(bool maySkipVerify)
     {
         if (string.IsNullOrEmpty(Name))
         {
@@ -52,20 +53,28 @@ internal sealed record CheckDefinition(
                 nameof(ServiceID),
                 "Give the check the ServiceID of a registered service."
             );
-        return (serviceId, ToCheck(Given(ID) ?? Name, isSeparate: true));
+        return (serviceId, ToCheck(Given(ID) ?? Name, maySkipVerify, isSeparate: true));
     }
 
-    public ConsulCheck ToCheck(string defaultId, bool isSeparate = false)
+    /// <param name="maySkipVerify">False ignores <see cref="TLSSkipVerify"/>, as earlier versions do.</param>
+    public ConsulCheck ToCheck(string defaultId, bool maySkipVerify, bool isSeparate = false)
     {
+        var (url, authorization) = CheckAddress.WithoutUser(HTTP ?? "");
         var (label, check) = (
             new CheckLabel(Given(CheckID) ?? defaultId, Given(Name), Given(Notes), isSeparate),
-            ToHealthCheck()
+            ToHealthCheck(url)
         );
+        var request = check.Kind == HealthCheckKind.Http ? ToRequest(authorization) : null;
+        if (maySkipVerify && TLSSkipVerify == true && check.Kind is HealthCheckKind.Http or HealthCheckKind.Grpc)
+        {
+            request = (request ?? new("GET", [], "")) with { TrustsAnyCertificate = true };
+        }
+
         var state = Status is null or "" or "critical" ? InstanceState.Starting : ConsulInstance.StateOf(Status);
         return new(
             label,
             new(ForeignIdentity.IdOf(label.ID), check, state, "") { RemoveAfterSeconds = RemoveAfterSeconds() },
-            check.Kind == HealthCheckKind.Http ? ToRequest() : null
+            request
         );
     }
 
@@ -77,7 +86,7 @@ internal sealed record CheckDefinition(
             : 0;
 
     /// <summary>Null for a plain GET.</summary>
-    private CheckRequest? ToRequest()
+    private CheckRequest? ToRequest(string? authorization)
     {
         var method = Given(Method)?.ToUpperInvariant() ?? "GET";
         List<KeyValuePair<string, string>> headers =
@@ -86,16 +95,26 @@ internal sealed record CheckDefinition(
             from value in header.Value?.OfType<string>() ?? []
             select KeyValuePair.Create(header.Key, value),
         ];
+
+        // As in Consul, a header wins over the user in the URL.
+        if (
+            authorization is not null
+            && !headers.Exists(static one => one.Key.Equals("Authorization", StringComparison.OrdinalIgnoreCase))
+        )
+        {
+            headers.Add(new("Authorization", authorization));
+        }
+
         return method == "GET" && headers.Count == 0 ? null : CheckRequest.From(method, headers, Body ?? "", "Check");
     }
 
-    private HealthCheck ToHealthCheck()
+    private HealthCheck ToHealthCheck(string url)
     {
         var ttl = ConsulQuery.Duration(TTL, nameof(TTL));
         var grpc = (GRPC ?? "").Split('/', 2);
         var (kind, target) = this switch
         {
-            { HTTP.Length: > 0 } => (HealthCheckKind.Http, HTTP),
+            { HTTP.Length: > 0 } => (HealthCheckKind.Http, url),
             { TCP.Length: > 0 } => (HealthCheckKind.Tcp, TCP),
             { GRPC.Length: > 0 } => (HealthCheckKind.Grpc, $"{(GRPCUseTLS == true ? "https" : "http")}://{grpc[0]}"),
             _ when ttl is not null => (HealthCheckKind.Ttl, ""),

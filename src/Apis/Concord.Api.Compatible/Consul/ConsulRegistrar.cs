@@ -2,6 +2,7 @@ using Concord.Documents.Model;
 using Concord.Http;
 using Concord.Registry.Model;
 using Concord.Registry.Views;
+using Concord.Store;
 
 namespace Concord.Api.Compatible.Consul;
 
@@ -11,7 +12,7 @@ internal sealed class ConsulRegistrar(AdapterRegistry registry, ConsulIds ids, C
     public async Task RegisterAsync(HttpContext http)
     {
         var definition = await http.ReadJsonAsync(ConsulJson.Default.ServiceDefinition);
-        var sent = definition.Read(http.CallerAddress(), node.EnvironmentOf(http));
+        var sent = definition.Read(http.CallerAddress(), node.EnvironmentOf(http), await MaySkipVerifyAsync(http));
         var (request, address, serviceId, next) = (http.Context(), sent.Node, sent.Service.ID, sent.ToRegistration());
         var replacesChecks = new ConsulQuery(http).Flag("replace-existing-checks");
         var caller = registry.Store(request);
@@ -67,7 +68,8 @@ internal sealed class ConsulRegistrar(AdapterRegistry registry, ConsulIds ids, C
 
     public async Task RegisterCheckAsync(HttpContext http)
     {
-        var (serviceId, check) = (await http.ReadJsonAsync(ConsulJson.Default.CheckDefinition)).ToSeparateCheck();
+        var definition = await http.ReadJsonAsync(ConsulJson.Default.CheckDefinition);
+        var (serviceId, check) = definition.ToSeparateCheck(await MaySkipVerifyAsync(http));
         await RepeatAsync(async () =>
         {
             // Python's client takes 404 for an answer, and would go on without its check.
@@ -95,6 +97,19 @@ internal sealed class ConsulRegistrar(AdapterRegistry registry, ConsulIds ids, C
                 await AmendAsync(http, known, former => former.Without(id));
             }
         });
+
+    /// <summary>A refusal would keep services out during an upgrade that the former version has accepted.</summary>
+    private async Task<bool> MaySkipVerifyAsync(HttpContext http)
+    {
+        var caller = registry.Store(http.Context());
+        if (!caller.Has(Feature.UnverifiedChecks))
+        {
+            // A member that has just started may not know yet that the upgrade is over.
+            await caller.ReadAsync(http.RequestAborted);
+        }
+
+        return caller.Has(Feature.UnverifiedChecks);
+    }
 
     private Task AmendAsync(HttpContext http, ConsulInstance known, Func<ConsulRegistration, ConsulRegistration> change)
     {

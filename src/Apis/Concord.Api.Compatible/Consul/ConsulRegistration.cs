@@ -6,7 +6,15 @@ namespace Concord.Api.Compatible.Consul;
 
 /// <summary>A check in Consul's terms and in those of the registry.</summary>
 /// <param name="Request">Null for a plain GET. It is read from the store only for a registration.</param>
-internal sealed record ConsulCheck(CheckLabel Label, InstanceCheck Run, CheckRequest? Request = null);
+internal sealed record ConsulCheck(CheckLabel Label, InstanceCheck Run, CheckRequest? Request = null)
+{
+    /// <inheritdoc cref="CheckAddress.OnHostOf"/>
+    public ConsulCheck OnHostOf(string node, ServiceBody service) =>
+        this with
+        {
+            Run = Run with { Check = CheckAddress.OnHostOf(Run.Check, node, service.Address) },
+        };
+}
 
 /// <summary>A service with all its checks, as the next write will store it.</summary>
 internal sealed record ConsulRegistration(
@@ -42,7 +50,12 @@ internal sealed record ConsulRegistration(
     public ConsulRegistration With(ConsulCheck check) =>
         this with
         {
-            Checks = [.. Checks.Append(check).GroupBy(static one => one.Label.ID, static (_, same) => same.Last())],
+            Checks =
+            [
+                .. Checks
+                    .Append(check.OnHostOf(Node, Service))
+                    .GroupBy(static one => one.Label.ID, static (_, same) => same.Last()),
+            ],
         };
 
     public ConsulRegistration Without(string checkId) =>

@@ -198,7 +198,7 @@ public sealed class CheckRunner(
 
     /// <summary>The headers of a later generation may be meant for another target.</summary>
     private ProbeRequest RequestOf(Run run) =>
-        run is { CheckId: { } checkId, Spec.Kind: CheckKind.Http }
+        run is { CheckId: { } checkId, Spec.Kind: not CheckKind.Tcp }
         && store.State() is var state
         && state.Instance(run.Service, run.Id)?.Record.Generation == run.Entry.Generation
         && state.CheckRequests(run.Service, run.Id).TryGetValue(checkId, out var request)

@@ -8,6 +8,9 @@ namespace Concord.Registry.Model;
 /// </summary>
 public sealed record CheckRequest(string Method, IReadOnlyList<KeyValuePair<string, string>> Headers, string Body)
 {
+    /// <inheritdoc cref="ProbeRequest.TrustsAnyCertificate"/>
+    public bool TrustsAnyCertificate { get; init; }
+
     /// <summary>False if a text could end its line of the request, or if the method would open a tunnel.</summary>
     internal bool IsValid() =>
         IsToken(Method)
@@ -17,7 +20,7 @@ public sealed record CheckRequest(string Method, IReadOnlyList<KeyValuePair<stri
             IsToken(one.Key) && one.Value?.All(static c => c == '\t' || !char.IsControl(c)) == true
         );
 
-    internal ProbeRequest ToProbe() => new(Method, Headers, Body);
+    internal ProbeRequest ToProbe() => new(Method, Headers, Body) { TrustsAnyCertificate = TrustsAnyCertificate };
 
     /// <exception cref="RegistryException">The request is not valid.</exception>
     public static CheckRequest From(

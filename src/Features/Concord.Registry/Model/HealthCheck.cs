@@ -145,7 +145,7 @@ public sealed record HealthCheck(
                 ? address
                 : throw new RegistryException(
                     RegistryErrorCode.InvalidRequest,
-                    $"'{target}' is not an address to connect to.",
+                    $"{Quoted(target)} is not an address to connect to.",
                     $"{field}.{word}",
                     "Write it as host:port."
                 );
@@ -172,11 +172,15 @@ public sealed record HealthCheck(
             ? RequireShort(url.AbsoluteUri, field)
             : throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
-                $"'{text}' is not a valid URL for a check.",
+                $"{Quoted(text)} is not a valid URL for a check.",
                 $"{field}.{word}",
                 "Write it as http://host:port/path, without a user."
             );
     }
+
+    /// <summary>What comes before an @ may be a password, and errors get into logs.</summary>
+    private static string Quoted(string target) =>
+        target.LastIndexOf('@') is >= 0 and var at ? $"'***{target[at..]}'" : $"'{target}'";
 
     private static string RequireShort(string url, string field) =>
         url.Length <= RegistryLimits.EscapedUrlCharacters

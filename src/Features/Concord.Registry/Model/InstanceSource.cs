@@ -8,8 +8,8 @@ namespace Concord.Registry.Model;
 /// </summary>
 public sealed record InstanceSource(string Api, string Json)
 {
-    /// <summary>Enough for some hundred routing rules in tags.</summary>
-    public const int CharactersMax = 16 << 10;
+    /// <summary>go-micro describes each method of a service in a tag of about 400 characters.</summary>
+    public const int CharactersMax = 128 << 10;
 
     /// <summary>
     /// What keeps instances with the same id apart in that system, such as a namespace. A registration never replaces
