@@ -4,7 +4,8 @@
 #
 # Variables: SYSTEMS ("concord nacos etcd consul"; nacos is Concord with Nacos clients, only plain),
 # INSTANCES (10000), MODES ("plain secure"), LIMIT (60 seconds for
-# each step), SIGNAL (TERM or KILL), MEMBERS (1; more are restarted one by one, not for Consul), OUT, SKIP_BUILD.
+# each step), SIGNAL (TERM or KILL), MEMBERS (1; more are restarted one by one, not for Consul), OUT, SKIP_BUILD,
+# OTHER (a second concord-server, such as the last release, for the systems concord-other and nacos-other).
 . "$(dirname "$0")/lib.sh"
 
 build
@@ -24,23 +25,27 @@ ulimit -n "$(ulimit -Hn)"
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$WORK/key.pem" -out "$WORK/cert.pem" \
   -days 2 -subj /CN=bench -addext subjectAltName=IP:127.0.0.1 2>/dev/null
-status=0
-for instances in ${INSTANCES:-10000}; do for mode in ${MODES:-plain secure}; do for NAME in $SYSTEMS; do
+status=0 OWN="$CONCORD"
+for instances in ${INSTANCES:-10000}; do for mode in ${MODES:-plain secure}; do for system in $SYSTEMS; do
+  NAME="${system%-other}" CONCORD="$OWN"
+  [ "$NAME" = "$system" ] || CONCORD="${OTHER:?names the server of $system}"
   [ "$NAME $mode" != "nacos secure" ] || continue
-  say "$NAME, $instances instances, $mode"
+  say "$system, $instances instances, $mode"
   rm -rf "$WORK/run" && mkdir "$WORK/run"
   export NAME PORT="$(free_port)" SCHEME=http
   options=(--instances "$instances" --limit "${LIMIT:-60}" --signal "${SIGNAL:-TERM}")
   [ "$mode" = plain ] || SCHEME=https options+=(--password "$PASSWORD")
   endpoints="$(for ((i = 0; i < MEMBERS; i++)); do url $i; done | paste -sd,)"
   # A step that another system does not finish is a result.
-  cells="$("$BENCH" fleet --system "$NAME" --endpoints "$endpoints" "${options[@]}")" || [ "$NAME" != concord ] || status=1
-  echo "| $instances | $mode | $NAME |$cells" | tee -a "$WORK/rows" >&2
+  cells="$("$BENCH" fleet --system "$NAME" --endpoints "$endpoints" "${options[@]}")" || [ "$system" != concord ] || status=1
+  echo "| $instances | $mode | $system |$cells" | tee -a "$WORK/rows" >&2
 done; done; done
+CONCORD="$OWN"
 
 {
   printf '# A fleet starts, follows a change and survives a restart\n\n'
   machine
+  [[ $SYSTEMS != *-other* ]] || echo "- other: $("$OTHER" --version | sed -n 1p)"
   [[ $SYSTEMS != *etcd* ]] || echo "- $(etcd --version | sed -n 1p)"
   [[ $SYSTEMS != *consul* ]] || echo "- $(consul version | sed -n 1p)"
   cat <<TEXT
@@ -51,14 +56,14 @@ Each instance has its own connection, reads and follows 500 keys, and stays regi
 A row ends at the first step that took over ${LIMIT:-60} s.
 
 Only Concord's instances have timeouts and report each change as applied. Consul's instances do not register and share one
-token, so its idle cost is not comparable. *nacos* is Concord with the calls of Nacos' Java client, without registration. etcd hashes passwords at its lowest cost, and this version is slow with TLS.
+token, so its idle cost is not comparable. *nacos* is Concord with the calls and frames of Nacos' Java client. etcd hashes passwords at its lowest cost, and this version is slow with TLS.
 
 *Idle* is the share of one processor, from 5 s after the start. *Memory* is the growth of the resident size for each
-instance. *Change* lasts until the last instance has one new value (median of up to five). *Restart* lasts from
+instance. *Change* lasts until the last instance has one new value (median of up to five). *In all* is the resident size after that. *Restart* lasts from
 SIG${SIGNAL:-TERM} until all are back. *Removed* counts the live instances that lost their registration.
 
-| Instances | Mode | System | Cold start | Idle | Memory | Change | Restart | Removed |
-|---:|---|---|---:|---:|---:|---:|---:|---:|
+| Instances | Mode | System | Cold start | Idle | Memory | Change | In all | Restart | Removed |
+|---:|---|---|---:|---:|---:|---:|---:|---:|---:|
 TEXT
   cat "$WORK/rows"
 } | write_page

@@ -16,6 +16,7 @@ internal sealed class FleetRun(FleetInstance[] fleet, FleetServer[] servers, Tim
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(20.0 / 3);
 
     private Task[] _running = [];
+    private double _usedBeforeStage;
 
     private double Mebibytes => servers.Sum(static server => server.Usage.ResidentMebibytes);
 
@@ -27,19 +28,25 @@ internal sealed class FleetRun(FleetInstance[] fleet, FleetServer[] servers, Tim
     {
         await fleet[0].PublishAsync(FleetSettings.First, cancellation);
         var (empty, clock) = (Mebibytes, Stopwatch.StartNew());
+        EndStage("setup");
         _running = [.. fleet.Select(instance => instance.RunAsync(cancellation))];
         await WaitForAllAsync(static instance => instance.IsUp, cancellation);
         report($"{clock.Elapsed.TotalSeconds:f1} s");
+        EndStage("start");
 
         await Task.Delay(Settling, cancellation);
+        EndStage("settling");
         var used = ProcessorSeconds;
         await Task.Delay(Idle, cancellation);
         report($"{(ProcessorSeconds - used) / Idle.TotalSeconds:p0}");
+        EndStage("idle");
         report($"{(Mebibytes - empty) * 1024 / fleet.Length:f0} KiB");
         var lost = fleet.Sum(static instance => instance.Disconnections);
         var change = await ChangeAsync(cancellation);
         lost = fleet.Sum(static instance => instance.Disconnections) - lost;
         report($"{change.TotalMilliseconds:f0} ms{(lost == 0 ? "" : $", {lost} connections lost")}");
+        report($"{Mebibytes:f0} MiB");
+        EndStage("changes");
 
         var longest = TimeSpan.Zero;
         foreach (var (index, server) in servers.Index())
@@ -55,6 +62,14 @@ internal sealed class FleetRun(FleetInstance[] fleet, FleetServer[] servers, Tim
 
         report($"{longest.TotalSeconds:f1} s");
         report($"{fleet.Sum(static instance => instance.Removals)}");
+    }
+
+    /// <summary>The time is that of the monotonic clock, by which a profile can be cut into stages.</summary>
+    private void EndStage(string name)
+    {
+        var (used, now) = (ProcessorSeconds, (double)Stopwatch.GetTimestamp() / Stopwatch.Frequency);
+        Output.Progress($"{name} ended at {now:f3}: {used - _usedBeforeStage:f2} s of the servers' processor time");
+        _usedBeforeStage = used;
     }
 
     /// <summary>

@@ -9,26 +9,33 @@ using Google.Protobuf;
 namespace Concord.Benchmarks.Fleet;
 
 /// <summary>
-/// Follows the settings through Concord's Nacos API, with the calls of the Java client: after each notice it listens,
-/// reads, and listens again. It does not register.
+/// Follows the settings through Concord's Nacos API, with the calls and frames of the Java client: after each notice
+/// it listens, reads, and listens again. It registers on the same connection, where a real client has a second one.
 /// </summary>
 internal sealed class NacosInstance(FleetTarget target) : ConcordInstance(target)
 {
     /// <summary>From the client port to that for Nacos' gRPC; see bench/fleet.sh.</summary>
     private const int PortOffset = 1020;
+    private const int InstancesPerService = 5000;
     private const string Id = """ "dataId":"fleet.properties","group":"DEFAULT_GROUP","tenant":"prod" """;
 
     private static readonly TimeSpan HealthCheckInterval = TimeSpan.FromSeconds(5);
 
+    private static int _instances;
+
     private readonly Channel<bool> _notices = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
     );
+    private readonly int _number = Interlocked.Increment(ref _instances);
     private string _md5 = "";
 
     protected override DnsEndPoint ListenerOf(DnsEndPoint member) => new(member.Host, member.Port + PortOffset);
 
-    protected override Task<StreamCall> SubscribeAsync(Http2Connection connection) =>
-        OpenAsync(
+    protected override async Task<StreamCall> SubscribeAsync(Http2Connection connection)
+    {
+        connection.ActAsJava();
+        await CallAsync(connection, "ServerCheckRequest", "{}");
+        return await OpenAsync(
             connection,
             "/BiRequestStream/requestBiStream",
             PayloadOf("ConnectionSetupRequest", """{"clientVersion":"Nacos-Java-Client:v2.5.1","abilityTable":{}}"""),
@@ -41,6 +48,7 @@ internal sealed class NacosInstance(FleetTarget target) : ConcordInstance(target
                 }
             }
         );
+    }
 
     protected override async Task StayRegisteredAsync(Http2Connection connection, Task subscription)
     {
@@ -59,12 +67,24 @@ internal sealed class NacosInstance(FleetTarget target) : ConcordInstance(target
                 Take((await CallAsync(connection, "ConfigQueryRequest", $"{{{Id}}}")).Span);
             }
 
+            if (!IsUp)
+            {
+                await CallAsync(connection, "InstanceRequest", Registration());
+            }
+
             (IsUp, notice) = (true, _notices.Reader.WaitToReadAsync().AsTask());
         }
     }
 
     private static ReadOnlySpan<byte> After(ReadOnlySpan<byte> json, ReadOnlySpan<byte> start) =>
         json[(json.IndexOf(start) + start.Length)..];
+
+    private string Registration() =>
+        $$"""
+            {"namespace":"prod","groupName":"DEFAULT_GROUP","serviceName":"fleet{{_number / InstancesPerService}}",
+            "type":"registerInstance","instance":{"ip":"127.0.0.1","port":{{1 + (_number % InstancesPerService)}},
+            "weight":1.0,"healthy":true,"enabled":true,"clusterName":"DEFAULT"} }
+            """;
 
     private async Task<bool> HasChangedAsync(Http2Connection connection)
     {

@@ -31,6 +31,9 @@ internal sealed class FrameBuffer(string scheme)
     /// <summary>False for calls with a token that stay open. They require a leader instead.</summary>
     public bool HasDeadlines { get; set; } = true;
 
+    /// <summary>The calls have the headers of Nacos' Java client before 3.1, each with a priority.</summary>
+    public bool IsJava { get; set; }
+
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <summary>Returns the written frames and empties the buffer. The memory is valid until the next call.</summary>
@@ -61,6 +64,12 @@ internal sealed class FrameBuffer(string scheme)
     public void WriteHeaders(int streamId, string authority, string path)
     {
         Span<byte> block = stackalloc byte[HeaderBlockBytesMax];
+        if (IsJava)
+        {
+            WriteJavaHeaders(streamId, authority, path, block);
+            return;
+        }
+
         ReadOnlySpan<(string, string)> headers =
         [
             (":method", "POST"),
@@ -98,6 +107,25 @@ internal sealed class FrameBuffer(string scheme)
 
     public void WriteFrame(FrameType type, FrameFlags flags, int streamId, ReadOnlySpan<byte> payload) =>
         payload.CopyTo(StartFrame(type, flags, streamId, payload.Length));
+
+    private void WriteJavaHeaders(int streamId, string authority, string path, Span<byte> block)
+    {
+        ReadOnlySpan<byte> priority = [0, 0, 0, 0, 0x0f];
+        ReadOnlySpan<(string, string)> headers =
+        [
+            (":authority", authority),
+            (":path", path),
+            (":method", "POST"),
+            (":scheme", scheme),
+            ("content-type", "application/grpc"),
+            ("te", "trailers"),
+            ("user-agent", "grpc-java-netty/1.64.2"),
+            ("grpc-accept-encoding", "gzip"),
+        ];
+        priority.CopyTo(block);
+        var length = priority.Length + _headers.Write(headers, block[priority.Length..]);
+        WriteFrame(FrameType.Headers, FrameFlags.EndHeaders | FrameFlags.Priority, streamId, block[..length]);
+    }
 
     private Span<byte> StartFrame(FrameType type, FrameFlags flags, int streamId, int length)
     {

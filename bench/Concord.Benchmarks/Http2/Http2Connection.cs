@@ -92,6 +92,15 @@ internal sealed class Http2Connection : IAsyncDisposable
         }
     }
 
+    /// <summary>All later calls have the frames of gRPC's library for Java.</summary>
+    public void ActAsJava()
+    {
+        lock (_sync)
+        {
+            _output.IsJava = true;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stream.DisposeAsync();

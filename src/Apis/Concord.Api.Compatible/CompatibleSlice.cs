@@ -5,6 +5,7 @@ using Concord.Api.Compatible.Dns;
 using Concord.Api.Compatible.Eureka;
 using Concord.Api.Compatible.Nacos;
 using Concord.Api.Compatible.Spring;
+using Concord.Http.Grpc;
 using Concord.Settings;
 
 namespace Concord.Api.Compatible;
@@ -48,6 +49,7 @@ public static class CompatibleSlice
         if (services.AddAdapter<NacosApi>("nacos", options, NacosApi.Policy))
         {
             services.AddSingleton<NacosCalls>().AddSingleton<NacosStreams>();
+            services.AddSingleton<NacosBypass>().AddSingleton<BypassCounts>();
             services.AddSingleton(static all => new AnonymousStreams(
                 all.GetRequiredService<AdmissionControl>().Budget(MemoryPool.AnonymousStreams)
             ));

@@ -2,26 +2,16 @@ using Concord.Admission;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
-using Concord.Documents.Foreign;
 using Concord.Store;
 
 namespace Concord.Api.Compatible;
-
-/// <summary>A name of another system. What it means depends on what is published.</summary>
-internal interface IForeignName<out T>
-{
-    T Read(Reading reading);
-
-    /// <summary>Whether a release of this application can give the name a meaning.</summary>
-    bool DependsOn(string application);
-}
 
 /// <summary>The point from which to wait for a change of an answer. It keeps no view alive.</summary>
 /// <param name="Revision">That of the store at the read.</param>
 internal sealed record ViewPosition(
     long Revision,
     IReadOnlyList<(ConfigQuery Query, ResumePoint Point)> Views,
-    Func<ConfigChange, bool> IsTouchedBy
+    ReadSources Sources
 );
 
 /// <summary>Reads and follows by foreign names. Clients also wait for names that do not exist yet.</summary>
@@ -32,13 +22,16 @@ internal sealed partial class NamedViews(
     ILogger<NamedViews> logger
 ) : BackgroundService
 {
-    /// <summary>An answer of more views is a listing, whose reader is no instance of them.</summary>
-    private const int FollowedViewsMax = 16;
+    /// <summary>The response for a larger answer takes so much memory that even a shared read needs a permit.</summary>
+    private const int SmallAnswerBytes = 1 << 20;
 
     private static readonly TimeSpan RightsCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<TaskCompletionSource, ViewPosition> _awaited = [];
+    private readonly ReaderGroups _groups = new(answers);
+
+    /// <summary>The readers of a group share their sources, so a change is examined once for all of them.</summary>
+    private readonly Dictionary<(ReadSources Sources, bool IsPolling), HashSet<TaskCompletionSource>> _awaited = [];
 
     /// <summary>The revision of the last change that the feed has reported.</summary>
     private long _changedAt;
@@ -51,51 +44,58 @@ internal sealed partial class NamedViews(
     public async ValueTask<bool> TryCatchUpAsync(CancellationToken cancellation) =>
         store.HasLeader() && await store.TryCatchUpAsync(cancellation);
 
-    /// <summary>Locates, authorizes and encodes under one permit.</summary>
+    /// <summary>Locates, authorizes and encodes under one permit, unless the reader's group has done that.</summary>
     /// <param name="isDelivered">The client gets the settings, so its instance is listed for a while.</param>
-    public Task<(ViewPosition Position, T Answer)> ReadAsync<T>(
+    public ValueTask<(ViewPosition Position, T Answer)> ReadAsync<T>(
         RequestContext request,
         IForeignName<T> name,
         bool isDelivered = false
     )
     {
-        return store.For(request).RunAsync(WorkClass.ConfigRead, Read, request.Cancellation);
+        var (followed, now) = (name as IFollowedName<T>, store.View());
+        return
+            followed is not null
+            && _groups.Find(now, request.Caller, followed) is { HeldBytes: <= SmallAnswerBytes } shared
+            ? new(Take(shared, now.Revision))
+            : new(store.For(request).RunAsync(WorkClass.ConfigRead, ReadIn, request.Cancellation));
 
-        (ViewPosition, T) Read(ConfigState state)
+        (ViewPosition, T) ReadIn(ConfigState state)
         {
-            var own = reader.For(request);
-            var reading = new Reading(
-                reader.At(state.Store, request.Deadline),
-                own.At(state.Store, request.Deadline),
-                answers
+            return Take(
+                followed is null ? Read() : _groups.Get(state.Store, request.Caller, followed, Read),
+                state.Store.Revision
             );
-            var answer = name.Read(reading);
-            var followed = reading
-                .Views.Where(static one => one.View.Layers is { IsComplete: true, Layers.Count: > 0 })
-                .Where(one => !reading.IsShared(one.Query))
-                .ToList();
-            followed =
-                followed.Count <= FollowedViewsMax
-                    ? followed.ConvertAll(one => (one.Query with { Parts = reading.PartsOf(one.View) }, one.View))
-                    : [];
-            if (isDelivered)
+
+            NamedRead<T> Read() =>
+                NamedRead<T>.Of(
+                    name,
+                    new(
+                        reader.At(state.Store, request.Deadline),
+                        reader.For(request).At(state.Store, request.Deadline),
+                        answers
+                    )
+                );
+        }
+
+        (ViewPosition, T) Take(NamedRead<T> read, long revision)
+        {
+            var points = new (ConfigQuery, ResumePoint)[read.Views.Length];
+            for (var i = 0; i < points.Length; i++)
             {
-                followed.ForEach(one => own.NoteRead(one.Query, one.View));
+                var view = read.Views[i];
+                var query = followed is null ? view.Query : view.Query with { Instance = followed.Instance };
+                points[i] = (query, view.Point);
+                if (isDelivered)
+                {
+                    reader.NoteRead(query, request.Caller?.User ?? "", view.Version, view.Release);
+                }
             }
 
-            var points = followed.ConvertAll(static one =>
-                (one.Query, new ResumePoint(one.View.Revision, one.Query.VersionOf(one.View)))
-            );
-            return (
-                new(
-                    state.Store.Revision,
-                    points,
-                    Touches(name, reading, pollsAll: followed.Count == reading.Views.Count)
-                ),
-                answer
-            );
+            return (new(revision, points, read.Sources), read.Answer);
         }
     }
+
+    public LastingPolls NewPolls(RequestContext request, CancellationToken end) => new(reader.For(request), end);
 
     /// <summary>
     /// Returns when the answer may have changed. Meanwhile its instance is listed and can be a canary.
@@ -108,15 +108,9 @@ internal sealed partial class NamedViews(
         TimeSpan? linger = null
     )
     {
-        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_lock)
+        if (Expect(position, isPolling: true) is not { } released)
         {
-            if (_changedAt > position.Revision && store.View().Revision > position.Revision)
-            {
-                return;
-            }
-
-            _awaited.Add(released, position);
+            return;
         }
 
         try
@@ -125,16 +119,25 @@ internal sealed partial class NamedViews(
         }
         finally
         {
-            lock (_lock)
-            {
-                _awaited.Remove(released);
-            }
+            Forget(position, isPolling: true, released);
         }
 
         Func<CancellationToken, Task> PollOf((ConfigQuery Query, ResumePoint Point) view)
         {
             var poll = new Poll(view.Point, Timeout.InfiniteTimeSpan);
             return end => reader.For(request).PollAsync(view.Query, poll with { Linger = linger ?? poll.Linger }, end);
+        }
+    }
+
+    /// <summary>The same for a listener that stays connected. Its subscriptions outlive the wait.</summary>
+    public async Task WaitAsync(LastingPolls polls, ViewPosition position)
+    {
+        await polls.FollowAsync(position.Views);
+        if (Expect(position, isPolling: false) is { } released)
+        {
+            var first = await Task.WhenAny(released.Task, polls.Ended);
+            Forget(position, isPolling: false, released);
+            await first;
         }
     }
 
@@ -156,21 +159,37 @@ internal sealed partial class NamedViews(
     [LoggerMessage(10700, LogLevel.Error, "Following releases for the clients of other systems failed")]
     private static partial void LogFollowFailed(ILogger logger, Exception error);
 
-    /// <param name="pollsAll">Only a poll tells when its client becomes a canary.</param>
-    private static Func<ConfigChange, bool> Touches<T>(IForeignName<T> name, Reading reading, bool pollsAll)
+    /// <summary>Null if the feed has reported a change since the read.</summary>
+    private TaskCompletionSource? Expect(ViewPosition position, bool isPolling)
     {
-        string[] applications =
-        [
-            .. reading
-                .Views.SelectMany(static one => one.View.Layers.Scopes)
-                .Select(static one => one.Application)
-                .Append(NameList.Application)
-                .Distinct(),
-        ];
-        return change =>
-            change.IsReset
-            || (change.MovesRollout && !pollsAll)
-            || change.Applications.Any(one => applications.Contains(one) || name.DependsOn(one));
+        lock (_lock)
+        {
+            if (_changedAt > position.Revision && store.View().Revision > position.Revision)
+            {
+                return null;
+            }
+
+            if (!_awaited.TryGetValue((position.Sources, isPolling), out var group))
+            {
+                _awaited[(position.Sources, isPolling)] = group = [];
+            }
+
+            var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            group.Add(released);
+            return released;
+        }
+    }
+
+    private void Forget(ViewPosition position, bool isPolling, TaskCompletionSource released)
+    {
+        var key = (position.Sources, isPolling);
+        lock (_lock)
+        {
+            if (_awaited.TryGetValue(key, out var group) && group.Remove(released) && group.Count == 0)
+            {
+                _awaited.Remove(key);
+            }
+        }
     }
 
     private Task WakeAsync(ConfigChange change)
@@ -180,18 +199,21 @@ internal sealed partial class NamedViews(
             return Task.CompletedTask;
         }
 
+        List<TaskCompletionSource> touched = [];
         lock (_lock)
         {
             _changedAt = change.Revision;
-            foreach (var (released, position) in _awaited)
+            foreach (var (key, group) in _awaited)
             {
-                if (position.IsTouchedBy(change) && (change.IsReset || change.Revision > position.Revision))
+                if (key.Sources.AreTouchedBy(change, key.IsPolling))
                 {
-                    released.TrySetResult();
+                    touched.AddRange(group);
+                    _awaited.Remove(key);
                 }
             }
         }
 
+        touched.ForEach(static released => released.SetResult());
         return Task.CompletedTask;
     }
 }

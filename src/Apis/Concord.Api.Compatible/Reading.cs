@@ -44,6 +44,8 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
 
     public IReadOnlyList<(ConfigQuery Query, ResolvedView View)> Views => _views;
 
+    public CanaryState Canaries => published.Canaries.And(visible.Canaries);
+
     /// <summary>An index for blocking clients. It changes with each release that can change the answer.</summary>
     public long Revision =>
         _views

@@ -4,7 +4,8 @@ namespace Concord.Api.Compatible;
 
 /// <summary>
 /// One change sends thousands of clients for the same answer. So it is made once for each version of its sources.
-/// Nothing here knows rights: a caller authorizes each read before it asks. Thread-safe.
+/// Nothing here knows rights: a caller authorizes each read before it asks, or has the user in its question.
+/// Thread-safe.
 /// </summary>
 internal sealed class SharedAnswers(MemoryBudget budget) : IDisposable
 {
@@ -31,14 +32,31 @@ internal sealed class SharedAnswers(MemoryBudget budget) : IDisposable
         var entry = node.Value;
         lock (entry)
         {
-            if (!version.Equals(entry.Version))
+            if (!version.Equals(entry.Last?.Version))
             {
-                var answer = make(entry.Answer is T earlier ? earlier : default);
-                (entry.Answer, entry.Version) = (answer, version);
+                var answer = make(entry.Last?.Answer is T earlier ? earlier : default);
+                entry.Last = new(version, answer);
                 Resize(node, entry.OwnBytes + bytesOf(answer));
             }
 
-            return (T)entry.Answer!;
+            return (T)entry.Last!.Answer!;
+        }
+    }
+
+    /// <summary>The answer if it is ready. This never waits for one that is being made.</summary>
+    public T? Find<T>(object question, object version)
+        where T : class
+    {
+        lock (_lock)
+        {
+            if (!_entries.TryGetValue(question, out var node) || node.Value.Last is not { } last)
+            {
+                return null;
+            }
+
+            _order.Remove(node);
+            _order.AddLast(node);
+            return version.Equals(last.Version) ? (T?)last.Answer : null;
         }
     }
 
@@ -97,14 +115,14 @@ internal sealed class SharedAnswers(MemoryBudget budget) : IDisposable
         }
     }
 
+    private sealed record Made(object Version, object? Answer);
+
     private sealed record Entry(object Question)
     {
         /// <summary>Clients choose the questions, so their texts count.</summary>
         public long OwnBytes { get; } = EntryBytes + (2L * sizeof(char) * $"{Question}".Length);
 
-        public object? Version { get; set; }
-
-        public object? Answer { get; set; }
+        public Made? Last { get; set; }
 
         public long Bytes { get; set; }
     }

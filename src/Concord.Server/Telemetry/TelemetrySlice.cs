@@ -97,6 +97,7 @@ internal static class TelemetrySlice
         {
             // The fast path is enabled only if nobody needs the duration of every call, or a trace with its route.
             services.GetRequiredService<KvFastPath>().Open(calls);
+            services.GetService<BypassCounts>()?.Counts = calls;
         }
     }
 

@@ -34,6 +34,9 @@ internal sealed class StrictHttp2Client : IDisposable
     /// <summary>The last stream and the error code of each GOAWAY.</summary>
     public List<(int LastStream, int Code)> GoAways { get; } = [];
 
+    /// <summary>Each header block has a priority, as those of gRPC's older libraries for Java have.</summary>
+    public bool HasPriorities { get; set; }
+
     public int Pongs { get; private set; }
 
     /// <summary>The payloads of the server's settings.</summary>
@@ -78,7 +81,20 @@ internal sealed class StrictHttp2Client : IDisposable
     public Call Begin(byte[] block)
     {
         var call = _calls[_lastStream += 2] = new(_lastStream);
-        Write(FrameType.Headers, FrameOptions.EndHeaders, call.Stream, block);
+        if (HasPriorities)
+        {
+            Write(
+                FrameType.Headers,
+                FrameOptions.EndHeaders | FrameOptions.Priority,
+                call.Stream,
+                [0, 0, 0, 0, 0x0f, .. block]
+            );
+        }
+        else
+        {
+            Write(FrameType.Headers, FrameOptions.EndHeaders, call.Stream, block);
+        }
+
         return call;
     }
 

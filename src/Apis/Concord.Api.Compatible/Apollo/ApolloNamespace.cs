@@ -24,14 +24,21 @@ internal sealed record ApolloContent(Answer Text, long Revision);
 /// </summary>
 /// <param name="Clusters">The client's cluster and its data centre.</param>
 internal sealed record ApolloNamespace(string AppId, string?[] Clusters, string Name, ViewKey Key, Asker Asker)
-    : IForeignName<ApolloContent?>
+    : IFollowedName<ApolloContent?>
 {
     public DocumentName Document { get; } =
         DocumentName.Parse(Name) is { Extension.Length: > 0 } typed ? typed : new(Name, "properties");
 
     public ApolloForm Form { get; init; }
 
-    public bool DependsOn(string application) => application == Key.Application;
+    public Func<string, bool> DependsOn => application => application == Key.Application;
+
+    public object Question =>
+        (ForeignSystems.Apollo, AppId, Clusters[0], Clusters[1], Name, Key.Text, Asker.Style, Form);
+
+    public InstanceIdentity Instance => Asker.Instance;
+
+    public long BytesOf(ApolloContent? answer) => answer?.Text.HeldBytes ?? 0;
 
     public ApolloContent? Read(Reading reading)
     {

@@ -77,16 +77,18 @@ internal sealed class ConsulDocuments(
 
     private sealed class Listing(Keys keys) : IForeignName<List<KeyBody>>
     {
-        public bool DependsOn(string application) => false;
-
         public List<KeyBody> Read(Reading reading) => keys.Find(reading).Entries();
     }
 
     /// <param name="datacenter">The environment that the request names.</param>
     internal sealed class Keys(KeyRead read, string? datacenter, string fallback, Asker asker)
-        : IForeignName<(long Index, byte[]? Body)>
+        : IFollowedName<(long Index, byte[]? Body)>
     {
-        public bool DependsOn(string application) => false;
+        public object Question { get; } = (ForeignSystems.Consul, read.Question, datacenter, asker.Style);
+
+        public InstanceIdentity Instance => asker.Instance;
+
+        public long BytesOf((long Index, byte[]? Body) answer) => answer.Body?.Length ?? 0;
 
         public List<ForeignDocument> Matching(ConfigSnapshot published)
         {

@@ -22,8 +22,20 @@ internal sealed record NacosCall(
     public byte[]? Content { get; set; }
 }
 
+/// <summary>The way by which a call has come: through the web server, or around it.</summary>
+internal interface INacosWay
+{
+    string ConnectionId { get; }
+
+    /// <inheritdoc cref="NacosConnection.FindAsync"/>
+    ValueTask<NacosConnection?> FindAsync();
+
+    ValueTask<RequestContext> IdentifyAsync(Payload request);
+}
+
 /// <summary>Authenticates and dispatches calls. Errors are in the body, and the gRPC status is always OK.</summary>
-internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, NacosCallers callers) : Request.RequestBase
+internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, NacosCallers callers, NacosBypass bypass)
+    : Request.RequestBase
 {
     /// <summary>On this type, clients try again. On their request's own type, they believe the error.</summary>
     private const string Retry = "ErrorResponse";
@@ -32,9 +44,12 @@ internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, Nacos
     private const int NotConnected = 301;
     private const int UnknownRequest = 302;
 
-    public override async Task<Payload> request(Payload request, ServerCallContext context)
+    public override async Task<Payload> request(Payload request, ServerCallContext context) =>
+        (await AnswerAsync(request, new WebServerWay(context.GetHttpContext(), this, callers, bypass))).ToPayload();
+
+    public async ValueTask<NacosAnswer> AnswerAsync(Payload request, INacosWay way)
     {
-        var (http, type) = (context.GetHttpContext(), request.Head?.Type ?? "");
+        var type = request.Head?.Type ?? "";
         var (answerType, answer, handle) = RouteOf(type);
         (answer["resultCode"], answer["errorCode"]) = (200, 0);
         try
@@ -42,27 +57,27 @@ internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, Nacos
             answer["requestId"] = request.RequestId();
             if (type == "ServerCheckRequest")
             {
-                (answer["connectionId"], answer["supportAbilityNegotiation"]) = (http.Connection.Id, true);
+                (answer["connectionId"], answer["supportAbilityNegotiation"]) = (way.ConnectionId, true);
             }
             else if (answerType == Retry)
             {
                 return Refuse(Retry, UnknownRequest, $"Concord does not support '{ConfigNames.Shorten(type)}'.");
             }
-            else if (await NacosConnection.FindAsync(http) is not { } connection)
+            else if (await way.FindAsync() is not { } connection)
             {
                 return Refuse(Retry, NotConnected, "This connection has no stream. Proxies must pass TCP through.");
             }
             else if (handle is not null)
             {
-                using var caller = await callers.IdentifyAsync(http, TokenOf(request.Head!));
+                using var caller = await way.IdentifyAsync(request);
                 connection.Anonymous?.Dispose();
                 var body = JsonSerializer.Deserialize(request.Json(), NacosJson.Default.NacosRequest);
                 var call = new NacosCall(connection, caller, body ?? throw new JsonException(), answer);
                 await handle(call);
-                return NacosPayloads.Of(answerType, answer, call.Content);
+                return new(answerType, answer, call.Content);
             }
 
-            return NacosPayloads.Of(answerType, answer);
+            return new(answerType, answer);
         }
         catch (JsonException e)
         {
@@ -82,10 +97,10 @@ internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, Nacos
             };
         }
 
-        Payload Refuse(string refusalType, int code, string message)
+        NacosAnswer Refuse(string refusalType, int code, string message)
         {
             (answer["resultCode"], answer["errorCode"], answer["message"]) = (500, code, message);
-            return NacosPayloads.Of(refusalType, answer);
+            return new(refusalType, answer);
         }
     }
 
@@ -112,8 +127,23 @@ internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, Nacos
             _ => (Retry, [], null),
         };
 
-    private static string? TokenOf(PayloadHead head) =>
-        head
-            .Headers.FirstOrDefault(static one => one.Key.Equals("accessToken", StringComparison.OrdinalIgnoreCase))
-            .Value;
+    private sealed class WebServerWay(HttpContext http, NacosCalls calls, NacosCallers callers, NacosBypass bypass)
+        : INacosWay
+    {
+        public string ConnectionId => http.Connection.Id;
+
+        public async ValueTask<NacosConnection?> FindAsync()
+        {
+            var connection = await NacosConnection.FindAsync(http);
+            if (connection is not null)
+            {
+                bypass.Offer(http, connection, calls);
+            }
+
+            return connection;
+        }
+
+        public async ValueTask<RequestContext> IdentifyAsync(Payload request) =>
+            await callers.IdentifyAsync(http, request.Token());
+    }
 }

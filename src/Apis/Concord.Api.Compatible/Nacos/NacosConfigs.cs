@@ -88,6 +88,7 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
         // A client that hears of no change rests for minutes, so a refused name is tried again here.
         async Task FollowAsync(RequestContext context, CancellationToken end)
         {
+            await using var polls = views.NewPolls(context, end);
             for (var (known, replaced) = (md5, held); ; end.ThrowIfCancellationRequested())
             {
                 try
@@ -95,7 +96,7 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
                     if (position is not null)
                     {
                         listener.Know(known, replaced);
-                        await documents.WaitAsync(context, position, end);
+                        await documents.WaitAsync(context, position, polls, end);
                     }
 
                     while (position is null && !await views.TryCatchUpAsync(end))
@@ -115,6 +116,7 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
                 {
                     position = null;
                     listener.Forget();
+                    await polls.StopAsync();
                     await views.WaitForAccessAsync(end);
                 }
             }

@@ -4,12 +4,10 @@ using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Concord.AccessControl.Machines;
 using Concord.Admission;
-using Concord.Api.Compatible.Nacos.Wire;
 using Concord.Api.Errors;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Concord.Store;
-using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -18,7 +16,7 @@ namespace Concord.Api.Compatible.Nacos;
 /// <summary>A client's stream with its subscriptions. Only the TCP connection ties a call to it. Thread-safe.</summary>
 internal sealed class NacosConnection(
     RequestContext stream,
-    IServerStreamWriter<Payload> writer,
+    NacosPushes writer,
     AdmissionControl admission,
     TimeProvider time
 ) : IAsyncDisposable
@@ -54,6 +52,11 @@ internal sealed class NacosConnection(
 
     /// <summary>Fails when a subscription cannot continue.</summary>
     public Task Failure => _failure.Task;
+
+    public string Address => stream.Address;
+
+    /// <summary>Cancelled at the end of the stream.</summary>
+    public CancellationToken Closing => _closing.Token;
 
     public TimeSpan Silence => time.GetElapsedTime(Volatile.Read(ref _heardAt));
 
@@ -161,7 +164,7 @@ internal sealed class NacosConnection(
                 (++_pushes).ToString(CultureInfo.InvariantCulture),
                 new JsonObject()
             );
-            await writer.WriteAsync(NacosPayloads.Of(type, body), _closing.Token);
+            await writer.WriteAsync(new(type, body), _closing.Token);
         }
         finally
         {

@@ -61,6 +61,24 @@ internal sealed class NacosDocuments(NamedViews views, DubboMetadata metadata, N
                 cancellation
             );
 
+    /// <summary>The same for a connected listener. Metadata has no views that it would be an instance of.</summary>
+    public async Task WaitAsync(
+        RequestContext request,
+        NacosPosition position,
+        LastingPolls polls,
+        CancellationToken end
+    )
+    {
+        if (position.Entry is null)
+        {
+            await views.WaitAsync(polls, position.Views);
+            return;
+        }
+
+        await polls.StopAsync();
+        await WaitAsync(request, position, end);
+    }
+
     /// <inheritdoc cref="DubboMetadata.WriteAsync"/>
     public async Task WriteAsync(RequestContext request, NacosDataId name, string? content, string? casMd5)
     {

@@ -1,8 +1,6 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Concord.Api.Compatible.Nacos.Wire;
-using Google.Protobuf;
 
 namespace Concord.Api.Compatible.Nacos;
 
@@ -64,18 +62,12 @@ internal static class NacosPayloads
 {
     public static ReadOnlySpan<byte> Json(this Payload payload) => payload.Body is { } body ? body.Json.Span : "{}"u8;
 
-    /// <param name="content">One more field of the body, as JSON.</param>
-    public static Payload Of(string type, JsonObject body, byte[]? content = null) =>
-        new()
-        {
-            Head = new() { Type = type },
-            Body = new()
-            {
-                Json = UnsafeByteOperations.UnsafeWrap(
-                    content is null ? body.ToUtf8() : body.ToUtf8("content", content)
-                ),
-            },
-        };
+    public static string? Token(this Payload payload) =>
+        payload
+            .Head?.Headers.FirstOrDefault(static one =>
+                one.Key.Equals("accessToken", StringComparison.OrdinalIgnoreCase)
+            )
+            .Value;
 
     /// <summary>Only the id of a request, for callers that are not identified.</summary>
     /// <exception cref="JsonException">The body is not JSON.</exception>

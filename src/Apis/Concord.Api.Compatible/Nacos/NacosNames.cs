@@ -62,11 +62,21 @@ internal sealed record NacosContent(Answer Text, ConfigFormat Format, string? De
 /// another group the group does.
 /// </summary>
 internal sealed class NacosDataId(NacosListenContext key, CompatibleOptions options, Asker asker)
-    : IForeignName<NacosContent?>
+    : IFollowedName<NacosContent?>
 {
     private readonly string _stem = ForeignNames.Fold(DocumentName.Parse(key.DataId!).Stem);
 
     public NacosListenContext Key => key;
+
+    public object Question { get; } =
+        (ForeignSystems.Nacos, key.Tenant, key.Group, key.DataId, asker.Labels.Text, asker.Style);
+
+    public InstanceIdentity Instance => asker.Instance;
+
+    public Func<string, bool> DependsOn =>
+        application =>
+            application == ForeignNames.Shared
+            || (Group ?? _stem).StartsWith(application.Split('-')[0], StringComparison.Ordinal);
 
     private string Environment { get; } = options.NacosEnvironment(key.Tenant);
 
@@ -98,9 +108,7 @@ internal sealed class NacosDataId(NacosListenContext key, CompatibleOptions opti
             : null;
     }
 
-    public bool DependsOn(string application) =>
-        application == ForeignNames.Shared
-        || (Group ?? _stem).StartsWith(application.Split('-')[0], StringComparison.Ordinal);
+    public long BytesOf(NacosContent? answer) => answer?.Text.HeldBytes ?? 0;
 
     /// <summary>By the names that the client has sent, or else by those that the operator has mapped them to.</summary>
     private ForeignDocument? Named(ForeignIndex names)

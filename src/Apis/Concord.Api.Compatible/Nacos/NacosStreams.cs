@@ -55,6 +55,8 @@ internal sealed class NacosStreams(
         var isClosedByClient = false;
         try
         {
+            var pushes = new NacosPushes(http);
+
             // The Rust client makes no call before it has the headers of its stream.
             await context.WriteResponseHeadersAsync([]);
             ending.CancelAfter(2 * Tick);
@@ -65,7 +67,7 @@ internal sealed class NacosStreams(
 
             ending.CancelAfter(Timeout.InfiniteTimeSpan);
             var setup = SetupOf(opening);
-            await using var connection = new NacosConnection(http.Context(), responseStream, admission, services.Time)
+            await using var connection = new NacosConnection(http.Context(), pushes, admission, services.Time)
             {
                 Instance = IdentityOf(http, opening.Head, setup),
                 Labels = LabelsOf(setup),
@@ -142,6 +144,11 @@ internal sealed class NacosStreams(
 
     private static async Task ReadAsync(RequestStream<Payload> acks, NacosConnection from)
     {
+        acks.HandleInline(_ =>
+        {
+            from.NoteHeard();
+            return true;
+        });
         while (await acks.ReadAsync() is { } ack && ack.CalculateSize() <= NacosSetup.BytesMax)
         {
             from.NoteHeard();

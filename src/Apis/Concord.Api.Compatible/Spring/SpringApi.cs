@@ -140,7 +140,5 @@ internal sealed class SpringApi(NamedViews views, CompatibleOptions options) : I
     private sealed class Once<T>(Func<Reading, T> read) : IForeignName<T>
     {
         public T Read(Reading reading) => read(reading);
-
-        public bool DependsOn(string application) => false;
     }
 }

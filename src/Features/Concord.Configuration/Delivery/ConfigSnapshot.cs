@@ -23,10 +23,21 @@ public sealed class ConfigSnapshot
     /// <summary>All published foreign names. It is not filtered by rights.</summary>
     public ForeignIndex ForeignNames => _state.ForeignNames;
 
+    /// <summary>All that the selections so far have taken from the instances of their queries.</summary>
+    public CanaryState Canaries { get; private set; } = CanaryState.None;
+
     /// <summary>The first stage alone. A protocol that caches its encoding of a view may need nothing more.</summary>
     /// <exception cref="InvalidDataException">A stored record of the view cannot be read.</exception>
-    public ViewSelection Select(ConfigQuery query) =>
-        _resolver.Cache.Find(query, _state.Store)?.Selection ?? new(_state, query);
+    public ViewSelection Select(ConfigQuery query)
+    {
+        var selection = _resolver.Cache.Find(query, _state.Store)?.Selection ?? new(_state, query);
+        if (query.Instance is not null && selection.HasRollout)
+        {
+            Canaries = Canaries.With(selection, query);
+        }
+
+        return selection;
+    }
 
     /// <summary>The view as services get it. It is empty if nothing is published.</summary>
     /// <param name="selection">A selection from this snapshot.</param>

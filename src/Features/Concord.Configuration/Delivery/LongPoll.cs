@@ -13,7 +13,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
     /// <summary>The connection, and the request context that its subscription keeps.</summary>
     private const int ConnectionBytes = 1536;
 
-    private readonly PollConnection _connection = new(hearsRetries: poll.Report?.Rejected?.Retry is not null);
+    private readonly PollConnection _connection = new(poll.Report?.Rejected?.Retry is not null, poll.IsLasting);
     private readonly SubscriberKey? _key = query.Instance is { } named ? new(store.User, named.Id, query.Key) : null;
 
     public async Task<WatchEvent.Full> RunAsync(CancellationToken cancellation)
@@ -75,7 +75,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
     {
         if (
             poll.Wait == TimeSpan.Zero
-            || subscription.SentVersion != poll.Known.Version
+            || (subscription.SentVersion != poll.Known.Version && !poll.IsLasting)
             || poll.RetriesFor(subscription.SentRetry)
         )
         {

@@ -9,6 +9,9 @@ public sealed record Poll(ResumePoint Known, TimeSpan Wait)
 
     public InstanceReport? Report { get; init; }
 
+    /// <summary>Changes do not end it. It only keeps an instance listed whose adapter follows the feed.</summary>
+    public bool IsLasting { get; init; }
+
     /// <summary>True if the poller has rejected its newest settings before this retry, and knows retries.</summary>
     public bool RetriesFor(long retry) => Report?.Rejected?.IsOutdatedBy(retry) == true;
 }

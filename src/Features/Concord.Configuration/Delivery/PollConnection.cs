@@ -3,7 +3,8 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Delivery;
 
 /// <summary>The connection of one long poll. Its first event is the present view, and its second one ends it.</summary>
-internal sealed class PollConnection(bool hearsRetries = false) : WatchConnection
+/// <param name="isLasting">See <see cref="Poll.IsLasting"/>.</param>
+internal sealed class PollConnection(bool hearsRetries = false, bool isLasting = false) : WatchConnection
 {
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private WatchEvent.Full? _newest;
@@ -39,7 +40,7 @@ internal sealed class PollConnection(bool hearsRetries = false) : WatchConnectio
         if (next is WatchEvent.Full full)
         {
             _newest = full;
-            if (!_answered.TrySetResult())
+            if (!_answered.TrySetResult() && !isLasting)
             {
                 End();
             }

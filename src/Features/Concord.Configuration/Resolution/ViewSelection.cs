@@ -60,6 +60,9 @@ public sealed class ViewSelection
             )
         );
 
+    /// <summary>Only then does the selection depend on the instance.</summary>
+    internal bool HasRollout => _rollout is not null;
+
     /// <summary>The name that the application uses for the environment of the key.</summary>
     internal string Environment { get; }
 

@@ -34,6 +34,8 @@ internal static class ConfigKeys
 
     public static ReadOnlyMemory<byte> HistoryEdited { get; } = Bytes(Prefix + "history-edited");
 
+    public static KeyRange All { get; } = Under(Prefix);
+
     public static KeyRange AllHeads { get; } = Under(HeadsPrefix);
 
     public static KeyRange AllDrafts { get; } = Under(DraftsPrefix);

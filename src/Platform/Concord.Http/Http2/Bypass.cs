@@ -10,6 +10,9 @@ namespace Concord.Http.Http2;
 /// <summary>A unary gRPC method that can be answered without the web server.</summary>
 public interface IBypassMethod
 {
+    /// <summary>It takes calls only beside an open stream, so Kestrel cannot find the connection idle.</summary>
+    bool NeedsOpenStream => false;
+
     /// <summary>
     /// Begins a call. It must open the stream with <see cref="BypassOutput.TryOpen"/> and answer it later. False if
     /// nothing was done: the web server gets the call then.
@@ -44,6 +47,7 @@ public sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider t
     private const ushort InitialWindowSize = 4;
     private const int SettingBytes = 6;
     private const int PingBytes = 8;
+    private const int PriorityBytes = 5;
 
     /// <summary>Kestrel closes a connection after two minutes without requests, so it gets one now and then.</summary>
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(10);
@@ -354,6 +358,17 @@ public sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider t
 
     private bool KeepsHeaders(Frame frame, ReadOnlySpan<byte> block)
     {
+        // Netty sends a priority with each block. Kestrel ignores it, unless the stream depends on itself.
+        if (
+            (frame.Flags & (FrameOptions.Priority | FrameOptions.Padded)) == FrameOptions.Priority
+            && block.Length >= PriorityBytes
+            && Frame.ReadNumber(block) != frame.Stream
+        )
+        {
+            frame = frame with { Flags = frame.Flags & ~FrameOptions.Priority };
+            block = block[PriorityBytes..];
+        }
+
         var isNew = frame.Stream > _lastStream && frame.Stream % 2 == 1;
         var known = isNew && frame.Flags == FrameOptions.EndHeaders ? _blocks.Find(block) : null;
         if (
@@ -361,7 +376,7 @@ public sealed class Bypass(PipeReader input, BypassOutput output, TimeProvider t
             && !_isOff
             && _begun.Count < BegunMax
             && _begunBytes + block.Length <= BegunBytesMax
-            && time.GetElapsedTime(_passedAt, _now) < IdleMax
+            && (method.NeedsOpenStream || time.GetElapsedTime(_passedAt, _now) < IdleMax)
         )
         {
             _lastStream = frame.Stream;
