@@ -153,8 +153,11 @@ internal sealed class MigrateCommand : CliCommand
         }
 
         var drafts = await WriteAsync(call, plan, encrypts, call.Get(_dryRun), stop);
+        plan = plan.ConfirmedBy(present.With(Having(plan, drafts, DraftEffect.Created, DraftEffect.Changed)));
         var report = MigrationReport.Of(source, plan, drafts, encrypts) with { DryRun = call.Get(_dryRun) };
-        report = old is null ? report.WithoutOldServer(source) : Compared(call, report, old, present, plan, drafts);
+        report = old is null
+            ? report.WithoutOldServer(source)
+            : Compared(call, report, old, source, present, plan, drafts);
         if (!report.DryRun && drafts.Any(static one => one.Effect != DraftEffect.AlreadyPublished))
         {
             report = report with
@@ -184,10 +187,16 @@ internal sealed class MigrateCommand : CliCommand
         }
 
         async Task<bool> ConflictsAsync(MigrationPlan tried) =>
-            (await WriteAsync(call, tried, encrypts, isDryRun: true, stop)).Any(static one =>
-                one.Effect == DraftEffect.Changed
-            );
+            (await WriteAsync(call, tried, encrypts, isDryRun: true, stop)).Any(IsConflict);
     }
+
+    private static bool IsConflict(BulkDraft draft) => draft is { Effect: DraftEffect.Changed, OnlyAdds: false };
+
+    private static IEnumerable<PlannedDocument> Having(
+        MigrationPlan plan,
+        IReadOnlyList<BulkDraft> drafts,
+        params DraftEffect[] effects
+    ) => plan.Documents.Where((_, i) => effects.Contains(drafts[i].Effect));
 
     private static Option<string[]> Several(string name, string value, string description) =>
         new(name) { HelpName = value, Description = $"{description}. May be given several times" };
@@ -213,12 +222,13 @@ internal sealed class MigrateCommand : CliCommand
         Invocation call,
         MigrationReport report,
         OldServer old,
+        SourceSet source,
         PresentSettings present,
         MigrationPlan plan,
         IReadOnlyList<BulkDraft> drafts
     )
     {
-        var keepsPresent = !call.Get(_force) && drafts.Any(static one => one.Effect == DraftEffect.Changed);
+        var keepsPresent = !call.Get(_force) && drafts.Any(IsConflict);
         var used = plan
             .Documents.Zip(drafts)
             .Where(one =>
@@ -227,7 +237,13 @@ internal sealed class MigrateCommand : CliCommand
             .ToList();
         var isServed =
             !present.HasDrafts && used.TrueForAll(static one => one.Second.Effect == DraftEffect.AlreadyPublished);
-        var comparison = old.Compare(present.With(used.Select(static one => one.First)), SecretMask.IsIn);
+        var compared = present.With(used.Select(static one => one.First));
+        var served = present.WithoutDrafts().With(Having(plan, drafts, DraftEffect.AlreadyPublished));
+        var comparison = old.Compare(compared, SecretMask.IsIn);
+        comparison = comparison with
+        {
+            Differences = [.. comparison.Differences, .. PendingDrafts.Of(source, served, compared)],
+        };
         return report.With(comparison, new(call.Get(_compare.Url)!, comparison.Names, isServed));
     }
 

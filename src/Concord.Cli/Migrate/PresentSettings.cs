@@ -12,6 +12,10 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
     /// <summary>Some of the documents are the author's drafts, and are not served yet.</summary>
     public bool HasDrafts { get; private init; }
 
+    private bool HasOldMembers { get; init; }
+
+    private Dictionary<ConfigPath, ConfigDocument> Published { get; init; } = [];
+
     public static async Task<PresentSettings> ReadAsync(Invocation call, CancellationToken stop)
     {
         var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
@@ -34,13 +38,29 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
             }
         }
 
-        return new(documents, present.AcceptsForeignNames) { HasDrafts = drafted.Any() };
+        return new(documents, present.AcceptsForeignNames)
+        {
+            HasDrafts = drafted.Any(),
+            HasOldMembers = !present.AcceptsNameDetails,
+            Published = published.ToDictionary(
+                static one => one.Path.ToModel(),
+                static one => one.Document!.ToModel() with { IsReleased = true }
+            ),
+        };
     }
+
+    /// <summary>What clients get now.</summary>
+    public PresentSettings WithoutDrafts() => new(Published, acceptsForeignNames) { Published = Published };
 
     /// <summary>Each plan needs its own, because it puts its documents there.</summary>
     public TargetState ToState()
     {
-        var state = new TargetState { AcceptsForeignNames = acceptsForeignNames };
+        var state = new TargetState
+        {
+            AcceptsForeignNames = acceptsForeignNames,
+            HasOldMembers = HasOldMembers,
+            Unpublished = documents.Keys.Except(Published.Keys).ToHashSet(),
+        };
         foreach (var (path, document) in documents)
         {
             state.Put(path, document);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Concord.Client.Registry;
 using Scriban;
@@ -102,7 +103,7 @@ internal sealed class FileTemplate(Template template)
         : text.Contains('.', StringComparison.Ordinal)
         && decimal.TryParse(text, CultureInfo.InvariantCulture, out var fraction)
         && fraction.ToString(CultureInfo.InvariantCulture) == text
-            ? fraction
+            ? SettingsContext.Decimal(text, fraction)
         : text;
 
     private static ScriptArray ListOf(IReadOnlyList<ServiceInstance> instances) =>
@@ -145,7 +146,8 @@ internal sealed class FileTemplate(Template template)
 
     /// <summary>
     /// To Scriban, every text is true. But "False" must stay a text to print as written, and null must stay an empty
-    /// text for comparisons and functions.
+    /// text for comparisons and functions. A setting such as 1.10 may be a version, so it is a text too, and a number
+    /// only for arithmetic and ordering with another number.
     /// </summary>
     private sealed class SettingsContext : TemplateContext
     {
@@ -153,19 +155,69 @@ internal sealed class FileTemplate(Template template)
         public static readonly string Null = string.Copy("");
 #pragma warning restore CS0618
 
+        /// <summary>By reference, so that an equal literal or member of 'values' stays a text.</summary>
+        private static readonly ConditionalWeakTable<string, object> Decimals = [];
+
+        public static string Decimal(string text, decimal number)
+        {
+            var marked = new string(text.AsSpan());
+            Decimals.Add(marked, number);
+            return marked;
+        }
+
         public override bool ToBool(SourceSpan span, object? value) =>
             !ReferenceEquals(value, Null) && base.ToBool(span, Typed(value));
 
         public override object? Evaluate(ScriptNode? scriptNode, bool aliasReturnedFunction) =>
-            scriptNode
-                is ScriptBinaryExpression
+            scriptNode switch
+            {
+                ScriptBinaryExpression
                 {
                     Operator: ScriptBinaryOperator.CompareEqual or ScriptBinaryOperator.CompareNotEqual,
                     Left: { } left,
                     Right: ScriptLiteral { Value: bool literal },
-                } test
-                ? ScriptBinaryExpression.Evaluate(this, test.Span, test.Operator, Typed(Evaluate(left)), literal)
-                : base.Evaluate(scriptNode, aliasReturnedFunction);
+                } test => ScriptBinaryExpression.Evaluate(
+                    this,
+                    test.Span,
+                    test.Operator,
+                    Typed(Evaluate(left)),
+                    literal
+                ),
+                ScriptBinaryExpression operation when IsForNumbers(operation.Operator) => Calculate(operation),
+                _ => base.Evaluate(scriptNode, aliasReturnedFunction),
+            };
+
+        private static bool IsForNumbers(ScriptBinaryOperator operation) =>
+            operation
+                is ScriptBinaryOperator.Add
+                    or ScriptBinaryOperator.Subtract
+                    or ScriptBinaryOperator.Multiply
+                    or ScriptBinaryOperator.Divide
+                    or ScriptBinaryOperator.DivideRound
+                    or ScriptBinaryOperator.Modulus
+                    or ScriptBinaryOperator.CompareLess
+                    or ScriptBinaryOperator.CompareLessOrEqual
+                    or ScriptBinaryOperator.CompareGreater
+                    or ScriptBinaryOperator.CompareGreaterOrEqual;
+
+        private static object? NumberOf(object? value) =>
+            value switch
+            {
+                int or long or float or double or decimal => value,
+                string text when Decimals.TryGetValue(text, out var number) => number,
+                _ => null,
+            };
+
+        private object? Calculate(ScriptBinaryExpression operation)
+        {
+            var (left, right) = (Evaluate(operation.Left!), Evaluate(operation.Right!));
+            if (NumberOf(left) is { } first && NumberOf(right) is { } second)
+            {
+                (left, right) = (first, second);
+            }
+
+            return ScriptBinaryExpression.Evaluate(this, operation.Span, operation.Operator, left, right);
+        }
 
         private static object? Typed(object? value) => bool.TryParse(value as string, out var isOn) ? isOn : value;
     }

@@ -28,6 +28,7 @@ public sealed class BulkClient
         )
         {
             AcceptsForeignNames = response.AcceptsForeignNames,
+            AcceptsNameDetails = response.AcceptsNameDetails,
         };
     }
 
@@ -55,7 +56,10 @@ public sealed class BulkClient
                 one.Id.ToRecord(),
                 (DraftEffect)(one.Effect - 1),
                 one.Notes
-            )),
+            )
+            {
+                OnlyAdds = one.OnlyAdds,
+            }),
         ];
     }
 

@@ -20,7 +20,11 @@ public enum DraftEffect
     AlreadyPublished,
 }
 
-public sealed record BulkDraft(ConfigurationPath Path, DraftEffect Effect, IReadOnlyList<string> Notes);
+public sealed record BulkDraft(ConfigurationPath Path, DraftEffect Effect, IReadOnlyList<string> Notes)
+{
+    /// <summary>A changed document keeps all that it had, as a list of names that grows. That is no conflict.</summary>
+    public bool OnlyAdds { get; init; }
+}
 
 /// <summary>The documents of an application in all its environments.</summary>
 public sealed record ApplicationFiles(
@@ -45,6 +49,9 @@ public sealed record ConfigurationExport(
 {
     /// <summary>The caller may publish foreign names, and all members know them.</summary>
     public bool AcceptsForeignNames { get; init; }
+
+    /// <summary>All members know what version 0.5 has added to foreign names.</summary>
+    public bool AcceptsNameDetails { get; init; }
 }
 
 public sealed record ApplyOptions

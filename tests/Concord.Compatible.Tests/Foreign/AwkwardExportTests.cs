@@ -63,6 +63,29 @@ public sealed class AwkwardExportTests
     }
 
     [Fact]
+    public async Task Instances_stay_while_a_member_is_old_and_once_their_namespace_is_published()
+    {
+        await using var store = new MigratedStore { Forces = false };
+        foreach (var hasOldMembers in (bool[])[true, false])
+        {
+            store.HasOldMembers = hasOldMembers;
+
+            var plan = await store.MigrateAsync(
+                "nacos",
+                new() { Environment = "prod", Namespace = "7f3a" },
+                ("DEFAULT_GROUP/a.yaml", "n: 1\n")
+            );
+
+            Assert.Contains(
+                "--nacos-names 7f3a=prod",
+                Assert.Single(plan.Differences).Reason,
+                StringComparison.Ordinal
+            );
+            Assert.Null(store.EnvironmentOfInstances("7f3a"));
+        }
+    }
+
+    [Fact]
     public async Task A_document_that_is_too_large_is_one_difference()
     {
         await using var store = new MigratedStore();

@@ -82,6 +82,100 @@ public sealed class CompareWithTests : IDisposable
     }
 
     [Fact]
+    public async Task A_branch_gets_its_own_secrets_and_files()
+    {
+        Write(".git/HEAD", "ref: refs/heads/release/2\n");
+        Write("orders.yml", "pin: '{cipher}0a'\n");
+        Write("log.xml", "<release/>");
+        await using var old = await ReplayServer.StartAsync(static request =>
+            Task.FromResult(
+                request.Path.Value switch
+                {
+                    "/orders/default/release(_)2" or "/orders/release-2/release(_)2" => (
+                        200,
+                        """{"propertySources":[{"name":"/r/orders.yml","source":{"pin":"hunter-release"}}]}"""
+                    ),
+                    "/application/default/release(_)2" or "/application/release-2/release(_)2" => (
+                        200,
+                        """{"propertySources":[]}"""
+                    ),
+                    "/application/default/release(_)2/log.xml" => (200, "<release/>"),
+                    _ => (404, ""),
+                }
+            )
+        );
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+
+        await MigrateAsync(host, "spring", old.Url, 0, "--secrets", "--environment", "release/2");
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+
+        Has((await host.SendAsync("spring", "GET /orders/default/release(_)2")).Json.ToString(), "hunter-release");
+    }
+
+    [Fact]
+    public async Task A_second_part_is_compared_and_lists_flags_and_binary_values_once()
+    {
+        await using var old = await ReplayServer.StartAsync(static _ =>
+            Task.FromResult(
+                (
+                    200,
+                    """[{"Key":"a/x.txt","Value":"MSAx"},{"Key":"a/y.txt","Value":"MSAx","Flags":7},{"Key":"a/z","Value":"/w=="}]"""
+                )
+            )
+        );
+        await using var host = await AdapterHost.StartAsync();
+        Write("kv.json", """[{"key":"a/x.txt","value":"MSAx"}]""");
+        await host.CliAsync("migrate", "--from", "consul", Path.Combine(_files.Path, "export"));
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+
+        Write("kv.json", """[{"key":"a/y.txt","value":"MSAx","flags":7},{"key":"a/z","value":"/w=="}]""");
+
+        Assert.Equal(["a/y.txt ", "a/z "], await DifferencesAsync(host, "consul", old.Url));
+    }
+
+    [Fact]
+    public async Task A_published_name_is_not_right_until_its_draft_is_published()
+    {
+        await using var old = await ReplayServer.StartAsync(static _ =>
+            Task.FromResult((200, """[{"Key":"config/cart/n","Value":"MQ=="}]"""))
+        );
+        await using var host = await AdapterHost.StartAsync();
+        Write("kv.json", """[{"key":"config/cart/n","value":"MQ=="}]""");
+        await MigrateAsync(host, "consul", old.Url, 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+        await host.CliAsync("config", "delete", "cart/default/application");
+        await host.CliAsync("config", "publish", "--all", "-m", "deleted");
+
+        Has(await MigrateAsync(host, "consul", old.Url, Differences, "--dry-run"), "not published yet");
+        await MigrateAsync(host, "consul", old.Url, Differences);
+        Has(await MigrateAsync(host, "consul", old.Url, Differences, "--dry-run"), "not published yet");
+
+        await host.CliAsync("config", "publish", "--all", "-m", "restored");
+        await MigrateAsync(host, "consul", old.Url, 0, "--dry-run");
+    }
+
+    [Fact]
+    public async Task An_equal_secret_does_not_change_another_migration()
+    {
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+        Write("spring/orders.yml", "password: hunter\n");
+        Write("nacos/DEFAULT_GROUP/orders.yaml", "n: 1\n");
+        string[] spring = ["migrate", "--from", "spring", Path.Combine(_files.Path, "export", "spring"), "--secrets"];
+        await host.CliAsync(spring);
+        await host.CliAsync(
+            "migrate",
+            "--from",
+            "nacos",
+            Path.Combine(_files.Path, "export", "nacos"),
+            "--environment",
+            "stage"
+        );
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+
+        Has(await host.CliAsync([.. spring, "--dry-run"]), "no differences");
+    }
+
+    [Fact]
     public async Task Nacos_shows_other_texts_further_names_betas_and_instances()
     {
         var texts = new Dictionary<string, string> { ["stock.yaml"] = "reserve: 5\npassword: hunter\n" };

@@ -110,7 +110,7 @@ public sealed class ConfigServerTests : IAsyncDisposable
         Assert.Equal(("a=1 b=2 c=own", "a=1 b=1 c=1"), (Get("reports", "prod"), Get("reports", "dev")));
 
         await _store.Centre.ReleaseAsync("reports/default", "b=own");
-        Assert.Equal(("a=1 b=2 c=own", "a=1 b=own c=1"), (Get("reports", "prod"), Get("reports", "dev")));
+        Assert.Equal(("a=1 b=own c=own", "a=1 b=own c=1"), (Get("reports", "prod"), Get("reports", "dev")));
     }
 
     [Fact]
@@ -139,6 +139,40 @@ public sealed class ConfigServerTests : IAsyncDisposable
         Assert.Equal([("a/k", "2")], _store.Consul("", "west"));
         Assert.Empty(_store.Consul("b/", "west"));
         Assert.Equal(500, Assert.Throws<AdapterException>(() => _store.Consul("b/", "north")).Error.Status());
+    }
+
+    [Fact]
+    public async Task Keys_of_an_earlier_version_keep_their_fallback_also_if_they_are_migrated_again()
+    {
+        var all = ("kv.json", """[{"key":"a/k","value":"MQ=="},{"key":"b/k","value":"MQ=="}]""");
+        var first = await _store.MigrateAsync("consul", new(), all);
+        await _store.MigrateAsync(
+            "consul",
+            new() { Environment = "prod" },
+            ("kv.json", """[{"key":"a/k","value":"Mg=="}]""")
+        );
+        Assert.Contains(first.Notes, static one => one.Text.Contains("dc=dc1", StringComparison.Ordinal));
+        Assert.Equal([("a/k", "2"), ("b/k", "1")], _store.Consul("", local: "prod"));
+
+        await _store.RemoveDetailsAsync();
+        await _store.MigrateAsync("consul", new(), all);
+
+        Assert.Equal([("b/k", "1")], _store.Consul("b/", "north"));
+        Assert.Equal([("b/k", "1")], _store.Consul("b/", "prod"));
+        Assert.Equal([("a/k", "2"), ("b/k", "1")], _store.Consul("", "prod"));
+    }
+
+    [Fact]
+    public async Task Imports_wait_for_old_members()
+    {
+        (string, string)[] files = [("orders.yml", Import + "parts/db.yml\na: own"), ("parts/db.yml", "b: db")];
+
+        _store.HasOldMembers = true;
+        Assert.Contains("parts/db.yml", await MigrateAsync(new(), files), StringComparison.Ordinal);
+        Assert.Equal("a=own", Get("orders", "prod"));
+
+        _store.HasOldMembers = false;
+        Assert.Equal(("", "a=own b=db"), (await MigrateAsync(new(), files), Get("orders", "prod")));
     }
 
     private async Task<string> MigrateAsync(MigrationOptions options, params (string, string)[] files) =>

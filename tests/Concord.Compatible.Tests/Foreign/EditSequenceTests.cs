@@ -8,7 +8,8 @@ namespace Concord.Tests.Compatible;
 
 /// <summary>
 /// After any edits of migrated data, an old client gets what the same edits would have given in the old system. The
-/// model of that system is a map from its own keys to values.
+/// model of that system is a map from its own keys to values. One rule is Concord's own: a service without a migrated
+/// file has all shared files below its values, also those of a profile.
 /// </summary>
 public sealed class EditSequenceTests
 {
@@ -40,6 +41,7 @@ public sealed class EditSequenceTests
             "spring.yml",
             "spring.properties",
             "spring-shared.yml",
+            "spring-shared-profile.yml",
             "spring-prod.yml",
             "nacos-prod.yml",
             "nacos.yml",
@@ -152,10 +154,13 @@ public sealed class EditSequenceTests
                 JsonSerializer.Serialize(items.Select(static one => new { key = one.Key, value = one.Value }))
             ),
             "spring-shared.yml" => ("application.yml", text),
+            "spring-shared-profile.yml" => ("application-prod.yml", text),
             "nacos.yml" or "nacos-prod.yml" or "nacos.properties" => ($"DEFAULT_GROUP/orders{extension}", text),
             _ => ($"orders{extension}", text),
         };
-        (string, string)[] others = source == "spring-shared.yml" ? [("kafka.yml", "x: 1\n")] : [];
+        (string, string)[] others = source.Contains("shared", StringComparison.Ordinal)
+            ? [("kafka.yml", "x: 1\n")]
+            : [];
         await store.MigrateAsync(source.Split('.', '-')[0], new(), [file, .. others]);
     }
 
@@ -171,7 +176,7 @@ public sealed class EditSequenceTests
                 .. Parse(store.Nacos("", "orders-prod.yml"), source),
             ],
             _ => store
-                .Spring("orders", ProfileOf(source))
+                .Spring("orders", source == "spring-shared-profile.yml" ? "prod" : ProfileOf(source))
                 .EnumerateArray()
                 .Reverse()
                 .Select(static one => KeysOf(one.GetProperty("source"))),

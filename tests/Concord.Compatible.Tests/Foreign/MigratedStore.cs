@@ -37,6 +37,12 @@ internal sealed class MigratedStore : IAsyncDisposable
         set => _state.AcceptsForeignNames = value;
     }
 
+    public bool HasOldMembers
+    {
+        get => _state.HasOldMembers;
+        set => _state.HasOldMembers = value;
+    }
+
     public bool Forces { get; init; } = true;
 
     public Asker Asker { get; set; } = new(InstanceIdentity.At("10.0.0.1", "test"), Labels.Empty, KeyStyle.Java);
@@ -73,6 +79,28 @@ internal sealed class MigratedStore : IAsyncDisposable
         }
 
         return plan;
+    }
+
+    /// <summary>Leaves the lists of names as version 0.4 wrote them.</summary>
+    public async Task RemoveDetailsAsync()
+    {
+        var lists = _state.NameLists().Keys;
+        foreach (var path in lists)
+        {
+            var list = _state.Document(path)!;
+            _state.Put(path, list with { Content = list.Content.Split("details:")[0] });
+        }
+
+        await new BulkDrafts(Centre.Store).PutAsync(
+            [.. lists.Select(path => new NewDraft(path, _state.Document(path)!, new([], [])))],
+            "ann",
+            isDryRun: false,
+            force: true,
+            default
+        );
+        await Centre.PublishAsync([
+            .. lists.Select(static path => $"{path.Application}/{path.Environment}").Distinct(),
+        ]);
     }
 
     /// <returns>The warnings of the release.</returns>
@@ -123,13 +151,13 @@ internal sealed class MigratedStore : IAsyncDisposable
         );
 
     /// <summary>The keys with this prefix.</summary>
-    public List<(string Key, string Value)> Consul(string prefix, string? datacenter = null)
+    public List<(string Key, string Value)> Consul(string prefix, string? datacenter = null, string local = "default")
     {
         var http = new DefaultHttpContext
         {
             Request = { QueryString = new("?recurse"), RouteValues = { ["key"] = prefix } },
         };
-        var body = new ConsulDocuments.Keys(new(new(http)), datacenter, "default", Asker).Read(Reading()).Body;
+        var body = new ConsulDocuments.Keys(new(new(http)), datacenter, local, Asker).Read(Reading()).Body;
         return
         [
             .. JsonElement

@@ -188,6 +188,9 @@ public sealed class FileTemplateTests
     [InlineData("{{ settings.ratio * 2 }} {{ settings.ratio > 0.9 }} {{ settings.ratio + 1 }}", "3.0 true 2.5")]
     [InlineData("{{ settings.tag }} {{ settings.tag == '1.10' }} {{ 'v' + settings.tag }}", "1.10 true v1.10")]
     [InlineData("{{ settings.tag | string.split '.' | array.last }} {{ settings.tag == '1.1' }}", "10 false")]
+    [InlineData("{{ settings.tag | object.to_json }} {{ [settings.tag] | array.contains '1.10' }}", "\"1.10\" true")]
+    [InlineData("{{ settings.ratio + 'x' }} {{ settings.tag == 1.1 }} {{ values.ratio + 1 }}", "1.5x false 1.51")]
+    [InlineData("{{ settings.ratio + settings.tag }} {{ '1.5' + '1.5' }}", "2.60 1.51.5")]
     [InlineData("{{ if settings.empty }}set{{ end }}", "set")]
     public void Settings_are_typed_and_print_as_written(string text, string output) =>
         Assert.Equal(output, Render(text));

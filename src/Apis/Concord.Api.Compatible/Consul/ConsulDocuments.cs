@@ -88,6 +88,8 @@ internal sealed class ConsulDocuments(
 
         public InstanceIdentity Instance => asker.Instance;
 
+        private string Asked => datacenter ?? Names.Environment(fallback);
+
         public long BytesOf((long Index, byte[]? Body) answer) => answer.Body?.Length ?? 0;
 
         public List<ForeignDocument> Matching(ConfigSnapshot published)
@@ -98,20 +100,24 @@ internal sealed class ConsulDocuments(
                 return [];
             }
 
-            var local = Names.Environment(fallback);
-            var asked = datacenter ?? local;
-            var found = In(asked);
-
-            // A datacenter with an export of its own has only those keys.
-            if (found.Count > 0 || (datacenter is not null && All(datacenter).Any()))
+            // A datacenter with a strict export of its own has only those keys.
+            var own = In(Asked);
+            if (
+                Asked == ConfigNames.DefaultEnvironment
+                || (own.Count > 0 && read.Key.Length > 0)
+                || (datacenter is not null && All(datacenter).FirstOrDefault() is { IsStrict: true })
+            )
             {
-                return found;
+                return own;
             }
 
-            found = In(ConfigNames.DefaultEnvironment);
-            return asked == local || (found.Count == 0 && In(local).Count == 0) || IsEnvironment(asked)
-                ? found
-                : throw AdapterErrors.UnknownDatacenter(asked);
+            var (local, defaults) = (Names.Environment(fallback), In(ConfigNames.DefaultEnvironment));
+            var isStrict = (defaults.Count > 0 ? defaults : In(local)) is [{ IsStrict: true }, ..];
+            return Asked == local || !isStrict || All(Asked).Any() || IsEnvironment(Asked)
+                ? [.. own, .. defaults]
+                : throw AdapterErrors.UnknownDatacenter(Asked);
+
+            List<ForeignDocument> In(string space) => NamesOf(published, space, read.Key, read.IsPrefix);
 
             IEnumerable<ForeignDocument> All(string space) => names.StartingWith(ForeignSystems.Consul, $"{space}/");
 
@@ -120,24 +126,6 @@ internal sealed class ConsulDocuments(
                     .Select(static one => one.Parts[0].Path.Application)
                     .Distinct()
                     .Any(application => published.HasEnvironment(application, name));
-
-            List<ForeignDocument> In(string space)
-            {
-                var key = $"{space}/{read.Key}";
-                var folders = key.Index()
-                    .Where(static one => one.Item == '/')
-                    .Select(one => names.Find(ForeignSystems.Consul, key[..(one.Index + 1)]));
-                var own = read.IsPrefix
-                    ? names.StartingWith(ForeignSystems.Consul, key)
-                    : [names.Find(ForeignSystems.Consul, key)!];
-                return
-                [
-                    .. folders
-                        .OfType<ForeignDocument>()
-                        .Where(folder => Covers(published, folder))
-                        .Union(own.OfType<ForeignDocument>()),
-                ];
-            }
         }
 
         public (long Index, byte[]? Body) Read(Reading reading)
@@ -158,7 +146,10 @@ internal sealed class ConsulDocuments(
             {
                 try
                 {
-                    readable.Add((name.Name, KeysOf(reading, name, asker)));
+                    var keys = KeysOf(reading, name, asker);
+                    var mayBeHidden =
+                        read.Key.Length == 0 && !name.Name.StartsWith($"{Asked}/", StringComparison.Ordinal);
+                    readable.Add((name.Name, mayBeHidden ? keys.Where(one => !IsHidden(one.Key)) : keys));
                 }
                 catch (RequestException e) when (isListing && e.Error.Kind == ErrorKind.PermissionDenied)
                 {
@@ -168,6 +159,9 @@ internal sealed class ConsulDocuments(
 
             var index = Math.Max(reading.Revision, ConsulQuery.FirstIndex);
             return (index, string.Join(' ', readable.Select(static one => one.Name)), Entries);
+
+            // The root has the keys of two exports. As in a single read, the datacenter's own come first.
+            bool IsHidden(string key) => NamesOf(reading.Published, Asked, key, isPrefix: false).Count > 0;
 
             List<KeyBody> Entries() =>
                 [
@@ -182,6 +176,24 @@ internal sealed class ConsulDocuments(
                             index
                         )),
                 ];
+        }
+
+        private static List<ForeignDocument> NamesOf(ConfigSnapshot published, string space, string key, bool isPrefix)
+        {
+            var (names, name) = (published.ForeignNames, $"{space}/{key}");
+            var folders = name.Index()
+                .Where(static one => one.Item == '/')
+                .Select(one => names.Find(ForeignSystems.Consul, name[..(one.Index + 1)]));
+            var own = isPrefix
+                ? names.StartingWith(ForeignSystems.Consul, name)
+                : [names.Find(ForeignSystems.Consul, name)!];
+            return
+            [
+                .. folders
+                    .OfType<ForeignDocument>()
+                    .Where(folder => Covers(published, folder, key))
+                    .Union(own.OfType<ForeignDocument>()),
+            ];
         }
 
         private static string KeyOf(ForeignDocument name) =>
@@ -206,9 +218,9 @@ internal sealed class ConsulDocuments(
         /// <summary>
         /// The single keys beside the applications' folders must not hide these, or the store's keys.
         /// </summary>
-        private bool Covers(ConfigSnapshot published, ForeignDocument folder)
+        private static bool Covers(ConfigSnapshot published, ForeignDocument folder, string key)
         {
-            var (path, rest) = (folder.Parts[0].Path, read.Key[KeyOf(folder).Length..]);
+            var (path, rest) = (folder.Parts[0].Path, key[KeyOf(folder).Length..]);
             return KeyOf(folder) is not ("" or ConsulSettings.Root)
                 || published
                     .Get(published.Select(new(new(path.Application, path.Environment, [path.Name], Labels.Empty))))

@@ -24,6 +24,9 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
     /// <summary>The applications were made in Concord, so the repository adds only its shared files.</summary>
     public bool AreOwn { get; private init; }
 
+    /// <summary>What such applications get without a repository.</summary>
+    private List<SpringSource> Own => field ??= AreOwn ? request.ViewSources(reading) : [];
+
     /// <summary>Null if no migrated repository has anything for the request.</summary>
     /// <exception cref="AdapterException">The label is unknown.</exception>
     public static SpringFiles? Find(Reading reading, SpringRequest request)
@@ -77,9 +80,12 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
         return areOwn && !files.MayRead() ? null : files;
     }
 
-    /// <summary>Lowest first.</summary>
+    /// <summary>Lowest first. Shared files only add keys to an application that was made in Concord.</summary>
     public List<SpringSource> Sources() =>
-        _sources ??= new SpringSources(this, space, request.Applications).For(request.Profiles);
+        _sources ??= [
+            .. new SpringSources(this, space, AreOwn ? [] : request.Applications).For(request.Profiles),
+            .. Own,
+        ];
 
     /// <summary>All settings as one document.</summary>
     public Answer? Document(ConfigFormat format, bool fillsPlaceholders) =>
@@ -129,30 +135,13 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
             request.Asker.Release
         );
         var query = new ConfigQuery(key, request.Asker.Instance);
-        var isOwn = AreOwn && request.Applications.Any(one => ForeignNames.Application(one) == application);
-        return (isOwn ? Own(query, isProfile) : reading.Unnamed(ForeignSystems.Spring, query, isProfile)) is { } find
+        return reading.Unnamed(ForeignSystems.Spring, query, isProfile) is { } find
             ? reading.Share(
-                (nameof(Unnamed), key.Text, isProfile, isOwn, request.Question),
+                (nameof(Unnamed), key.Text, isProfile, request.Question),
                 () => SpringRequest.ValuesOf(find(), request.Asker.Style),
                 Reading.BytesOf
             )
             : [];
-    }
-
-    /// <summary>The views of an application that was made in Concord stand for its files.</summary>
-    private Func<FoundView>? Own(ConfigQuery query, bool isProfile)
-    {
-        var (application, environment) = (query.Key.Application, query.Key.Environment);
-        if (isProfile)
-        {
-            return reading.Published.HasEnvironment(application, environment)
-                ? reading.Find(ForeignSystems.Spring, query, isProfile)
-                : null;
-        }
-
-        return request.Stack(reading, application, ConfigNames.DefaultName) is [var first, ..]
-            ? () => new(first, null)
-            : null;
     }
 
     /// <summary>Without the right for the shared files, a service made in Concord gets only its own.</summary>
@@ -172,12 +161,16 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
     private static Dictionary<string, string> ByKey(List<ForeignValue> values) =>
         values.ToDictionary(static one => one.Key, static one => one.Text);
 
-    private static List<ForeignValue> Merged(List<SpringSource> sources, bool fillsPlaceholders)
+    /// <summary>The placeholders of applications that were made in Concord are left to their services.</summary>
+    private List<ForeignValue> Merged(List<SpringSource> sources, bool fillsPlaceholders)
     {
         var values = ForeignValues.Merge(sources.Select(static one => one.Values));
         values.RemoveAll(static one => one.Key.StartsWith("spring.config.activate.", StringComparison.Ordinal));
         var known = ByKey(values);
-        return fillsPlaceholders ? values.ConvertAll(one => one with { Text = Filled(one.Text, known) }) : values;
+        var own = Own.SelectMany(static one => one.Values, static (_, one) => one.Key).ToHashSet();
+        return fillsPlaceholders
+            ? values.ConvertAll(one => own.Contains(one.Key) ? one : one with { Text = Filled(one.Text, known) })
+            : values;
     }
 
     /// <summary>

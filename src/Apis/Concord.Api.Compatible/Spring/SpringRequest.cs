@@ -34,9 +34,7 @@ internal sealed record SpringRequest(
     public (Answer Sources, long Release) Environment(Reading reading)
     {
         var named = SpringFiles.Find(reading, this)?.Sources();
-        var views = named is null
-            ? Applications.Select(one => (Name: one, Stack: Stack(reading, one, ConfigNames.DefaultName))).ToList()
-            : [];
+        var views = named is null ? Views(reading) : [];
         if (named is [] && !IsNewest)
         {
             throw NamedViews.Uncertain();
@@ -46,6 +44,17 @@ internal sealed record SpringRequest(
             Answer.Of(new JsonArray([.. (named ?? SourcesOf(reading, views)).AsEnumerable().Reverse().Select(Json)]))
         );
         return (sources, reading.Views.Select(static one => one.View.Release).DefaultIfEmpty().Max());
+    }
+
+    /// <summary>The sources without any migrated file, lowest first.</summary>
+    public List<SpringSource> ViewSources(Reading reading)
+    {
+        var views = Views(reading);
+        return reading.Share(
+            (nameof(ViewSources), Question),
+            () => SourcesOf(reading, views),
+            static sources => sources.Sum(static one => Reading.BytesOf(one.Values))
+        );
     }
 
     /// <summary>All settings as one document, or one file.</summary>
@@ -101,6 +110,9 @@ internal sealed record SpringRequest(
             _ => value.Text,
         };
 
+    private List<(string Name, List<ResolvedView> Stack)> Views(Reading reading) =>
+        [.. Applications.Select(one => (one, Stack(reading, one, ConfigNames.DefaultName)))];
+
     /// <summary>Lowest first. The shared settings of an unknown name must not lie above real ones.</summary>
     private List<SpringSource> SourcesOf(Reading reading, List<(string Name, List<ResolvedView> Stack)> views) =>
         [
@@ -116,7 +128,7 @@ internal sealed record SpringRequest(
         ];
 
     /// <summary>The view of each profile that is an environment, lowest first.</summary>
-    public List<ResolvedView> Stack(Reading reading, string application, string configuration)
+    private List<ResolvedView> Stack(Reading reading, string application, string configuration)
     {
         var name = new SpringName(
             ForeignNames.Application(application),

@@ -18,7 +18,11 @@ public enum DraftEffect
 
 public sealed record NewDraft(ConfigPath Path, ConfigDocument Document, SecretMarks Marks);
 
-public sealed record BulkDraft(ConfigPath Path, DraftEffect Effect, IReadOnlyList<string> Notes);
+public sealed record BulkDraft(ConfigPath Path, DraftEffect Effect, IReadOnlyList<string> Notes)
+{
+    /// <summary>It is changed, but keeps all that it had.</summary>
+    public bool OnlyAdds { get; init; }
+}
 
 /// <summary>Writes and finds the drafts of many applications.</summary>
 public sealed class BulkDrafts(ConfigStore store)
@@ -40,12 +44,18 @@ public sealed class BulkDrafts(ConfigStore store)
             using var batch = new DraftBatch(store, state, author);
             var results = drafts.Select(one => Put(batch, state.Spelled(one.Path), one)).ToList();
             DraftBatch.RequireDistinct(state, results.Select(static one => one.Path));
+            results =
+            [
+                .. results.Zip(drafts, (one, draft) =>
+                    one with
+                    {
+                        OnlyAdds = one.Effect == DraftEffect.Changed && OnlyAdds(state, one.Path, draft.Document),
+                    }
+                ),
+            ];
             var changed = results
-                .Zip(drafts)
-                .Where(one =>
-                    one.First.Effect == DraftEffect.Changed && !OnlyAdds(state, one.First.Path, one.Second.Document)
-                )
-                .Select(static one => one.First.Path)
+                .Where(static one => one is { Effect: DraftEffect.Changed, OnlyAdds: false })
+                .Select(static one => one.Path)
                 .ToList();
             return force || isDryRun || changed.Count == 0
                 ? batch.ToUpdate(results, "draft.edit", $"{drafts.Count} whole documents")

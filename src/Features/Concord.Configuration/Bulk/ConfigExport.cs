@@ -18,6 +18,9 @@ public sealed record ConfigExport(
     /// <summary>The caller may publish foreign names, and all members know them.</summary>
     public bool AcceptsForeignNames { get; private init; }
 
+    /// <summary>All members know what version 0.5 has added to foreign names.</summary>
+    public bool AcceptsNameDetails { get; private init; }
+
     /// <param name="names">Empty means all applications.</param>
     public static Task<ConfigExport> ReadAsync(
         ConfigStore store,
@@ -32,6 +35,7 @@ public sealed record ConfigExport(
             new ConfigExport([], [], [])
             {
                 AcceptsForeignNames = store.Has(Feature.ForeignNames) && ForeignNamePolicy.MayName(state.Rights),
+                AcceptsNameDetails = store.Has(Feature.NacosNamespaces) && store.Has(Feature.SpringImports),
             },
             0L
         );

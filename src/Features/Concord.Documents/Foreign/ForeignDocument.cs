@@ -66,6 +66,9 @@ public sealed record ForeignDocument(string System, string Name, ConfigFormat Fo
     /// <summary>The environment of the instances in its namespace of Nacos, if that has another id.</summary>
     public string? InstanceEnvironment { get; init; }
 
+    /// <summary>A key of Consul that keeps to its datacenter. Those that version 0.4 has migrated do not.</summary>
+    public bool IsStrict { get; init; }
+
     /// <summary>Stored documents have none, but the old system has served it.</summary>
     public bool HasByteOrderMark { get; init; }
 

@@ -68,6 +68,7 @@ public static class NameList
                 IsPublic = Text(node, "public") == "true",
                 DeclaredType = details[name].Select(TypeIn).FirstOrDefault(),
                 InstanceEnvironment = details[name].Select(EnvironmentIn).FirstOrDefault(),
+                IsStrict = details[name].Any(static one => Text(one, "strict") == "true"),
                 HasByteOrderMark = details[name].Any(static one => Text(one, "byteOrderMark") == "true"),
             };
         }
@@ -102,7 +103,12 @@ public static class NameList
         var text = new StringBuilder();
         foreach (var name in names)
         {
-            if (name.DeclaredType is not null || name.InstanceEnvironment is not null || name.HasByteOrderMark)
+            if (
+                name.DeclaredType is not null
+                || name.InstanceEnvironment is not null
+                || name.HasByteOrderMark
+                || name.IsStrict
+            )
             {
                 detailed.Add(name);
             }
@@ -131,6 +137,7 @@ public static class NameList
             Line("  - name", name.Name);
             Line("    type", name.DeclaredType ?? "");
             Line("    instances", name.InstanceEnvironment ?? "");
+            text.Append(name.IsStrict ? "    strict: true\n" : "");
             text.Append(name.HasByteOrderMark ? "    byteOrderMark: true\n" : "");
         }
 

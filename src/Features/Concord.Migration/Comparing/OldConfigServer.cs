@@ -9,9 +9,14 @@ using Concord.Migration.Serving;
 
 namespace Concord.Migration.Comparing;
 
-/// <summary>Asks for each service in each profile, and for the plain files, under the default label.</summary>
-internal sealed class OldConfigServer(OldServerClient client, OldCredentials credentials, SourceSet source)
-    : OldServer(client, credentials, source)
+/// <summary>Asks for each service in each profile, and for the plain files.</summary>
+/// <param name="branch">The label. Another branch would give its own secrets. Null asks for the default label.</param>
+internal sealed class OldConfigServer(
+    OldServerClient client,
+    OldCredentials credentials,
+    SourceSet source,
+    string? branch
+) : OldServer(client, credentials, source)
 {
     private const string AnyApplication = "application";
     private const string NoProfile = "default";
@@ -19,6 +24,9 @@ internal sealed class OldConfigServer(OldServerClient client, OldCredentials cre
     /// <summary>Lowest first.</summary>
     private readonly ConcurrentDictionary<Question, List<SpringSource>> _sources = [];
     private readonly ConcurrentDictionary<string, string> _files = [];
+
+    /// <summary>The label as a part of a path, in which a Config Server takes <c>(_)</c> for a slash.</summary>
+    private string Label => branch is null ? "" : $"/{branch.Replace("/", "(_)", StringComparison.Ordinal)}";
 
     /// <summary>The values that the repository has in clear.</summary>
     private HashSet<string> Plain =>
@@ -68,6 +76,17 @@ internal sealed class OldConfigServer(OldServerClient client, OldCredentials cre
         if (Credentials.Token is { } token)
         {
             Client.Headers["X-Config-Token"] = token;
+        }
+
+        if (branch is null && Source.Base != Documents.Model.ConfigNames.DefaultEnvironment)
+        {
+            Warnings.Enqueue(
+                new(
+                    Source.System,
+                    "The export names no branch, so answers and secrets are those of the default label. "
+                        + "For another branch, migrate a clone of Git that has it checked out."
+                )
+            );
         }
 
         // A service without a file of its own gets what the name 'application' gets.
@@ -129,7 +148,7 @@ internal sealed class OldConfigServer(OldServerClient client, OldCredentials cre
 
     private async Task AskAsync(Question asked, CancellationToken stop)
     {
-        var path = OldServerClient.EscapePath($"{asked.Applications}/{asked.Profiles}");
+        var path = OldServerClient.EscapePath($"{asked.Applications}/{asked.Profiles}{Label}");
         using var request = Client.Request(path.Replace("%2C", ",", StringComparison.Ordinal));
         request.Headers.Accept.ParseAdd("application/json");
         var answer = OldServerClient.Json(
@@ -142,10 +161,12 @@ internal sealed class OldConfigServer(OldServerClient client, OldCredentials cre
 
     private async Task AskAsync(string name, CancellationToken stop)
     {
-        var file = OldServerClient.EscapePath(name.Split('/', 2)[1]);
-        var path = $"{AnyApplication}/{NoProfile}/{file}?useDefaultLabel=true&resolvePlaceholders=false";
-        _files[name] = await Client.GetAsync(path, stop)
-            ?? throw new NoAnswerException("The old server does not serve this file under its default label.");
+        var path = OldServerClient.EscapePath($"{AnyApplication}/{NoProfile}{Label}/{name.Split('/', 2)[1]}");
+        var query = branch is null ? "useDefaultLabel=true&resolvePlaceholders=false" : "resolvePlaceholders=false";
+        _files[name] = await Client.GetAsync($"{path}?{query}", stop)
+            ?? throw new NoAnswerException(
+                $"The old server does not serve this file under {branch ?? "its default label"}."
+            );
     }
 
     private sealed record Question(string Applications, string Profiles)

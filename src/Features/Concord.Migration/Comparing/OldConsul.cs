@@ -6,6 +6,7 @@ using Concord.Documents.Foreign;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
+using Concord.Migration.Sources;
 
 namespace Concord.Migration.Comparing;
 
@@ -13,10 +14,17 @@ namespace Concord.Migration.Comparing;
 internal sealed class OldConsul(OldServerClient client, OldCredentials credentials, SourceSet source, string? prefix)
     : OldServer(client, credentials, source)
 {
+    private const string MayBeHidden =
+        $" Consul hides the keys that a token may not read: check {OldCredentials.TokenVariable}.";
+
     private readonly ConcurrentDictionary<string, Dictionary<string, string>> _lists = [];
+
+    /// <summary>What the export has shown already is not listed again.</summary>
+    private readonly HashSet<Remark> _reported = [];
 
     private protected override Task AskAsync(CancellationToken stop)
     {
+        _reported.UnionWith(Source.Doubts);
         UseBasicAuthentication();
         if (Credentials.Token is { } token)
         {
@@ -57,7 +65,10 @@ internal sealed class OldConsul(OldServerClient client, OldCredentials credentia
                 key,
                 ClientAnswer.OfText(list.Value.GetValueOrDefault(key)),
                 ClientAnswer.OfText(served.GetValueOrDefault(key))
-            );
+            )
+            {
+                Cause = list.Value.Count == 0 ? MayBeHidden : "",
+            };
     }
 
     private static string KeyOf(string name) => name[(name.IndexOf('/', StringComparison.Ordinal) + 1)..];
@@ -80,14 +91,20 @@ internal sealed class OldConsul(OldServerClient client, OldCredentials credentia
                 throw OldServerClient.Unexpected();
             }
 
-            if (entry.Text("Flags") is not (null or "0") and var flags)
+            if (
+                entry.Text("Flags") is not (null or "0") and var flags
+                && !_reported.Contains(new(key, ConsulReader.LostFlags(flags)))
+            )
             {
                 Findings.Enqueue(new($"{Source.System}:{key}", "Flags", flags, "0", "Concord keeps no flags."));
             }
 
             if (!Utf8.IsValid(bytes.AsSpan(0, length)))
             {
-                Findings.Enqueue(new($"{Source.System}:{key}", "", null, null, "Concord keeps no binary values."));
+                if (!_reported.Contains(new(key, ConsulReader.BinaryValue)))
+                {
+                    Findings.Enqueue(new($"{Source.System}:{key}", "", null, null, "Concord keeps no binary values."));
+                }
             }
             else if (length > 0 || !key.EndsWith('/'))
             {

@@ -55,7 +55,7 @@ public abstract class OldServer
     {
         OldServer server = source.System switch
         {
-            ForeignSystems.Spring => new OldConfigServer(client, credentials, source),
+            ForeignSystems.Spring => new OldConfigServer(client, credentials, source, export.Branch),
             ForeignSystems.Nacos => new OldNacos(client, credentials, source),
             ForeignSystems.Apollo => new OldApollo(client, credentials, source, export),
             _ => new OldConsul(client, credentials, source, options.Prefix),

@@ -85,7 +85,7 @@ public sealed class OldServerClient(Uri address, TimeSpan timeout) : IDisposable
 
         try
         {
-            using var response = await _http.SendAsync(request, stop);
+            using var response = await SendOrRepeatAsync(request, stop);
             var status = response.StatusCode;
             if (status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
             {
@@ -132,6 +132,26 @@ public sealed class OldServerClient(Uri address, TimeSpan timeout) : IDisposable
             ? Encoding.Latin1
             : Encoding.UTF8;
         return encoding.GetString(bytes);
+    }
+
+    /// <summary>A server may close a connection just as it is used again. A read can be repeated safely.</summary>
+    private async Task<HttpResponseMessage> SendOrRepeatAsync(HttpRequestMessage request, CancellationToken stop)
+    {
+        try
+        {
+            return await _http.SendAsync(request, stop);
+        }
+        catch (HttpRequestException e)
+            when (e.HttpRequestError == HttpRequestError.ResponseEnded && request.Method == HttpMethod.Get)
+        {
+            using var again = new HttpRequestMessage(HttpMethod.Get, request.RequestUri);
+            foreach (var (name, values) in request.Headers.NonValidated)
+            {
+                again.Headers.TryAddWithoutValidation(name, values);
+            }
+
+            return await _http.SendAsync(again, stop);
+        }
     }
 
     private NoAnswerException Counted(NoAnswerException failure)

@@ -16,6 +16,8 @@ public sealed record SourceFile(string Name, ConfigFormat Format)
 
     public string? InstanceEnvironment { get; init; }
 
+    public bool IsStrict { get; init; }
+
     public bool HasByteOrderMark { get; init; }
 
     /// <summary>For a name that has keys instead of a text: these keys and their values, in order.</summary>
@@ -25,7 +27,7 @@ public sealed record SourceFile(string Name, ConfigFormat Format)
 /// <summary>A file, or a part of one between two lines <c>---</c>. It becomes one document.</summary>
 public sealed class SourceSection(SourceFile file, SourceDocument source, ConfigDocument text, string profiles)
 {
-    public SourceFile File => file;
+    public SourceFile File { get; internal set; } = file;
 
     public SourceDocument Source => source;
 

@@ -34,4 +34,22 @@ public sealed record MigrationPlan(
 {
     /// <summary>The names under which the clients of the old system will get their documents.</summary>
     public IReadOnlyList<ForeignDocument> Names { get; init; } = [];
+
+    internal NamePlanner? Earlier { get; init; }
+
+    /// <summary>A planned secret is in clear and a stored one is a mask, so only the server knows if they differ.</summary>
+    /// <param name="actual">What Concord has, with only those planned documents that the server has found new.</param>
+    public MigrationPlan ConfirmedBy(TargetState actual)
+    {
+        var changed = (Earlier?.ChangedViews(actual) ?? []).Select(static one => (one.Path, one.Key)).ToHashSet();
+        return this with
+        {
+            Differences =
+            [
+                .. Differences.Where(one =>
+                    one.Reason != NamePlanner.ChangesEarlier || changed.Contains((one.Path, one.Key))
+                ),
+            ],
+        };
+    }
 }

@@ -8,6 +8,8 @@ namespace Concord.Migration.Planning;
 /// <summary>Writes the lists of foreign names, and looks after the names of earlier migrations.</summary>
 internal sealed class NamePlanner
 {
+    public const string ChangesEarlier = "An earlier migration made it, and this one changes it.";
+
     private readonly TargetState _state;
     private readonly Dictionary<ConfigPath, List<ForeignDocument>> _lists;
 
@@ -86,25 +88,19 @@ internal sealed class NamePlanner
                 null,
                 "Its document is replaced, so the name is removed. Choose another --environment."
             ))
-            .Concat(ChangedViews());
+            .Concat(ChangedViews(_state));
 
     private bool IsReplaced(ForeignDocument name) =>
         name.Parts.Any(part =>
             _texts.TryGetValue(part.Path, out var before) && before?.Content != _state.Document(part.Path)?.Content
         );
 
-    private IEnumerable<Difference> ChangedViews() =>
+    public IEnumerable<Difference> ChangedViews(TargetState state) =>
         from view in _before
-        let after = _state.Effective(view.Key)
+        let after = state.Effective(view.Key)
         from key in view.Value.Keys.Union(after.Keys, KeyText.Identity)
         let old = view.Value.GetValueOrDefault(key)
         let now = after.GetValueOrDefault(key)
         where old?.Text != now?.Text
-        select new Difference(
-            view.Key.Text,
-            key,
-            ValueCheck.Shown(old),
-            ValueCheck.Shown(now),
-            "An earlier migration made it, and this one changes it."
-        );
+        select new Difference(view.Key.Text, key, ValueCheck.Shown(old), ValueCheck.Shown(now), ChangesEarlier);
 }

@@ -67,6 +67,11 @@ public sealed class Planner
         }
 
         var needsNames = source.Sections.Count > 0 && !keepsMerged;
+        if (needsNames && state.AcceptsForeignNames)
+        {
+            NameDetails.Decide(source, state);
+        }
+
         var (names, layout) =
             needsNames && state.AcceptsForeignNames
                 ? (new NamePlanner(source, state), new SectionLayout(source, state))
@@ -109,6 +114,7 @@ public sealed class Planner
         )
         {
             Names = [.. layout?.Names().Select(static one => one.Name) ?? []],
+            Earlier = names,
         };
     }
 

@@ -133,6 +133,7 @@ internal sealed class SectionLayout
                 {
                     IsPublic = file.IsPublic,
                     InstanceEnvironment = file.InstanceEnvironment,
+                    IsStrict = file.IsStrict,
                     DeclaredType = file.DeclaredType,
                     HasByteOrderMark = file.HasByteOrderMark,
                 };

@@ -19,6 +19,14 @@ public sealed class TargetState
     /// <summary>The server takes foreign names from this user.</summary>
     public bool AcceptsForeignNames { get; set; }
 
+    /// <summary>A member cannot serve Spring's imports, or put the instances of a namespace elsewhere.</summary>
+    public bool HasOldMembers { get; set; }
+
+    /// <summary>The documents that exist only as drafts.</summary>
+    public IReadOnlySet<ConfigPath> Unpublished { get; init; } = new HashSet<ConfigPath>();
+
+    internal IEnumerable<ConfigPath> Paths => _documents.Keys;
+
     public void Put(ConfigPath path, ConfigDocument document)
     {
         path = path with { Environment = Names.Environment(path.Environment) };

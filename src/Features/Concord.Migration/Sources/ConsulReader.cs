@@ -11,6 +11,10 @@ namespace Concord.Migration.Sources;
 /// </summary>
 internal static partial class ConsulReader
 {
+    public const string BinaryValue = "Its value is binary, so it is left out.";
+
+    public static string LostFlags(string flags) => $"Its Flags are {flags}. Concord stores none, so clients get 0.";
+
     public static void Read(Export export, MigrationOptions options, SourceSet set)
     {
         var pairs = export
@@ -58,14 +62,14 @@ internal static partial class ConsulReader
         foreach (var item in items)
         {
             var key = item.Text("key")!;
-            if (item.Text("flags") is not (null or "0"))
+            if (item.Text("flags") is not (null or "0") and var flags)
             {
-                set.Doubt(key, $"Its Flags are {item.Text("flags")}. Concord stores none, so clients get 0.");
+                set.Doubt(key, LostFlags(flags));
             }
 
             if (Base64Text.Decode(set, $"{file.Path}, {key}", item.Text("value")) is not { } value)
             {
-                set.Doubt(key, "Its value is binary, so it is left out.");
+                set.Doubt(key, BinaryValue);
             }
             else if (value.Length > 0 || !key.EndsWith('/'))
             {

@@ -59,10 +59,6 @@ internal static class NacosReader
             };
             views.AddWithShared(layers);
             set.Note(space, "Clients get these documents in this namespace. If they send another id: --namespace ID");
-            if (instances is not null)
-            {
-                set.Note(space, $"After the publish, its instances are in the environment {instances} too.");
-            }
         }
 
         set.Note(

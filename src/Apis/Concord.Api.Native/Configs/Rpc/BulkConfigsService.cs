@@ -26,6 +26,7 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
             Applications = { export.Applications.Select(one => Bundle(one, releases)) },
             Drafts = { export.Drafts.Select(Messages.Draft) },
             AcceptsForeignNames = export.AcceptsForeignNames,
+            AcceptsNameDetails = export.AcceptsNameDetails,
             Deleted =
             {
                 export
@@ -60,6 +61,7 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
                     Id = Messages.Id(one.Path),
                     Effect = (PutDraftsResponse.Types.Effect)one.Effect,
                     Notes = { one.Notes },
+                    OnlyAdds = one.OnlyAdds,
                 }),
             },
         };
