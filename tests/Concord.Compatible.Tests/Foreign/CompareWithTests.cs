@@ -119,7 +119,10 @@ public sealed class CompareWithTests : IDisposable
             Task.FromResult(
                 (
                     200,
-                    """[{"Key":"a/x.txt","Value":"MSAx"},{"Key":"a/y.txt","Value":"MSAx","Flags":7},{"Key":"a/z","Value":"/w=="}]"""
+                    """
+                    [{"Key":"a/x.txt","Value":"MSAx"},{"Key":"a/y.txt","Value":"MSAx","Flags":7},
+                     {"Key":"a/z","Value":"/w=="}]
+                    """
                 )
             )
         );

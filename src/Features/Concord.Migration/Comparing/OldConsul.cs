@@ -99,12 +99,14 @@ internal sealed class OldConsul(OldServerClient client, OldCredentials credentia
                 Findings.Enqueue(new($"{Source.System}:{key}", "Flags", flags, "0", "Concord keeps no flags."));
             }
 
+            if (_reported.Contains(new(key, Base64Text.NotText)))
+            {
+                continue;
+            }
+
             if (!Utf8.IsValid(bytes.AsSpan(0, length)))
             {
-                if (!_reported.Contains(new(key, ConsulReader.BinaryValue)))
-                {
-                    Findings.Enqueue(new($"{Source.System}:{key}", "", null, null, "Concord keeps no binary values."));
-                }
+                Findings.Enqueue(new($"{Source.System}:{key}", "", null, null, "Concord keeps no binary values."));
             }
             else if (length > 0 || !key.EndsWith('/'))
             {

@@ -7,8 +7,11 @@ namespace Concord.Migration.Input;
 
 internal static class Base64Text
 {
+    public const string NotText = "Its value is not migrated, because it is not text in UTF-8.";
+
     /// <summary>Null for binary data, which is then listed as left out.</summary>
-    public static string? Decode(SourceSet set, string origin, string? encoded)
+    /// <param name="name">The name in the list of differences, if it is not the origin.</param>
+    public static string? Decode(SourceSet set, string origin, string? encoded, string? name = null)
     {
         var bytes = Base64.IsValid(encoded)
             ? Convert.FromBase64String(encoded ?? "")
@@ -19,7 +22,7 @@ internal static class Base64Text
         }
 
         set.LeaveOut(origin, "It is binary data, or text in another encoding than UTF-8.");
-        set.Doubt(origin, "Its value is not migrated, because it is not text in UTF-8.");
+        set.Doubt(name ?? origin, NotText);
         return null;
     }
 }

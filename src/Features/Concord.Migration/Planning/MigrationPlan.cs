@@ -37,7 +37,7 @@ public sealed record MigrationPlan(
 
     internal NamePlanner? Earlier { get; init; }
 
-    /// <summary>A planned secret is in clear and a stored one is a mask, so only the server knows if they differ.</summary>
+    /// <summary>A stored secret is a mask, so only the server knows whether a planned one differs.</summary>
     /// <param name="actual">What Concord has, with only those planned documents that the server has found new.</param>
     public MigrationPlan ConfirmedBy(TargetState actual)
     {

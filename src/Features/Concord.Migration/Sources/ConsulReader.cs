@@ -11,8 +11,6 @@ namespace Concord.Migration.Sources;
 /// </summary>
 internal static partial class ConsulReader
 {
-    public const string BinaryValue = "Its value is binary, so it is left out.";
-
     public static string LostFlags(string flags) => $"Its Flags are {flags}. Concord stores none, so clients get 0.";
 
     public static void Read(Export export, MigrationOptions options, SourceSet set)
@@ -67,11 +65,8 @@ internal static partial class ConsulReader
                 set.Doubt(key, LostFlags(flags));
             }
 
-            if (Base64Text.Decode(set, $"{file.Path}, {key}", item.Text("value")) is not { } value)
-            {
-                set.Doubt(key, BinaryValue);
-            }
-            else if (value.Length > 0 || !key.EndsWith('/'))
+            var value = Base64Text.Decode(set, $"{file.Path}, {key}", item.Text("value"), key);
+            if (value is not null && (value.Length > 0 || !key.EndsWith('/')))
             {
                 yield return (key, value);
             }
