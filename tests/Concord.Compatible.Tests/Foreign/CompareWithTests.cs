@@ -359,7 +359,11 @@ public sealed class CompareWithTests : IDisposable
         var status = 0;
         await using var old = await ReplayServer.StartAsync(async request =>
         {
-            await Task.Delay(status == 0 ? Timeout.Infinite : 0, request.HttpContext.RequestAborted);
+            if (status == 0)
+            {
+                await Task.Delay(Timeout.Infinite, request.HttpContext.RequestAborted);
+            }
+
             request.HttpContext.Response.Headers.Location = "/elsewhere";
             return (status, "<html>");
         });
