@@ -113,6 +113,26 @@ public sealed class CompareWithTests : IDisposable
     }
 
     [Fact]
+    public async Task A_default_label_other_than_the_branch_is_a_difference()
+    {
+        Write(".git/HEAD", "ref: refs/heads/main\n");
+        Write("orders.yml", "host: a\n");
+        await using var old = await ReplayServer.StartAsync(static request =>
+            Task.FromResult(
+                request.Path.Value switch
+                {
+                    "/orders/default/main" => (200, """{"propertySources":[{"source":{"host":"a"}}]}"""),
+                    "/orders/default" => (200, """{"propertySources":[{"source":{"host":"b"}}]}"""),
+                    _ => (200, """{"propertySources":[]}"""),
+                }
+            )
+        );
+        await using var host = await AdapterHost.StartAsync();
+
+        Has(await MigrateAsync(host, "spring", old.Url, 7), "/orders/default without a label");
+    }
+
+    [Fact]
     public async Task A_second_part_is_compared_and_lists_flags_and_binary_values_once()
     {
         await using var old = await ReplayServer.StartAsync(static _ =>
@@ -361,7 +381,7 @@ public sealed class CompareWithTests : IDisposable
         {
             if (status == 0)
             {
-                await Task.Delay(Timeout.Infinite, request.HttpContext.RequestAborted);
+                await new TaskCompletionSource().Task.WaitAsync(request.HttpContext.RequestAborted);
             }
 
             request.HttpContext.Response.Headers.Location = "/elsewhere";

@@ -163,6 +163,18 @@ public sealed class ConfigServerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Keys_of_an_earlier_version_stay_in_a_datacenter_that_is_migrated_later()
+    {
+        await _store.MigrateAsync("consul", new(), ("kv.json", """[{"key":"a/k","value":"MQ=="}]"""));
+        await _store.RemoveDetailsAsync();
+
+        var later = ("kv.json", """[{"key":"b/k","value":"Mg=="}]""");
+        await _store.MigrateAsync("consul", new() { Environment = "prod" }, later);
+
+        Assert.Equal([("a/k", "1")], _store.Consul("a/", "prod"));
+    }
+
+    [Fact]
     public async Task Imports_wait_for_old_members()
     {
         (string, string)[] files = [("orders.yml", Import + "parts/db.yml\na: own"), ("parts/db.yml", "b: db")];

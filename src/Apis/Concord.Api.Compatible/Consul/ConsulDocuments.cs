@@ -100,18 +100,20 @@ internal sealed class ConsulDocuments(
                 return [];
             }
 
-            // A datacenter with a strict export of its own has only those keys.
+            // A datacenter with a strict export of its own has only those keys, and those that 0.4 gave it.
             var own = In(Asked);
-            if (
-                Asked == ConfigNames.DefaultEnvironment
-                || (own.Count > 0 && read.Key.Length > 0)
-                || (datacenter is not null && All(datacenter).FirstOrDefault() is { IsStrict: true })
-            )
+            var defaults = In(ConfigNames.DefaultEnvironment);
+            if (Asked == ConfigNames.DefaultEnvironment || (own.Count > 0 && read.Key.Length > 0))
             {
                 return own;
             }
 
-            var (local, defaults) = (Names.Environment(fallback), In(ConfigNames.DefaultEnvironment));
+            if (datacenter is not null && All(datacenter).FirstOrDefault() is { IsStrict: true })
+            {
+                return [.. own, .. defaults.Where(static one => !one.IsStrict)];
+            }
+
+            var local = Names.Environment(fallback);
             var isStrict = (defaults.Count > 0 ? defaults : In(local)) is [{ IsStrict: true }, ..];
             return Asked == local || !isStrict || All(Asked).Any() || IsEnvironment(Asked)
                 ? [.. own, .. defaults]

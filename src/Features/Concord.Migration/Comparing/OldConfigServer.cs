@@ -148,7 +148,22 @@ internal sealed class OldConfigServer(
 
     private async Task AskAsync(Question asked, CancellationToken stop)
     {
-        var path = OldServerClient.EscapePath($"{asked.Applications}/{asked.Profiles}{Label}");
+        var ofBranch = _sources[asked] = await SourcesAsync(asked, Label, stop);
+
+        // Clients without a label will get this export too, and the server's default label may be another branch.
+        if (branch is not null && Source.Base == Documents.Model.ConfigNames.DefaultEnvironment)
+        {
+            var ofDefault = await SourcesAsync(asked, "", stop);
+            if (!Merged(ofDefault).SequenceEqual(Merged(ofBranch)))
+            {
+                _sources[asked with { IsOfDefaultLabel = true }] = ofDefault;
+            }
+        }
+    }
+
+    private async Task<List<SpringSource>> SourcesAsync(Question asked, string label, CancellationToken stop)
+    {
+        var path = OldServerClient.EscapePath($"{asked.Applications}/{asked.Profiles}{label}");
         using var request = Client.Request(path.Replace("%2C", ",", StringComparison.Ordinal));
         request.Headers.Accept.ParseAdd("application/json");
         var answer = OldServerClient.Json(
@@ -156,7 +171,7 @@ internal sealed class OldConfigServer(
             JsonValueKind.Array,
             "propertySources"
         );
-        _sources[asked] = [.. answer.At("propertySources").Items().Select(SourceOf).Reverse()];
+        return [.. answer.At("propertySources").Items().Select(SourceOf).Reverse()];
     }
 
     private async Task AskAsync(string name, CancellationToken stop)
@@ -169,8 +184,9 @@ internal sealed class OldConfigServer(
             );
     }
 
-    private sealed record Question(string Applications, string Profiles)
+    private sealed record Question(string Applications, string Profiles, bool IsOfDefaultLabel = false)
     {
-        public override string ToString() => $"/{Applications}/{Profiles}";
+        public override string ToString() =>
+            $"/{Applications}/{Profiles}{(IsOfDefaultLabel ? " without a label" : "")}";
     }
 }
