@@ -110,6 +110,12 @@ public sealed class NacosIdentityTests(SecuredCluster cluster) : SecuredClusterT
         await client.CallAsync("BatchInstanceRequest", Batch("dubbo", "tri", "tri"));
         Assert.Equal(["dubbo", "tri"], await ProtocolsAsync());
 
+        const string Update = "PUT /nacos/v1/ns/instance?serviceName=a-protocols&ip=127.0.0.1&port=80&accessToken=";
+        (await Host.SendAsync("nacos", $"{Update}{SecuredCluster.Root}&enabled=false")).Is(200);
+        Assert.Empty(await ProtocolsAsync());
+        (await Host.SendAsync("nacos", $"{Update}{SecuredCluster.Root}&weight=0")).Is(200);
+        Assert.Equal(["0", "0"], await ListAsync(client, Batch(), "weight"));
+
         await client.CallAsync("BatchInstanceRequest", Batch("tri"));
         Assert.Equal(["tri"], await ProtocolsAsync());
 

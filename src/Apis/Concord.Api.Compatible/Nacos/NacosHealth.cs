@@ -7,7 +7,7 @@ namespace Concord.Api.Compatible.Nacos;
 /// <summary>The paths at which load balancers and Kubernetes probe Nacos. They need no credentials.</summary>
 internal static class NacosHealth
 {
-    private const string NotReady = "This member has no leader, or cannot store changes.";
+    private const string NotReady = "This member has no leader, or gets no changes.";
 
     public static void Map(IEndpointRouteBuilder routes, IStore store)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Concord.Registry.Model;
+using Concord.Registry.Records;
 using Concord.Registry.Views;
 
 namespace Concord.Api.Compatible.Nacos;
@@ -28,8 +29,12 @@ internal static class NacosHosts
             ["allIPs"] = false,
             ["reachProtectionThreshold"] = false,
             ["hosts"] = new JsonArray([
-                .. HostsOf(service, view.Instances.Where(one => healthyOnly ? one.State.IsHealthy() : IsListed(one)))
+                .. HostsOf(service, view.Instances)
                     .GroupBy(static one => one.Address)
+                    .Select(all =>
+                        WithOperatorChanges(all)
+                            .Where(one => healthyOnly ? one.Instance.State.IsHealthy() : IsListed(one.Instance))
+                    )
                     .SelectMany(Distinct)
                     .Select(one => one.ToJson(service)),
             ]),
@@ -70,11 +75,35 @@ internal static class NacosHosts
                 or { State: InstanceState.Critical, Persistent: false, Said: not InstanceState.Critical }
             );
 
+    /// <summary>An operator means an address, so the entries of a batch that repeat it share drain and override.</summary>
+    private static IEnumerable<Host> WithOperatorChanges(IEnumerable<Host> atOneAddress)
+    {
+        foreach (var host in atOneAddress)
+        {
+            var batch = atOneAddress
+                .Where(one => one.Sent is not null && one.Cluster == host.Cluster)
+                .Select(static one => one.Instance.Record);
+            if (host.Sent is null)
+            {
+                yield return host;
+            }
+            else if (
+                !batch.Any(static one => one is { State: InstanceState.Draining, Said: not InstanceState.Draining })
+            )
+            {
+                yield return host with
+                {
+                    Override = batch.Select(static one => one.Override).FirstOrDefault(static one => one is not null),
+                };
+            }
+        }
+    }
+
     /// <summary>An address may be registered through several APIs. Only clusters and batches repeat it.</summary>
     private static IEnumerable<Host> Distinct(IEnumerable<Host> atOneAddress)
     {
         var best = atOneAddress.OrderBy(static one => (!one.Instance.State.IsHealthy(), one.Sent is null)).ToList();
-        return best[0].Sent is null
+        return best is [{ Sent: null }, ..]
             ? best.Take(1)
             : best.Where(static one => one.Sent is not null).DistinctBy(static one => one.Instance.Record.Source);
     }
@@ -86,6 +115,8 @@ internal static class NacosHosts
             : Sent is { Ip: { } ip } ? (ip, 0)
             : null;
 
+        public InstanceOverride? Override { get; init; } = Instance.Record.Override;
+
         public string Cluster => NacosService.ClusterOf(Sent is null ? Instance.Record.Zone : Sent.ClusterName);
 
         public JsonObject ToJson(NacosService service) =>
@@ -95,7 +126,7 @@ internal static class NacosHosts
                 ["ip"] = Sent?.Ip ?? Address!.Value.Ip,
                 ["port"] = Address!.Value.Port,
                 ["weight"] =
-                    (Instance.Record.Override?.Factor ?? Sent?.Weight) is { } weight && double.IsFinite(weight)
+                    (Override?.Factor ?? Sent?.Weight) is { } weight && double.IsFinite(weight)
                         ? weight
                         : (double)Instance.Record.Weight / RegistryLimits.WeightDefault,
                 ["healthy"] = Instance.State.IsHealthy(),
@@ -110,7 +141,7 @@ internal static class NacosHosts
             };
 
         private IEnumerable<KeyValuePair<string, string>> Metadata() =>
-            Instance.Record.Override is { } set && Sent?.Metadata is { } own
+            Override is { } set && Sent?.Metadata is { } own
                 ? set.Metadata.Concat(own).DistinctBy(static one => one.Key)
                 : Sent?.Metadata ?? Instance.ShownMetadata();
     }
