@@ -67,8 +67,11 @@ internal sealed class ReadSources(Reading reading, Func<string, bool>? dependsOn
         || (
             change.Revision > _revision
             && (
-                (change.MovesRollout && !(isPolling && followsAll))
-                || change.Applications.Any(one => _applications.Contains(one) || dependsOn?.Invoke(one) == true)
+                change.Applications.Any(DependsOn)
+                || (!(isPolling && followsAll) && change.RolloutApplications.Any(DependsOn))
             )
         );
+
+    private bool DependsOn(string application) =>
+        _applications.Contains(application) || dependsOn?.Invoke(application) == true;
 }

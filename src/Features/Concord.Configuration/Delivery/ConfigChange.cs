@@ -14,7 +14,7 @@ public sealed class ConfigChange
     internal ConfigChange(long revision, IReadOnlyList<KeyVersion> heads)
     {
         Revision = revision;
-        MovesRollout = heads.Any(RolloutKeys.IsMarker);
+        RolloutApplications = [.. heads.Where(RolloutKeys.IsMarker).Select(RolloutKeys.ApplicationOf)];
         IsRetry = heads.Any(RetryMarkers.IsMarker);
         heads = [.. heads.Where(static head => !RolloutKeys.IsMarker(head) && !RetryMarkers.IsMarker(head))];
         Paths = [.. heads.Select(ConfigKeys.PathOfHead).OfType<ConfigPath>()];
@@ -50,7 +50,10 @@ public sealed class ConfigChange
     public bool IsDeletion { get; }
 
     /// <summary>The canaries of some rollout have changed. Readers without an identity are not affected.</summary>
-    public bool MovesRollout { get; }
+    public bool MovesRollout => RolloutApplications.Count > 0;
+
+    /// <summary>The applications whose documents those rollouts change.</summary>
+    public IReadOnlyList<string> RolloutApplications { get; } = [];
 
     /// <summary>Somebody has asked for a retry. No settings have changed.</summary>
     public bool IsRetry { get; }

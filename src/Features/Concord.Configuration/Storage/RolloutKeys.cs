@@ -53,6 +53,9 @@ internal static class RolloutKeys
 
     public static bool IsMarker(KeyVersion head) => Ascii.Equals(head.KeySpan[^MarkerName.Length..], MarkerName);
 
+    public static string ApplicationOf(KeyVersion marker) =>
+        Encoding.UTF8.GetString(marker.KeySpan[ConfigurationRight.Published.Length..]).Split('/')[0];
+
     private static byte[] Key(string kind, long release) =>
         Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Prefix}{kind}/{release:D10}"));
 }
