@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Concord.Cli.Completion;
 using Concord.Cli.Errors;
 using Concord.Cli.Output;
 
@@ -11,14 +12,12 @@ internal static class CommandLine
     public static async Task<int> RunAsync(string[] args, CliHost host, CancellationToken stop = default)
     {
         var root = new ConcordCommand(host.OutIsTerminal ? host.Width : null);
-        var parsed = root.Parse(
-            args,
-            new ParserConfiguration
-            {
-                // A value may start with '@': it does not name a file with more arguments.
-                ResponseFileTokenReplacer = null,
-            }
-        );
+        if (TypedLine.Of(root, args) is { } typed && await ValueCompletion.TryWriteAsync(typed, host, stop))
+        {
+            return (int)ExitCode.Ok;
+        }
+
+        var parsed = Parse(root, args);
         var configuration = new CliInvocationConfiguration(host);
         if (parsed is { Errors.Count: 0, CommandResult.Command: CliCommand command })
         {
@@ -41,12 +40,22 @@ internal static class CommandLine
         return (int)ExitCode.Usage;
     }
 
+    public static ParseResult Parse(ConcordCommand root, IReadOnlyList<string> args) =>
+        root.Parse(
+            args,
+            new ParserConfiguration
+            {
+                // A value may start with '@': it does not name a file with more arguments.
+                ResponseFileTokenReplacer = null,
+            }
+        );
+
     private static void Refuse(ParseResult parsed, ConcordCommand root, CliHost host)
     {
         var command = parsed.CommandResult.Command;
         ErrorReport[] reports =
             IsGroup(command) && parsed.UnmatchedTokens is [var unknown, ..]
-                ? [Unknown(command, unknown)]
+                ? [Unknown(root, command, unknown)]
                 : [.. parsed.Errors.Select(error => Usage(MessageOf(error), ""))];
         var help = $"{NameOf(command)} --help";
         if (OutputOption.Of(parsed) == OutputFormat.Json)
@@ -65,10 +74,12 @@ internal static class CommandLine
         screen.Line(Ink.Dim("  help: "), help);
     }
 
-    private static ErrorReport Unknown(Command group, string word) =>
+    private static ErrorReport Unknown(Command root, Command group, string word) =>
         Usage(
             word.StartsWith('-') ? $"There is no option '{word}'." : $"There is no command '{NameOf(group)} {word}'.",
-            NearestOf(group, word) is { } nearest ? $"Did you mean {NameOf(nearest)}?" : ""
+            !word.StartsWith('-') && MeantCommands.Of(root, group, word).Select(NameOf).ToList() is [_, ..] meant
+                ? $"Did you mean {string.Join(" or ", meant)}?"
+                : ""
         );
 
     private static ErrorReport Usage(string message, string remedy) =>
@@ -86,12 +97,6 @@ internal static class CommandLine
             : error.Message;
 
     private static bool IsGroup(Command command) => command is CommandGroup or ConcordCommand;
-
-    private static Command? NearestOf(Command group, string word) =>
-        group.Subcommands.MinBy(one => EditDistance.Between(one.Name, word)) is { } nearest
-        && EditDistance.Between(nearest.Name, word) <= 2
-            ? nearest
-            : null;
 
     /// <summary>The full name of a command, as the user types it.</summary>
     private static string NameOf(Command command) =>

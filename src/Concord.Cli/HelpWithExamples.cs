@@ -25,6 +25,8 @@ internal sealed class HelpWithExamples(int? terminalWidth) : SynchronousCommandL
           130  interrupted
         """;
 
+    private static readonly string EmptyLine = Environment.NewLine + Environment.NewLine;
+
     public override bool ClearsParseErrors => true;
 
     public override int Invoke(ParseResult parseResult)
@@ -38,7 +40,7 @@ internal sealed class HelpWithExamples(int? terminalWidth) : SynchronousCommandL
         }
 
         var text = TextOf(parseResult);
-        output.Write(command.Subcommands.Count > 0 ? WithCommandsFirst(text) : text);
+        output.Write(command.Subcommands.Count > 0 ? WithCommandsFirst(text, parseResult) : text);
         if (isShort)
         {
             output.WriteLine(CommonOptions);
@@ -68,17 +70,6 @@ internal sealed class HelpWithExamples(int? terminalWidth) : SynchronousCommandL
         }
     }
 
-    /// <summary>
-    /// Swaps the last two sections, which are the options and the commands. An empty line separates the sections.
-    /// </summary>
-    private static string WithCommandsFirst(string text)
-    {
-        var separator = Environment.NewLine + Environment.NewLine;
-        var sections = text.TrimEnd().Split(separator);
-        (sections[^2], sections[^1]) = (sections[^1], sections[^2]);
-        return string.Join(separator, sections) + separator;
-    }
-
     private static void WriteExamples(TextWriter output, IReadOnlyList<string> examples)
     {
         output.WriteLine(examples.Count == 1 ? "Example:" : "Examples:");
@@ -88,6 +79,27 @@ internal sealed class HelpWithExamples(int? terminalWidth) : SynchronousCommandL
         }
 
         output.WriteLine();
+    }
+
+    /// <summary>The library's last two sections are the options and the commands.</summary>
+    private string WithCommandsFirst(string text, ParseResult parseResult)
+    {
+        var sections = text.TrimEnd().Split(EmptyLine);
+        var grouped = HelpSections.Of(parseResult.CommandResult.Command).Select(one => ListOf(one, parseResult));
+        string[] ordered = [.. sections[..^2], .. grouped.DefaultIfEmpty(sections[^1]), sections[^2]];
+        return string.Join(EmptyLine, ordered) + EmptyLine;
+    }
+
+    /// <summary>The library aligns and wraps the list, while the commands of the other sections are hidden.</summary>
+    private string ListOf(IGrouping<string, Command> section, ParseResult parseResult)
+    {
+        foreach (var command in parseResult.CommandResult.Command.Subcommands)
+        {
+            command.Hidden = !section.Contains(command);
+        }
+
+        var list = TextOf(parseResult).TrimEnd().Split(EmptyLine)[^1];
+        return section.Key + list[list.IndexOf(Environment.NewLine, StringComparison.Ordinal)..];
     }
 
     private string TextOf(ParseResult parseResult)

@@ -15,9 +15,12 @@ internal sealed class Invocation : IAsyncDisposable
     private ConcordClient? _patientClient;
 
     public Invocation(ParseResult parsed)
+        : this(parsed, ((CliInvocationConfiguration)parsed.InvocationConfiguration).Host) { }
+
+    public Invocation(ParseResult parsed, CliHost host)
     {
         Parsed = parsed;
-        Host = ((CliInvocationConfiguration)parsed.InvocationConfiguration).Host;
+        Host = host;
         _global = ((ConcordCommand)parsed.RootCommandResult.Command).Global;
         var noColor = parsed.GetValue(_global.NoColor);
         Screen = Host.Screen(noColor);
@@ -47,6 +50,9 @@ internal sealed class Invocation : IAsyncDisposable
     public string? KeyFile => _global.TlsOf(Parsed, Host).KeyFile;
 
     public string Author => _global.AuthorOf(Parsed, Host);
+
+    /// <summary>The value of <c>--author</c>, without its defaults.</summary>
+    public string? GivenAuthor => Parsed.GetValue(_global.Author);
 
     /// <summary>The user that signs in with a password. Null if there is none.</summary>
     public async Task<string?> UserAsync(CancellationToken stop) =>

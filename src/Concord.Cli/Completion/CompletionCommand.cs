@@ -10,8 +10,15 @@ internal sealed class CompletionCommand : CliCommand
     /// </summary>
     private const string Bash = """
         _concord_complete() {
-          local IFS=$'\n'
-          COMPREPLY=($(compgen -W "$(concord "[suggest:$COMP_POINT]" "$COMP_LINE" 2>/dev/null)" -- "${COMP_WORDS[COMP_CWORD]}"))
+          local line=${COMP_LINE:0:COMP_POINT} one
+          local word=${line##* }
+          # Bash replaces only what follows the last ':' or '='.
+          local kept=${word%"$2"}
+          COMPREPLY=()
+          while IFS= read -r one; do
+            if [[ $one == "$word"* ]]; then COMPREPLY+=("${one#"$kept"}"); fi
+          done < <(concord "[suggest:$COMP_POINT]" "$COMP_LINE" 2>/dev/null </dev/null)
+          if [[ ${COMPREPLY[0]-} == *[/=] ]]; then compopt -o nospace; fi
         }
         complete -o default -F _concord_complete concord
         """;
@@ -19,8 +26,9 @@ internal sealed class CompletionCommand : CliCommand
     private const string Zsh = """
         _concord_complete() {
           local -a found
-          found=("${(@f)$(concord "[suggest:$CURSOR]" "$BUFFER" 2>/dev/null)}")
-          compadd -a found
+          found=("${(@f)$(concord "[suggest:$CURSOR]" "$BUFFER" 2>/dev/null </dev/null)}")
+          compadd -- ${found:#*[/=]}
+          compadd -S '' -- ${(M)found:#*[/=]}
         }
         compdef _concord_complete concord
         """;
@@ -53,7 +61,7 @@ internal sealed class CompletionCommand : CliCommand
     };
 
     public CompletionCommand()
-        : base("completion", "Print a script that completes commands and options in your shell.")
+        : base("completion", "Print a script that completes commands, options and names in your shell.")
     {
         _shell.CompletionSources.Add(Shells);
         Add(_shell);

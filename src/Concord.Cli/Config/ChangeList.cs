@@ -14,35 +14,44 @@ internal static class ChangeList
     /// </summary>
     private const int KeyColumnMax = 40;
 
+    /// <summary>What is printed about one key.</summary>
+    internal sealed record Row(ChangeKind Kind, string Key, string? OldValue, string? NewValue, string Origin);
+
     public static void Write(Screen screen, ConfigurationDiff diff)
     {
-        foreach (var configuration in diff.Changes.GroupBy(change => change.Path))
-        {
-            screen.Line(Ink.Strong(configuration.Key.ToString()));
-            WriteKeys(screen, [.. configuration]);
-        }
-
-        foreach (var path in diff.TextOnly)
-        {
-            screen.Line(Ink.Strong(path.ToString()), Ink.Dim("  only the text differs: comments, order or spacing"));
-        }
+        var textOnly = diff.TextOnly.Select(static path => new ChangedPlace(
+            path.ToString(),
+            [],
+            "only the text differs: comments, order or spacing"
+        ));
+        DistinctDiffs.WriteConfigurations(screen, ByPath(diff.Changes).Concat(textOnly));
     }
 
-    public static void WriteKeys(Screen screen, IReadOnlyList<KeyChange> changes)
+    public static List<ChangedPlace> ByPath(IEnumerable<KeyChange> changes) =>
+        [
+            .. changes
+                .GroupBy(static one => one.Path)
+                .Select(static same => new ChangedPlace(same.Key.ToString(), [.. same])),
+        ];
+
+    public static List<Row> RowsOf(IEnumerable<KeyChange> changes) =>
+        [
+            .. ByElement(changes)
+                .Select(static change => new Row(
+                    change.Kind,
+                    change.Key,
+                    Typed(change.OldIsNull ? "null" : change.OldValue, change.OldType, [change.NewType]),
+                    Typed(change.NewIsNull ? "null" : change.NewValue, change.NewType, [change.OldType]),
+                    Origin(change)
+                )),
+        ];
+
+    public static void WriteRows(Screen screen, IReadOnlyList<Row> rows)
     {
-        changes = [.. ByElement(changes)];
-        var width = Math.Min(KeyColumnMax, changes.Max(change => (int?)Visible.Of(change.Key).Length) ?? 0);
-        foreach (var change in changes)
+        var width = Math.Min(KeyColumnMax, rows.Max(static row => (int?)Visible.Of(row.Key).Length) ?? 0);
+        foreach (var row in rows)
         {
-            WriteKey(
-                screen,
-                change.Kind,
-                change.Key,
-                Typed(change.OldIsNull ? "null" : change.OldValue, change.OldType, [change.NewType]),
-                Typed(change.NewIsNull ? "null" : change.NewValue, change.NewType, [change.OldType]),
-                width,
-                Origin(change)
-            );
+            WriteKey(screen, row.Kind, row.Key, row.OldValue, row.NewValue, width, row.Origin);
         }
     }
 

@@ -44,7 +44,9 @@ internal sealed record ChangeReport(
     IReadOnlyList<InstanceReason> Rejections,
     string Detail,
     bool IsEmergency,
-    bool WaitsForMe
+    bool WaitsForMe,
+    IReadOnlyList<string> WrittenBy,
+    IReadOnlyList<string> ApprovedBy
 )
 {
     public static ChangeReport Of(V1.ChangeEntry entry) =>
@@ -63,7 +65,9 @@ internal sealed record ChangeReport(
             [.. entry.Rejections.Select(static one => new InstanceReason(one.Instance, one.Reason))],
             entry.Detail,
             entry.IsEmergency,
-            entry.WaitsForMe
+            entry.WaitsForMe,
+            entry.WrittenBy,
+            entry.ApprovedBy
         );
 
     public static void Write(Invocation call, V1.ChangeEntry entry)
@@ -74,23 +78,22 @@ internal sealed record ChangeReport(
         screen.Line(
             Ink.Dim($"{Moment.Local(one.Time, call.Host.Time)}  "),
             Ink.Strong(kind),
-            $"  {string.Join(", ", one.Environments)}{more}  by {Visible.Author(one.Author)}  ",
+            $"  {string.Join(", ", one.Environments)}{more}  {Visible.Of(V1.Credit.Of(entry))}  ",
             entry.Instances is { Total: > 0 } counts ? FleetText.Of(counts) : ""
         );
-        if ($"{one.Message}  {(one.IsEmergency ? "EMERGENCY: " : "")}{one.Detail}".Trim() is { Length: > 0 } text)
+        var detail = V1.Credit.DetailBeside(entry);
+        if ($"{one.Message}  {(one.IsEmergency ? "EMERGENCY: " : "")}{detail}".Trim() is { Length: > 0 } text)
         {
             screen.Line($"  {Visible.Of(text)}");
         }
 
-        var documents = one.Changes.GroupBy(static change => change.Path).ToList();
-        foreach (var document in documents)
+        if (ChangeList.ByPath(one.Changes) is { Count: > 1 } documents)
         {
-            if (documents.Count > 1)
-            {
-                screen.Line(Ink.Dim($"  {document.Key}"));
-            }
-
-            ChangeList.WriteKeys(screen, [.. document]);
+            DistinctDiffs.WriteConfigurations(screen, documents, indent: "  ");
+        }
+        else
+        {
+            ChangeList.WriteRows(screen, ChangeList.RowsOf(one.Changes));
         }
 
         if (one.MoreChanges)

@@ -19,7 +19,11 @@ internal sealed class ChangesCommand : CliCommand
     );
     private readonly Option<string?> _until = Text("--until", "TIME", "Only before this time");
     private readonly Option<string?> _environment = Text("--env", "ENV", "Only this environment, of any application");
-    private readonly Option<string?> _by = Text("--by", "NAME", "Only authors whose name contains this");
+    private readonly Option<string?> _by = Text(
+        "--by",
+        "NAME",
+        "Only changes that this person wrote, approved or published; a part of the name will do. --author does the same"
+    );
     private readonly Option<string?> _key = Text("--setting", "TEXT", "Only changes of keys that contain this");
     private readonly Option<long?> _limit = NumberOption.Create("--limit", "N", "At most so many. Default: 50", min: 1);
 
@@ -45,7 +49,7 @@ internal sealed class ChangesCommand : CliCommand
             UntilUnixMs = AuditFilterOptions.TimeOf(call, _until)?.ToUnixTimeMilliseconds() ?? 0,
             Application = scope.Application ?? "",
             Environment = scope.Environment ?? call.Get(_environment) ?? "",
-            Author = call.Get(_by) ?? "",
+            Author = call.Get(_by) ?? call.GivenAuthor ?? "",
             Key = call.Get(_key) ?? "",
         };
         var (overview, all) = (new V1.Overview.OverviewClient(call.Client.Invoker), new V1.ListChangesResponse());

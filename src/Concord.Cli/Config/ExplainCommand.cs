@@ -71,7 +71,16 @@ internal sealed class ExplainCommand : CliCommand
             return;
         }
 
-        var table = new TableView(new("KEY"), new("VALUE"), new("FROM"), new("RELEASE", KeepWidth: true, Right: true));
+        // Several names must not take the room of the values.
+        var isShort = explanation
+            .Keys.SelectMany(static key => key.Hidden.Append(key.Source))
+            .All(static source => source is { WrittenBy: null, ApprovedBy: null });
+        var table = new TableView(
+            new("KEY"),
+            new("VALUE"),
+            new("FROM"),
+            new("RELEASE", KeepWidth: isShort, Right: isShort)
+        );
         foreach (var key in explanation.Keys)
         {
             table.Row(
@@ -100,5 +109,7 @@ internal sealed class ExplainCommand : CliCommand
     }
 
     private static string ReleaseOf(ValueSource source) =>
-        source.Author is null ? $"{source.Release}" : $"{source.Release} by {Visible.Author(source.Author)}";
+        source.Author is null
+            ? $"{source.Release}"
+            : $"{source.Release} {Visible.Credit(source.Author, source.WrittenBy, source.ApprovedBy)}";
 }

@@ -6,6 +6,9 @@ namespace Concord.Cli.Config;
 
 internal sealed class HistoryCommand : CliCommand
 {
+    /// <summary><c>config show</c> has all of them.</summary>
+    private const int PathsShown = 3;
+
     private readonly Argument<Scope> _scope = ConfigArguments.Scope();
     private readonly Option<long?> _limit = NumberOption.Create(
         "--limit",
@@ -63,10 +66,17 @@ internal sealed class HistoryCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    internal static string Clearance(Release release) =>
-        release.Emergency is { } reason ? $" (EMERGENCY: {Visible.Of(reason)})"
-        : release.ApprovedBy is { } names ? $" (approved by {Visible.Of(string.Join(", ", names))})"
-        : "";
+    internal static string Emergency(Release release) =>
+        release.Emergency is { } reason ? $" (EMERGENCY: {Visible.Of(reason)})" : "";
+
+    private static string People(Release release) =>
+        release is { WrittenBy: null, ApprovedBy: null }
+            ? Visible.Author(release.Author)
+            : Visible.Credit(release.Author, release.WrittenBy, release.ApprovedBy);
+
+    private static string Paths(IReadOnlyList<ReleaseItem> items) =>
+        string.Join(' ', items.Take(PathsShown).Select(static item => $"{(item.Removed ? "-" : "")}{item.Path}"))
+        + (items.Count > PathsShown ? $" and {items.Count - PathsShown} more" : "");
 
     private static void Write(Invocation call, ReleasePage page)
     {
@@ -82,13 +92,13 @@ internal sealed class HistoryCommand : CliCommand
             table.Row(
                 Ink.Strong($"{release.Number}"),
                 Moment.Local(release.Time, call.Host.Time),
-                Visible.Author(release.Author),
+                People(release),
                 Visible.Of(release.RollbackTo is { } to ? $"{release.Message} (back to {to})" : release.Message)
                     + (release.Reverts is { } reverted ? $" (reverts {reverted})" : "")
                     + (release.Source is { } source ? $" (from {Visible.Of(source)})" : "")
-                    + Clearance(release)
+                    + Emergency(release)
                     + (release.Status is { } status ? $" ({Visible.Of(status)})" : ""),
-                string.Join(' ', release.Items.Select(item => item.Removed ? $"-{item.Path}" : item.Path.ToString()))
+                Paths(release.Items)
             );
         }
 

@@ -64,6 +64,9 @@ internal sealed class InstancesCommand : CliCommand
                     BehindOnly = isBehind,
                     WithImporters = isBehind,
                     WithRegistry = true,
+
+                    // Scripts wait for the release of one view.
+                    ByProcess = !call.WantsJson,
                 },
                 cancellationToken: stop
             );
@@ -103,7 +106,9 @@ internal sealed class InstancesCommand : CliCommand
             table.Row([
                 Ink.Strong(Visible.Of(instance?.Host ?? one.Registered!.Id)),
                 instance is null or { ProcessId: 0 } ? "" : $"{instance.ProcessId}",
-                Visible.Of(instance is null ? one.Registered!.Service : InstanceJson.ViewOf(instance.View)),
+                Visible.Of(
+                    instance is null ? one.Registered!.Service : InstanceJson.ViewOf(Followed(instance.View, one))
+                ),
                 FleetText.StateOf(one, call.Host.Time),
                 instance is null ? "" : Moment.Since(instance.Connected, call.Host.Time),
                 Visible.Of(instance?.Server ?? ""),
@@ -114,4 +119,7 @@ internal sealed class InstancesCommand : CliCommand
 
         return table;
     }
+
+    private static ConfigurationView Followed(ConfigurationView view, V1.FleetInstance process) =>
+        process.Names.Count == 0 ? view : view with { Names = process.Names };
 }

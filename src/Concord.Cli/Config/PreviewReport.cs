@@ -11,19 +11,7 @@ internal static class PreviewReport
     {
         screen.Line();
         screen.Line(preview is { Groups: [], Restricted: false } ? "No effective value changes." : "Effective values:");
-        foreach (var (views, changes) in preview.Groups)
-        {
-            foreach (var (name, count) in views)
-            {
-                screen.Line(
-                    Ink.Strong(name),
-                    Ink.Dim(count is null ? "" : $"  {count} instance{(count == 1 ? "" : "s")}")
-                );
-            }
-
-            ChangeList.WriteKeys(screen, changes);
-        }
-
+        DistinctDiffs.WriteViews(screen, preview.Groups.SelectMany(PlacesOf));
         Note(preview.Truncated, "The release changes more than a preview can list.");
         Note(preview.Restricted, "The release reaches views that you may not read.");
         Note(
@@ -39,4 +27,7 @@ internal static class PreviewReport
             }
         }
     }
+
+    private static IEnumerable<ChangedPlace> PlacesOf(PreviewGroup same) =>
+        same.Views.Select(view => new ChangedPlace(view.Name, same.Changes) { Instances = view.Instances });
 }

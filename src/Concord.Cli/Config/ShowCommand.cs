@@ -61,12 +61,17 @@ internal sealed class ShowCommand : CliCommand
         }
 
         screen.Line(Ink.Dim("by    "), Visible.Author(release.Author));
+        if (release is not { WrittenBy: null, ApprovedBy: null })
+        {
+            screen.Line("      ", Visible.Credit(release.Author, release.WrittenBy, release.ApprovedBy));
+        }
+
         screen.Line(
             Ink.Dim("at    "),
             Moment.Local(release.Time, call.Host.Time),
             Ink.Dim($" ({Moment.Ago(release.Time, call.Host.Time)})")
         );
-        screen.Line(Ink.Dim("why   "), Visible.Of(release.Message), HistoryCommand.Clearance(release));
+        screen.Line(Ink.Dim("why   "), Visible.Of(release.Message), HistoryCommand.Emergency(release));
         if (release.Commit is { } commit)
         {
             screen.Line(Ink.Dim("from  "), $"commit {Visible.Of(commit)}");

@@ -40,20 +40,18 @@ internal static class PlanReport
         ImpactReport.Write(call, plan.Impact, []);
     }
 
-    private static void WriteItems(Screen screen, ApplyResult plan)
-    {
-        foreach (var item in plan.Items)
-        {
-            var what = item.Kind switch
+    private static void WriteItems(Screen screen, ApplyResult plan) =>
+        DistinctDiffs.WriteConfigurations(
+            screen,
+            from item in plan.Items
+            let what = item.Kind switch
             {
-                ChangeKind.Added => "  new",
-                ChangeKind.Removed => "  deleted",
-                _ => item.Changes.Count == 0 ? "  the text differs" : "",
-            };
-            screen.Line(Ink.Strong(item.Path), Ink.Dim(what));
-            ChangeList.WriteKeys(screen, item.Changes);
-        }
-    }
+                ChangeKind.Added => "new",
+                ChangeKind.Removed => "deleted",
+                _ => item.Changes.Count == 0 ? "the text differs" : "",
+            }
+            select new ChangedPlace(item.Path, item.Changes, what)
+        );
 
     private static void WriteMarkdown(Screen screen, ApplyResult plan)
     {

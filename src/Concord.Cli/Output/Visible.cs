@@ -28,6 +28,10 @@ internal static class Visible
     /// <summary>The signed-in user comes first.</summary>
     public static string Author(params IEnumerable<string> authors) => Of(Protocol.V1.AuthorName.Shown(authors));
 
+    /// <summary>Such as "by ann" or "written by dev, approved by ann".</summary>
+    public static string Credit(string author, IReadOnlyList<string>? writtenBy, IReadOnlyList<string>? approvedBy) =>
+        Of(Protocol.V1.Credit.Of(author, writtenBy ?? [], approvedBy ?? []));
+
     /// <summary>
     /// Makes a text of several lines safe for a terminal. Line breaks and tabs stay; other characters that could move
     /// the cursor or change colours become escapes.

@@ -206,6 +206,7 @@ internal static class ConfigsMapping
             Reverts = release.Reverts == 0 ? null : release.Reverts,
             Source = release.Source.Length == 0 ? null : release.Source,
             Review = release.Review == 0 ? null : release.Review,
+            WrittenBy = release.WrittenBy.Count == 0 ? null : [.. release.WrittenBy],
             ApprovedBy = release.ApprovedBy.Count == 0 ? null : [.. release.ApprovedBy],
             Emergency = release.Emergency.Length == 0 ? null : release.Emergency,
             Commit = release.Commit.Length == 0 ? null : release.Commit,
@@ -287,6 +288,8 @@ internal static class ConfigsMapping
         new(source.Id.ToRecord(), source.Release, source.Value)
         {
             Author = source.Author.Length > 0 ? source.Author : null,
+            WrittenBy = source.WrittenBy.Count == 0 ? null : [.. source.WrittenBy],
+            ApprovedBy = source.ApprovedBy.Count == 0 ? null : [.. source.ApprovedBy],
         };
 
     /// <summary>A newer server may know more formats. They become "unspecified" without an error.</summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Concord.Client.Configs;
 
 /// <summary>Where the values of a view come from.</summary>
@@ -31,6 +33,14 @@ public sealed record ValueSource(ConfigurationPath Path, long Release, string Va
 {
     /// <summary>The author of that release. Null if the server does not report it.</summary>
     public string? Author { get; init; }
+
+    /// <summary>The people who wrote the change. Null if that was only <see cref="Author"/>, the publisher.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? WrittenBy { get; init; }
+
+    /// <summary>Null if nobody has approved that release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ApprovedBy { get; init; }
 }
 
 /// <summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Concord.Client.Configs;
 
 /// <summary>One immutable release: configurations that were published together.</summary>
@@ -25,6 +27,10 @@ public sealed record Release
 
     /// <summary>The review that it came from.</summary>
     public long? Review { get; init; }
+
+    /// <summary>The people who wrote the change. Null if that was only <see cref="Author"/>, the publisher.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? WrittenBy { get; init; }
 
     /// <summary>Null if nobody has approved it.</summary>
     public IReadOnlyList<string>? ApprovedBy { get; init; }

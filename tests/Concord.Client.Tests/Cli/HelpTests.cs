@@ -83,10 +83,39 @@ public sealed class HelpTests
     {
         var run = await Nowhere.RunAsync("--help");
 
-        string[] order = ["Description:", "Usage:", "Commands:", "Options:", "--insecure-skip-tls-verify", "Examples:"];
+        string[] order =
+        [
+            "Description:",
+            "Usage:",
+            "Everyday commands:",
+            "\n  config ",
+            "Operating commands:",
+            "\n  cluster ",
+            "Advanced commands:",
+            "\n  kv ",
+            "Options:",
+            "--insecure-skip-tls-verify",
+            "Examples:",
+        ];
         var places = order.Select(text => run.Out.IndexOf(text, StringComparison.Ordinal)).ToList();
         Assert.DoesNotContain(-1, places);
         Assert.Equal(places.Order(), places);
+    }
+
+    /// <summary>If this fails, add the new command to <see cref="HelpSections"/>.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData("config")]
+    public async Task Every_command_is_listed_once_below_a_heading(string name)
+    {
+        var root = new ConcordCommand(80);
+        var parent = root.Subcommands.SingleOrDefault(one => one.Name == name) ?? root;
+        var run = await Nowhere.RunAsync([.. name.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"]);
+
+        var without = HelpSections.Of(parent).Where(static one => one.Key == HelpSections.Other);
+        Assert.Empty(without.SelectMany(static one => one).Select(static one => one.Name));
+        var lists = run.Out[run.Out.IndexOf("Everyday commands:", StringComparison.Ordinal)..];
+        Assert.All(parent.Subcommands, one => Assert.Equal(1, lists.AsSpan().Count($"\n  {one.Name} ")));
     }
 
     [Theory]

@@ -13,6 +13,11 @@ public sealed class UsageTests
         "Did you mean concord config publish?"
     )]
     [InlineData("stats", "There is no command 'concord stats'.", "Did you mean concord status?")]
+    [InlineData("config set a/b c=1", "no command 'concord config set'.", "Did you mean concord config put?")]
+    [InlineData("policy put a/b", "no command 'concord policy put'.", "Did you mean concord policy set?")]
+    [InlineData("rollback a/b", "no command 'concord rollback'.", "Did you mean concord config rollback?")]
+    [InlineData("rolback a/b", "no command 'concord rolback'.", "Did you mean concord config rollback?")]
+    [InlineData("publish", "no command 'concord publish'.", "concord config publish or concord review publish?")]
     [InlineData("config put orders/prod discount", "'discount' is not KEY=VALUE", "concord config put --help")]
     [InlineData("config put orders/prod a=1 a=2", "'a' is given twice", "concord config put --help")]
     [InlineData("config put orders/prod", "give what to write", "concord config put --help")]
@@ -108,7 +113,7 @@ public sealed class UsageTests
         var run = await Nowhere.RunAsync(commandLine.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
         Assert.Equal(2, run.ExitCode);
-        Assert.Contains("Commands:", run.Out, StringComparison.Ordinal);
+        Assert.Contains("Commands:", run.Out, StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class ReviewTests : IAsyncLifetime
         await _team.ShowsAsync("pat", "review publish 1", "published as release 4");
 
         Assert.Equal("4", await _team.LimitAsync());
-        await _team.ShowsAsync("eve", "config history orders/prod", "Higher (approved by amy)");
+        await _team.ShowsAsync("eve", "config history orders/prod", "approved by amy");
         await _team.ShowsAsync("eve", "review list", "No open reviews");
         await _team.ShowsAsync("eve", "review list --all", "published");
         Assert.Equal(

@@ -1,3 +1,4 @@
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
@@ -9,7 +10,7 @@ namespace Concord.Configuration.Delivery;
 /// <summary>The value that one layer has for a key.</summary>
 /// <param name="Release">The release that gave the key this value in the layer.</param>
 /// <param name="Author">The author of that release.</param>
-public sealed record ValueOrigin(Layer Layer, string Value, long Release, string Author);
+public sealed record ValueOrigin(Layer Layer, string Value, long Release, string Author, Authorship People);
 
 /// <param name="Hidden">The same key in lower layers, highest first.</param>
 public sealed record ExplainedSetting(ResolvedSetting Setting, ValueOrigin Source, IReadOnlyList<ValueOrigin> Hidden);
@@ -62,6 +63,7 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
             var values = ValuesOf(state, layer);
             var changes = state.LastChanges(layer.Head);
             var authorOf = KeyHistory.Authors(state, layer.Head.Path, layer.Head.Release);
+            var people = new Dictionary<long, Authorship>();
             var asWritten = WrittenValues.Of(state, layer.Head);
             for (var i = 0; i < asked.Count; i++)
             {
@@ -96,8 +98,13 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
                 var release = changes.GetValueOrDefault(key, layer.Head.Release);
 
                 // A share gives the values of a layer, but not its history.
-                return new(layer, value, release, state.Rights.MayRead(layer.Head.Path) ? authorOf(release) : "");
+                return state.Rights.MayRead(layer.Head.Path)
+                    ? new(layer, value, release, authorOf(release), PeopleOf(release))
+                    : new(layer, value, release, "", Authorship.None);
             }
+
+            Authorship PeopleOf(long release) =>
+                people[release] = people.GetValueOrDefault(release) ?? Authorship.Of(state, release, layer.Head.Path);
         }
 
         return [.. asked.Select((setting, i) => new ExplainedSetting(setting, sources[i], hidden[i]))];

@@ -114,6 +114,7 @@ public static class Messages
             Aborts = record.Aborts,
             Source = record.Source ?? "",
             Review = record.Clearance?.Review ?? 0,
+            WrittenBy = { record.WrittenBy ?? [] },
             ApprovedBy = { record.Clearance?.ApprovedBy ?? [] },
             Emergency = record.Clearance?.Emergency ?? "",
             Status = record.Status ?? "",
@@ -348,5 +349,7 @@ public static class Messages
             Release = origin.Release,
             Value = origin.Value,
             Author = origin.Author,
+            WrittenBy = { origin.People.WrittenBy },
+            ApprovedBy = { origin.People.ApprovedBy },
         };
 }

@@ -53,7 +53,7 @@ internal sealed class ActivityReport(ConfigState state, Actor actor, DateTimeOff
             Troubles = { troubles.Take(TroublesMax).Select(one => Trouble(fleet, one.Scope, one.Worst)) },
             MoreTroubles = Math.Max(0, troubles.Count - TroublesMax),
             Drafts = { Drafts() },
-            Instances = FleetSnapshot.Count(fleet.All.Select(FleetSnapshot.StateOf)),
+            Instances = fleet.Count(fleet.All),
             Silent = { fleet.Silent },
         };
     }
@@ -61,9 +61,7 @@ internal sealed class ActivityReport(ConfigState state, Actor actor, DateTimeOff
     private static Activity.Types.Trouble Trouble(FleetSnapshot fleet, Scope scope, ConnectedInstance worst) =>
         new()
         {
-            Instances = FleetSnapshot.Count(
-                fleet.In(scope.Application, scope.Environment, withImporters: false).Select(FleetSnapshot.StateOf)
-            ),
+            Instances = fleet.Count(fleet.In(scope.Application, scope.Environment, withImporters: false)),
             Example = fleet.Message(worst),
         };
 

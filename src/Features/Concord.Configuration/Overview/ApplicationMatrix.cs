@@ -65,9 +65,7 @@ internal sealed class ApplicationMatrix(
                 Environment = environment.Name,
                 Release = Math.Max(environment.Release, ViewLayers.Find(state, key)?.Release ?? 0),
                 Drafts = environment.Drafts,
-                Instances = FleetSnapshot.Count(
-                    fleet.In(row.Name, environment.Name, withImporters: true).Select(FleetSnapshot.StateOf)
-                ),
+                Instances = fleet.Count(fleet.In(row.Name, environment.Name, withImporters: true)),
                 Critical = isDefault ? 0 : critical.Count(one => one.Serves(environment.Name)),
                 Rollout = going.Rollouts.FirstOrDefault()?.Number ?? 0,
                 Review = going.Reviews.FirstOrDefault()?.Number ?? 0,

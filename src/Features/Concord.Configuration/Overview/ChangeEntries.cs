@@ -82,6 +82,10 @@ internal static class ChangeEntries
             State = step.Step,
             TimeUnixMs = step.Time.ToUnixTimeMilliseconds(),
             Author = step.Actor.Author,
+            WrittenBy =
+            {
+                view.Record.Timeline.Take(1).Select(static one => one.Actor.Author).Except([step.Actor.Author]),
+            },
             Message = Asked.Cut(view.Record.Message),
             Detail = Asked.Cut(step.Comment),
         }.In(

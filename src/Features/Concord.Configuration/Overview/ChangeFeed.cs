@@ -96,10 +96,9 @@ internal sealed class ChangeFeed(
         let number = ConfigKeys.NumberOf(item)
         select ((Func<ChangeEntry?>)(() => read(number)), -item.ModRevision);
 
-    private bool IsWanted(long timeUnixMs, string author, string message) =>
+    private bool IsWanted(long timeUnixMs, string message) =>
         timeUnixMs >= request.SinceUnixMs
         && (request.UntilUnixMs == 0 || timeUnixMs < request.UntilUnixMs)
-        && _isAuthor(author)
         && _isMessage(message);
 
     /// <summary>An abort makes a release, and so does a completion after other releases have passed.</summary>
@@ -119,7 +118,7 @@ internal sealed class ChangeFeed(
         var time = completed?.EndedUnixMs ?? record.TimeUnixMs;
         _isPastSince = time < request.SinceUnixMs;
         _cost += record.Items.Count * RecordCost / 10;
-        if (!IsWanted(time, record.Author, record.Message))
+        if (!IsWanted(time, record.Message))
         {
             return null;
         }
@@ -128,6 +127,12 @@ internal sealed class ChangeFeed(
             .Items.Select(static item => (Item: item, Path: item.ConfigPath))
             .Where(one => _reach.Includes(one.Path) && state.Rights.MayRead(one.Path))
             .ToList();
+        var (writers, approvers) = Authorship.Of(state, record, items.Select(static one => one.Item));
+        if (!writers.Concat(approvers).Append(record.Author).Any(_isAuthor))
+        {
+            return null;
+        }
+
         var changes = items
             .SelectMany(one => digests.Of(state, number, one.Item, _isKey, characters => _cost += characters))
             .Take(ReleaseDigests.ChangesMax + 1)
@@ -149,6 +154,8 @@ internal sealed class ChangeFeed(
         }
 
         (entry.TimeUnixMs, entry.MoreChanges) = (time, changes.Count > ReleaseDigests.ChangesMax);
+        entry.WrittenBy.AddRange(writers);
+        entry.ApprovedBy.AddRange(approvers);
         entry.Changes.AddRange(changes.Take(ReleaseDigests.ChangesMax));
         entry.Rejections.AddRange(
             from finding in state.Outcome(number)?.Rejections ?? []
@@ -182,7 +189,8 @@ internal sealed class ChangeFeed(
     private ChangeEntry? Review(long number) =>
         _isKey is null
         && ApprovalRecords.Review(state, number) is { Release: null, Timeline: [.., var last] } review
-        && IsWanted(last.Time.ToUnixTimeMilliseconds(), last.Actor.Author, review.Message)
+        && IsWanted(last.Time.ToUnixTimeMilliseconds(), review.Message)
+        && (_isAuthor(last.Actor.Author) || _isAuthor(review.Timeline[0].Actor.Author))
         && ChangeEntries.Visible(state, review, _reach, actor, now) is { } view
             ? ChangeEntries.Of(view, last)
             : null;
@@ -197,7 +205,7 @@ internal sealed class ChangeFeed(
         page.Silent.AddRange(fleet.Silent);
         foreach (var (entry, paths) in _delivered)
         {
-            entry.Instances = FleetSnapshot.Count(fleet.Of(entry.Number, paths).Select(static one => one.State));
+            entry.Instances = fleet.Count(fleet.Of(entry.Number, paths));
         }
     }
 }

@@ -45,7 +45,12 @@ internal static class FleetList
             request.Release,
             fleet.In(application, environment, request.WithImporters)
         );
-        var counts = FleetSnapshot.Count(rows.Select(static row => row.State));
+        var counts = fleet.Count(rows.Select(static row => (row.Subscriber!, row.State)));
+        if (request.ByProcess)
+        {
+            rows = [.. rows.GroupBy(row => fleet.ProcessOf(row.Subscriber!)).Select(Merge)];
+        }
+
         if (request.WithRegistry)
         {
             var services = rows.Select(static row => row.Subscriber!.Status.View.Application).Append(application);
@@ -104,6 +109,19 @@ internal static class FleetList
                 .Where(one => isWanted.Contains(one.Instance))
                 .Select(static one => new Row(one.Instance, one.State)),
         ];
+    }
+
+    /// <summary>The view in the worst state stands for the process. Among equal ones, the newest does.</summary>
+    private static Row Merge(IGrouping<int, Row> views)
+    {
+        if (!views.Skip(1).Any())
+        {
+            return views.First();
+        }
+
+        var worst = views.MinBy(static row => (row.State, -row.Subscriber!.Status.SentRelease))!;
+        var names = views.SelectMany(static row => row.Subscriber!.Status.View.Names);
+        return worst with { Names = [.. names.Distinct().Order(StringComparer.Ordinal)] };
     }
 
     /// <summary>Gives each subscriber its registration, and returns the registrations without one.</summary>
@@ -190,11 +208,14 @@ internal static class FleetList
     {
         var message = row.Subscriber is null ? new() : fleet.Message(row.Subscriber);
         (message.State, message.Registered) = (FleetSnapshot.WordOf(row.State), row.Registered?.Instance);
+        message.Names.AddRange(row.Names);
         return message;
     }
 
     private sealed record Row(ConnectedInstance? Subscriber, FleetState State)
     {
         public FleetRegistration? Registered { get; set; }
+
+        public IReadOnlyList<string> Names { get; init; } = [];
     }
 }

@@ -54,6 +54,8 @@ internal sealed class FleetSnapshot
 
     public IReadOnlyList<string> Silent { get; }
 
+    private Dictionary<ConnectedInstance, int> ProcessNumbers => field ??= Processes.Number(All);
+
     private ILookup<string, ConnectedInstance> Own => field ??= All.ToLookup(static one => one.Status.View.Application);
 
     private ILookup<string, ConnectedInstance> Importers =>
@@ -82,10 +84,27 @@ internal sealed class FleetSnapshot
 
     public static string WordOf(FleetState state) => JsonNamingPolicy.KebabCaseLower.ConvertName(state.ToString());
 
-    public static FleetCounts Count(IEnumerable<FleetState> states)
+    /// <summary>The same number for all subscribers of one process.</summary>
+    public int ProcessOf(ConnectedInstance one) => ProcessNumbers[one];
+
+    public FleetCounts Count(IEnumerable<ConnectedInstance> subscribers) =>
+        Count(subscribers.Select(static one => (one, StateOf(one))));
+
+    /// <summary>Each process counts once, with its worst state.</summary>
+    public FleetCounts Count(IEnumerable<(ConnectedInstance Instance, FleetState State)> subscribers)
     {
+        var worst = new Dictionary<int, FleetState>();
+        foreach (var (one, state) in subscribers)
+        {
+            var process = ProcessOf(one);
+            if (!worst.TryGetValue(process, out var known) || state < known)
+            {
+                worst[process] = state;
+            }
+        }
+
         var counts = new int[(int)FleetState.Applied + 1];
-        foreach (var state in states)
+        foreach (var state in worst.Values)
         {
             counts[(int)state]++;
         }

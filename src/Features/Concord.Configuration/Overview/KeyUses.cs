@@ -102,7 +102,7 @@ internal sealed class KeyUses(ConfigState state, FindUsesRequest request)
                     .Select(static head => head.Path.Audience.Text)
                     .Distinct(),
             },
-            Instances = fleet.In(application, environment, withImporters: false).Count(),
+            Instances = fleet.Count(fleet.In(application, environment, withImporters: false)).Total,
         };
         if (request.Key.Length > 0)
         {

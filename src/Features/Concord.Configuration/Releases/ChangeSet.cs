@@ -42,6 +42,9 @@ public sealed record DocumentChange(
     /// <summary>The earlier release that stores <see cref="After"/> already. Only a rollback has one.</summary>
     public long? RestoredFrom { get; init; }
 
+    /// <summary>For the completion of a rollout, which has no drafts: the people who drafted its start.</summary>
+    public IReadOnlyList<string>? DraftedBy { get; init; }
+
     /// <summary>False for a deletion and a rollback.</summary>
     public bool StoresText => After is not null && RestoredFrom is null;
 }

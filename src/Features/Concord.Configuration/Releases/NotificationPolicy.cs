@@ -1,5 +1,7 @@
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
+using Credit = Concord.Protocol.V1.Credit;
 
 namespace Concord.Configuration.Releases;
 
@@ -30,9 +32,14 @@ public sealed class NotificationPolicy : IChangePolicy
     private static void Notify(ChangeContext context, string type, string what, string reason)
     {
         var author = context.Change.Actor.Author;
-        var text = $"was {what} by {author}{(reason.Length > 0 ? $": {ConfigNames.Shorten(reason)}" : ".")}";
+        var record = ReleaseEncoder.Record(context);
+        var (writers, approvers) = Authorship.Of(context.Before, record, record.Items);
+        var people = writers.Count + approvers.Count > 0 ? $" ({Credit.Of(author, writers, approvers)})" : "";
+        var text = $"was {what} by {author}{people}{(reason.Length > 0 ? $": {ConfigNames.Shorten(reason)}" : ".")}";
         ConfigEvent happened = new(type, context.Time, author, [], text)
         {
+            WrittenBy = writers.Count > 0 ? writers : null,
+            ApprovedBy = approvers.Count > 0 ? approvers : null,
             Release = context.Number,
             Rollout = context.Request.Rollout is null ? null : context.Number,
             Review = context.Clearance is { Review: > 0 and var review } ? review : null,

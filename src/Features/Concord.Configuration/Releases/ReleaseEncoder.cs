@@ -74,7 +74,7 @@ public static class ReleaseEncoder
         }
     }
 
-    private static ReleaseRecord Record(ChangeContext context)
+    internal static ReleaseRecord Record(ChangeContext context)
     {
         var change = context.Change;
         var shared = context.Others.Select(static other => other.Path).ToHashSet();
@@ -88,7 +88,7 @@ public static class ReleaseEncoder
             DraftedBy =
                 one.Draft?.Record is { } draft && shared.Contains(one.Path)
                     ? [draft.Author, .. draft.Others ?? []]
-                    : null,
+                    : one.DraftedBy,
         });
         return new(
             context.Number,

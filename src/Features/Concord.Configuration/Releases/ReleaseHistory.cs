@@ -211,6 +211,7 @@ public sealed class ReleaseHistory(ConfigStore store)
                 Items = items,
                 Status = state.StatusOf(record.Number),
                 HasRollout = hasRollout,
+                WrittenBy = Authorship.Of(state, record, items).WrittenBy is [_, ..] writers ? writers : null,
             }
             : record with
             {

@@ -82,6 +82,8 @@ internal static class TransitionEncoder
     /// </summary>
     private static ChangeContext Complete(ConfigState state, Rollout rollout, DateTimeOffset time)
     {
+        var started = state.Release(rollout.Release)?.Record;
+        var writers = started?.Items.ToDictionary(static item => item.Path, static item => item.DraftedBy);
         var documents =
             from path in rollout.ConfigPaths()
             let previous = state.Head(path)?.Release ?? 0
@@ -90,11 +92,12 @@ internal static class TransitionEncoder
             {
                 RestoredFrom =
                     staged is null || previous > rollout.Release ? null : state.Origin(path, rollout.Release),
+                DraftedBy = writers?.GetValueOrDefault(path.Text),
             };
         var change = new ChangeSet(new("", rollout.Author), ChangeKind.Publish, [.. documents]);
         return new(state, change, new(rollout.Author, $"Complete rollout {rollout.Release}: {rollout.Message}"), time)
         {
-            Clearance = state.Release(rollout.Release)?.Record.Clearance,
+            Clearance = started?.Clearance,
         };
     }
 

@@ -41,6 +41,10 @@ public sealed record ReleaseRecord(
     [JsonIgnore]
     public bool HasRollout { get; init; }
 
+    /// <summary>The history adds the writers of the items that the caller sees. Null if that is the author.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string>? WrittenBy { get; init; }
+
     /// <summary>In the history of an environment: where the release comes from, if it is not one of its own.</summary>
     [JsonIgnore]
     public string? Source { get; init; }

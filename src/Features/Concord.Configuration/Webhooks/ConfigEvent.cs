@@ -19,6 +19,11 @@ public sealed record ConfigEvent(
 
     public long? Review { get; init; }
 
+    /// <summary>For a new release that others than <see cref="Actor"/> have written.</summary>
+    public IReadOnlyList<string>? WrittenBy { get; init; }
+
+    public IReadOnlyList<string>? ApprovedBy { get; init; }
+
     /// <summary>Only counts. Null for an event that neither proposes nor makes a change.</summary>
     public ChangeImpact? Impact { get; init; }
 

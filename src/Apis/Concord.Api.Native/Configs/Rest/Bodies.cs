@@ -324,6 +324,10 @@ internal sealed record ReleaseBody(
     IReadOnlyList<ReleaseItemBody> Items
 )
 {
+    [Description("The people who wrote the change, unless that was only the author, who has published it.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? WrittenBy { get; init; }
+
     public static ReleaseBody Of(ReleaseRecord record, long revision) =>
         new(
             record.Number,
@@ -345,7 +349,10 @@ internal sealed record ReleaseBody(
                     item.PreviousRelease
                 ))
                 .ToList()
-        );
+        )
+        {
+            WrittenBy = record.WrittenBy,
+        };
 }
 
 internal sealed record ReleaseList(IReadOnlyList<ReleaseBody> Releases, bool More);
@@ -396,7 +403,15 @@ internal sealed record SourceBody(
     [property: Description("The release that gave the key this value in the layer.")] long Release,
     string Value,
     [property: Description("The person who published that release.")] string Author
-);
+)
+{
+    [Description("The people who wrote the change, unless that was only the author.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? WrittenBy { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ApprovedBy { get; init; }
+}
 
 internal sealed record ExplainedBody(
     string Key,
@@ -430,7 +445,11 @@ internal sealed record ExplainBody(IReadOnlyList<ExplainedBody> Entries, IReadOn
         );
 
     private static SourceBody Source(ValueOrigin origin) =>
-        new(ConfigurationName.Of(origin.Layer.Head.Path), origin.Release, origin.Value, origin.Author);
+        new(ConfigurationName.Of(origin.Layer.Head.Path), origin.Release, origin.Value, origin.Author)
+        {
+            WrittenBy = origin.People.WrittenBy is [_, ..] writers ? writers : null,
+            ApprovedBy = origin.People.ApprovedBy is [_, ..] approvers ? approvers : null,
+        };
 }
 
 internal sealed record InstanceBody(

@@ -137,6 +137,7 @@ public sealed record EnvironmentHead(
             Application = application,
             Environment = environment == Default ? "" : environment,
             WithImporters = true,
+            ByProcess = true,
         };
 
     private static async Task<ListFleetResponse> InstancesAsync(

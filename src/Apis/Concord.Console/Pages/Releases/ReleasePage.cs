@@ -52,6 +52,7 @@ internal static class ReleasePage
         {
             Release = number,
             BehindOnly = true,
+            ByProcess = true,
             WorstFirst = true,
             Limit = InstancesShown,
         };

@@ -72,6 +72,7 @@ internal static class RolloutsPage
                 new()
                 {
                     Release = number,
+                    ByProcess = true,
                     WorstFirst = true,
                     Limit = CanariesShown,
                 },

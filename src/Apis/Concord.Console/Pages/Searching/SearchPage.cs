@@ -111,19 +111,17 @@ internal static class SearchPage
             $"flag of {one.Application}"
         ));
 
-    private static async Task<IEnumerable<Hit>> HostsAsync(Visit visit, string text) =>
-        (
+    private static async Task<IEnumerable<Hit>> HostsAsync(Visit visit, string text) => (
             await visit.Overview.ListFleetAsync(
-                new() { Text = text, Limit = Most(visit) },
+                new()
+                {
+                    Text = text,
+                    ByProcess = true,
+                    Limit = Most(visit),
+                },
                 cancellationToken: visit.Aborted
             )
-        )
-            .Instances.Select(static one => new Hit(
-                one.Subscriber.Instance.Host,
-                Link.With("instances", ("q", one.Subscriber.Instance.Host)),
-                $"host of {one.Subscriber.View.Application}/{one.Subscriber.View.Environment}, {one.State}"
-            ))
-            .Distinct();
+        ).Instances.Select(static one => new Hit(one.Subscriber.Instance.Host, Link.With("instances", ("q", one.Subscriber.Instance.Host)), $"host of {one.Subscriber.View.Application}/{one.Subscriber.View.Environment}, {one.State}")).Distinct();
 
     private static async Task<IEnumerable<Hit>> ReleasesAsync(Visit visit, string text) =>
         (
