@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Concord.Api.Errors;
+using Concord.Http.Http2;
 using Concord.Kernel;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -21,13 +21,16 @@ internal static class SpringBootJson
 
     public static ReadOnlyMemory<byte> ToUtf8(this JsonNode node)
     {
-        var buffer = new ArrayBufferWriter<byte>();
+        // The writer asks for 4 KiB at a time, which is far more than most messages have.
+        var buffer = new PooledBytes();
         using (var json = new Utf8JsonWriter(buffer, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
         {
             node.WriteTo(json);
         }
 
-        return buffer.WrittenMemory;
+        var bytes = buffer.Span.ToArray();
+        buffer.Clear();
+        return bytes;
     }
 
     /// <summary>An object that is not empty, with one more member whose value is JSON already.</summary>

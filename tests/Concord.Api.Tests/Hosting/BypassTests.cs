@@ -52,6 +52,26 @@ public sealed class BypassTests(EtcdServer server) : IClassFixture<EtcdServer>
     }
 
     [Fact]
+    public async Task A_priority_is_ignored_unless_the_stream_depends_on_itself()
+    {
+        using var client = await ConnectAsync();
+        client.HasPriorities = true;
+        await client.CallAsync(Range, Get("priority"));
+        var repeated = await client.CallAsync(Range, Get("priority"));
+        Assert.Equal((true, "0"), (repeated.HasBypassed, repeated.Status.Code));
+
+        var next = repeated.Stream + 2;
+        client.Write(
+            FrameType.Headers,
+            FrameOptions.EndHeaders | FrameOptions.Priority,
+            next,
+            [.. Number(next), 0, .. Range]
+        );
+        await client.ReadUntilAsync(() => client.GoAways.Count > 0);
+        Assert.Equal(1, client.GoAways[0].Code);
+    }
+
+    [Fact]
     public async Task Calls_that_may_have_long_answers_and_invalid_ones_go_to_Kestrel()
     {
         await server.PutAsync("long/a", new string('x', 70_000));

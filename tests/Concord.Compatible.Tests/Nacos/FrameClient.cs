@@ -59,7 +59,8 @@ internal sealed class FrameClient(StrictHttp2Client frames, string address, stri
     public async Task<string> QueryAsync(string dataId)
     {
         var answer = await CallAsync("ConfigQueryRequest", new { dataId });
-        return $"{(answer.TryGetProperty("content", out var content) ? content : answer.GetProperty("errorCode"))}".Trim();
+        var field = answer.TryGetProperty("content", out var content) ? content : answer.GetProperty("errorCode");
+        return field.ToString().Trim();
     }
 
     /// <summary>Listens with the MD5 of the present content.</summary>

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Concord.Api.Compatible.Nacos.Wire;
 using Concord.Api.Errors;
 using Concord.Documents.Model;
+using Concord.Http.Http2;
 using Concord.Kernel;
 using Concord.Store;
 using Grpc.Core;
@@ -44,8 +45,17 @@ internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, Nacos
     private const int NotConnected = 301;
     private const int UnknownRequest = 302;
 
-    public override async Task<Payload> request(Payload request, ServerCallContext context) =>
-        (await AnswerAsync(request, new WebServerWay(context.GetHttpContext(), this, callers, bypass))).ToPayload();
+    public override async Task<Payload> request(Payload request, ServerCallContext context)
+    {
+        var http = context.GetHttpContext();
+        if (request.Head?.Type == "ServerCheckRequest")
+        {
+            // This call precedes the stream. A buffer that lives until then is too old for a cheap collection.
+            HeaderBuffer.TryShrink(http);
+        }
+
+        return (await AnswerAsync(request, new WebServerWay(http, this, callers, bypass))).ToPayload();
+    }
 
     public async ValueTask<NacosAnswer> AnswerAsync(Payload request, INacosWay way)
     {

@@ -45,7 +45,8 @@ internal sealed class NacosConnection(
     public required NacosInstances Instances { get; init; }
 
     /// <summary>The data ids that it follows. Each removes itself when its subscription ends.</summary>
-    public ConcurrentDictionary<NacosListenContext, NacosListener> Listeners { get; } = [];
+    public ConcurrentDictionary<NacosListenContext, NacosListener> Listeners { get; } =
+        new(concurrencyLevel: 1, capacity: 3);
 
     /// <summary>Pending until the first call of an identified user. Null without access control.</summary>
     public required AnonymousStreams.Entry? Anonymous { get; init; }

@@ -19,8 +19,8 @@ public sealed class ReadVersions
     private Version? _newest;
 
     /// <summary>
-    /// It has value equality, and differs after each change of configurations, rollouts or rights. Null for a state that
-    /// a newer one has replaced.
+    /// It has value equality, and differs after each change of configurations, rollouts or rights. Null for a state
+    /// that a newer one has replaced.
     /// </summary>
     public object? Of(KeySpaceView state)
     {
