@@ -42,24 +42,25 @@ public sealed class ReaderGroupTests
     public async Task A_revoked_token_gets_nothing_from_its_former_group(bool bypass)
     {
         await using var host = await StartSecureAsync();
-        using var revoked = await ListenAsync(
-            host,
-            bypass,
-            await host.CliAsync("token", "create", "old", "--role", "r")
-        );
+        var token = await host.CliAsync("token", "create", "old", "--role", "r");
+        using var listener = await ListenAsync(host, bypass, token);
+        using var revoked = await FrameClient.ConnectAsync(host, bypass, token);
         using var kept = await ListenAsync(host, bypass, await host.CliAsync("token", "create", "new", "--role", "r"));
         using var nobody = await FrameClient.ConnectAsync(host, bypass);
         Assert.Equal("403", await nobody.QueryAsync(Orders));
+        Assert.Equal("v: 1", await revoked.QueryAsync(Orders));
+        Assert.Equal(("v: 1", bypass), (await revoked.QueryAsync(Orders), revoked.HasBypassed));
 
         await host.CliAsync("token", "revoke", "old");
 
         // After each change of access control, the gate checks a token once more.
         Assert.Equal("v: 1", await kept.QueryAsync(Orders));
         Assert.Equal(("v: 1", bypass), (await kept.QueryAsync(Orders), kept.HasBypassed));
-
-        // Its stream ends too, and a call without a stream gets 301.
-        Assert.Contains(await revoked.QueryAsync(Orders), (string[])["403", "301"]);
-        Assert.False(revoked.HasBypassed);
+        Assert.Equal(("403", false), (await revoked.QueryAsync(Orders), revoked.HasBypassed));
+        await host.PublishAsync("orders/prod", """{"v":2}""");
+        await kept.UntilNoticesAsync(1);
+        await listener.UntilEndAsync();
+        Assert.Equal(0, listener.Notices);
     }
 
     [Theory]

@@ -76,6 +76,8 @@ internal sealed class FrameClient(StrictHttp2Client frames, string address, stri
 
     public Task UntilNoticesAsync(int count) => frames.ReadUntilAsync(() => Notices >= count);
 
+    public Task UntilEndAsync() => frames.ReadUntilAsync(() => _stream!.IsOver);
+
     public void Dispose() => frames.Dispose();
 
     private Task<Call> SendAsync(string type, object body)
