@@ -19,6 +19,21 @@ internal static class TimeOption
     public static TimeSpan? Parse(ArgumentResult result, string name, bool canBeZero = false)
     {
         var text = result.Tokens.Single().Value;
+        if (Read(text, canBeZero) is { } time)
+        {
+            return time;
+        }
+
+        result.AddError(
+            $"{name} is '{text}': "
+                + $"give a {(canBeZero ? "" : "positive ")}time of at most a day, such as 10, 10s, 500ms or 1m"
+        );
+        return null;
+    }
+
+    /// <summary>Null if the text is no such time.</summary>
+    public static TimeSpan? Read(string text, bool canBeZero)
+    {
         var (digits, unit) = text switch
         {
             [.. var number, 'm', 's'] => (number, TimeSpan.FromMilliseconds(1)),
@@ -36,10 +51,6 @@ internal static class TimeOption
             return count * unit;
         }
 
-        result.AddError(
-            $"{name} is '{text}': "
-                + $"give a {(canBeZero ? "" : "positive ")}time of at most a day, such as 10, 10s, 500ms or 1m"
-        );
         return null;
     }
 }

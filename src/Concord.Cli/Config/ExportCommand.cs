@@ -30,6 +30,10 @@ internal sealed class ExportCommand : CliCommand
     {
         Description = "All applications. Like a whole APP, they are saved as APP/ENV/NAME.EXT for 'concord apply'",
     };
+    private readonly Option<bool> _access = new("--access")
+    {
+        Description = "With --all: also roles, shares, trust rules and policies, as concord-access.yaml",
+    };
     private readonly Option<string?> _to = new("--to")
     {
         HelpName = "DIR",
@@ -49,6 +53,7 @@ internal sealed class ExportCommand : CliCommand
     {
         Add(_target);
         Add(_all);
+        Add(_access);
         Add(_to);
         Add(_release);
         Add(OutputOption.TableOrJson());
@@ -69,10 +74,15 @@ internal sealed class ExportCommand : CliCommand
             throw new CommandException(ExitCode.Usage, "Give either APP[/ENV[/NAME]] or --all.");
         }
 
+        if (call.Get(_access) && target is not null)
+        {
+            throw new CommandException(ExitCode.Usage, "--access is for the whole cluster.", "Use it with --all.");
+        }
+
         if (target?.Contains('/', StringComparison.Ordinal) != true)
         {
             return call.Get(_to) is { Length: > 0 } root && call.Get(_release) is null
-                ? await DirectoryExport.RunAsync(call, target, root, stop)
+                ? await DirectoryExport.RunAsync(call, target, root, call.Get(_access), stop)
                 : throw new CommandException(
                     ExitCode.Usage,
                     "Whole applications are exported with --to DIR, and without --release."

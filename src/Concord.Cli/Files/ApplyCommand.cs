@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Concord.Cli.AccessFiles;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client;
@@ -21,6 +22,7 @@ internal sealed class ApplyCommand : CliCommand
         Description = "The commit to record. Default: git's HEAD, else $GITHUB_SHA or $CI_COMMIT_SHA",
     };
     private readonly Option<bool> _prune = PlanCommand.PruneOption();
+    private readonly AccessOptions _access = new();
     private readonly Option<bool> _force = new("--force")
     {
         Description = "Overwrite changes that were made by hand. Without it, the exit code is 3",
@@ -37,6 +39,7 @@ internal sealed class ApplyCommand : CliCommand
         Add(_message);
         Add(_commit);
         Add(_prune);
+        _access.AddTo(this);
         Add(_force);
         Add(_review);
         Add(ImpactReport.YesOption());
@@ -47,7 +50,7 @@ internal sealed class ApplyCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var directory = new ConfigDirectory(call.Get(_directory));
+        var directory = _access.Read(call, call.Get(_directory));
         var options = new ApplyOptions
         {
             Author = call.Author,
@@ -57,6 +60,78 @@ internal sealed class ApplyCommand : CliCommand
             Force = call.Get(_force),
             Review = call.Get(_review),
         };
+        var access = await _access.PlanAsync(call, directory, stop);
+        access?.RequirePermitted();
+        if (access is not { Changes.Count: > 0 })
+        {
+            PlanReport.Write(call, await PublishAsync(call, directory, options, access, stop), access);
+            return ExitCode.Ok;
+        }
+
+        await CheckAsync(call, directory, options, access, stop);
+        var (result, isComplete) = (PlanCommand.NoSettings, false);
+        try
+        {
+            await access.WriteAsync(call, Stage.BeforeSettings, stop);
+            result = await PublishAsync(call, directory, options, access, stop);
+            await access.WriteAsync(call, result.Review is null ? Stage.Last : Stage.AfterSettings, stop);
+            isComplete = true;
+            return ExitCode.Ok;
+        }
+        finally
+        {
+            var note =
+                !isComplete ? "The apply has stopped. What it has applied stays; repeat it to apply the rest."
+                : access.Changes.TrueForAll(static one => one.Applied) ? null
+                : $"Removals and weaker policies wait for review {result.Review}. Apply again when it is published.";
+            PlanReport.Write(call, result, access, note);
+        }
+    }
+
+    /// <summary>Finds what would refuse the settings, before any access is changed.</summary>
+    private static async Task CheckAsync(
+        Invocation call,
+        ConfigDirectory directory,
+        ApplyOptions options,
+        AccessPlan access,
+        CancellationToken stop
+    )
+    {
+        if (options.Review)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                "A review cannot hold changes of access, so nothing is applied.",
+                "Request it with --only settings, and apply the access files with --only access."
+            );
+        }
+
+        var plan = await PlanCommand.RequestAsync(call, directory, options with { DryRun = true }, stop);
+        if (plan.Drift.Count > 0 && !options.Force)
+        {
+            PlanReport.Write(call, plan, access);
+            throw new CommandException(
+                ExitCode.Conflict,
+                "The files would overwrite changes that were made by hand, so nothing is applied.",
+                "Take them over into the files, or overwrite them with --force."
+            );
+        }
+
+        if (plan.Items.Count > 0 && access.MixedPolicies is [var pattern, ..])
+        {
+            throw new CommandException(ExitCode.Usage, AccessPlanReport.Mixed(pattern), AccessPlanReport.MixedRemedy);
+        }
+    }
+
+    /// <param name="access">If it has changes, the caller prints the report of a failure.</param>
+    private static async Task<ApplyResult> PublishAsync(
+        Invocation call,
+        ConfigDirectory directory,
+        ApplyOptions options,
+        AccessPlan? access,
+        CancellationToken stop
+    )
+    {
         if (!options.Review && Question.CanAsk(call))
         {
             var plan = await PlanCommand.RequestAsync(call, directory, options with { DryRun = true }, stop);
@@ -65,13 +140,13 @@ internal sealed class ApplyCommand : CliCommand
 
         try
         {
-            await PlanCommand.SendAsync(call, directory, options, stop);
-            return ExitCode.Ok;
+            return await PlanCommand.RequestAsync(call, directory, options, stop);
         }
-        catch (ConcordServerException drift) when (drift.Detail.Field == "force")
+        catch (ConcordServerException drift) when (drift.Detail.Field == "force" && access?.Changes.Count is null or 0)
         {
             // The plan has the keys and the reasons.
-            await PlanCommand.SendAsync(call, directory, options with { DryRun = true }, stop);
+            var plan = await PlanCommand.RequestAsync(call, directory, options with { DryRun = true }, stop);
+            PlanReport.Write(call, plan, access);
             throw;
         }
     }

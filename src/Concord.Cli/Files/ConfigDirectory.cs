@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Unicode;
+using Concord.Cli.AccessFiles;
 using Concord.Cli.Config;
 using Concord.Cli.Errors;
 using Concord.Client.Configs;
@@ -9,7 +10,7 @@ using Concord.Routing;
 
 namespace Concord.Cli.Files;
 
-/// <summary>A directory with the files APP/ENV/NAME.EXT and APP/schema.json.</summary>
+/// <summary>A directory with the files APP/ENV/NAME.EXT and APP/schema.json, and with access files.</summary>
 internal sealed class ConfigDirectory
 {
     public const string SchemaFile = Configuration.Bulk.ApplicationFiles.SchemaFile;
@@ -19,7 +20,7 @@ internal sealed class ConfigDirectory
     private readonly Dictionary<ConfigurationPath, SourceText> _sources = [];
 
     /// <exception cref="CommandException">A file cannot be used. Skipping it could prune its configuration.</exception>
-    public ConfigDirectory(string root)
+    public ConfigDirectory(string root, bool withSettings = true, bool withAccess = true)
     {
         if (!Directory.Exists(root))
         {
@@ -32,8 +33,10 @@ internal sealed class ConfigDirectory
 
         try
         {
-            var manifest = Manifest.Read(root).Applications;
-            var found = Entries(root).Where(Directory.Exists).Select(folder => Read(folder, manifest)).ToList();
+            Access = withAccess && AccessReader.FilesIn(root) is [_, ..] files ? AccessReader.Read(files) : null;
+            var manifest = withSettings ? Manifest.Read(root).Applications : [];
+            var folders = Entries(root).Where(one => withSettings && Directory.Exists(one));
+            var found = folders.Select(folder => Read(folder, manifest)).ToList();
 
             // An exported application whose folder is gone has no configurations any more.
             Applications =
@@ -60,13 +63,25 @@ internal sealed class ConfigDirectory
             throw new CommandException(ExitCode.Usage, $"'{root}' has two folders for '{twice}'.", "Merge them.");
         }
 
-        if (Count == 0)
+        if (!withSettings && Access is null)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                $"'{root}' has no {AccessReader.FileName}.",
+                "Create it: concord config export --all --access --to DIR"
+            );
+        }
+
+        if (Count == 0 && (Access is null || Applications.Count > 0))
         {
             throw new CommandException(ExitCode.Usage, $"'{root}' has no configuration files.", Layout);
         }
     }
 
     public IReadOnlyList<ApplicationFiles> Applications { get; }
+
+    /// <summary>Null without access files.</summary>
+    public AccessSet? Access { get; }
 
     public int Count => _sources.Count;
 
@@ -76,7 +91,7 @@ internal sealed class ConfigDirectory
     public SourceText? SourceOf(ConfigurationPath? path) => path is null ? null : _sources.GetValueOrDefault(path);
 
     /// <summary>Skips hidden files and Markdown. A link in a pull request could show any file of the runner.</summary>
-    private static IEnumerable<string> Entries(string folder) =>
+    public static IEnumerable<string> Entries(string folder) =>
         new DirectoryInfo(folder)
             .EnumerateFileSystemInfos()
             .Where(static one =>
@@ -152,7 +167,7 @@ internal sealed class ConfigDirectory
     }
 
     /// <summary>An export writes UTF-8, whatever encoding an XML document declares.</summary>
-    private static string ReadText(string file, DocumentFormat format)
+    public static string ReadText(string file, DocumentFormat format)
     {
         try
         {

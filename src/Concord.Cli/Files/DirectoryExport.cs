@@ -1,3 +1,4 @@
+using Concord.Cli.AccessFiles;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Documents.Model;
@@ -16,6 +17,7 @@ internal sealed class DirectoryExport(string root)
         Invocation call,
         string? application,
         string root,
+        bool withAccess,
         CancellationToken stop
     )
     {
@@ -24,7 +26,7 @@ internal sealed class DirectoryExport(string root)
             withDrafts: false,
             stop
         );
-        if (export.Applications.Count == 0)
+        if (export.Applications.Count == 0 && !withAccess)
         {
             throw new CommandException(
                 ExitCode.NotFound,
@@ -33,7 +35,8 @@ internal sealed class DirectoryExport(string root)
             );
         }
 
-        var done = new DirectoryExport(root).Write(export);
+        var access = withAccess ? await AccessExport.TextAsync(call, root, stop) : null;
+        var done = new DirectoryExport(root).Write(export, access);
         if (call.WantsJson)
         {
             call.WriteJson(done, OutputJson.Pretty.ExportedDirectory);
@@ -47,7 +50,7 @@ internal sealed class DirectoryExport(string root)
         return ExitCode.Ok;
     }
 
-    private ExportedDirectory Write(ConfigurationExport export)
+    private ExportedDirectory Write(ConfigurationExport export, string? access)
     {
         try
         {
@@ -63,6 +66,10 @@ internal sealed class DirectoryExport(string root)
             }
 
             export.Deleted.SelectMany(FilesOf).ToList().ForEach(Remove);
+            if (access is not null)
+            {
+                Save(Path.Join(root, AccessReader.FileName), access);
+            }
 
             // It comes last, because its stamps say that the files have everything up to them.
             manifest.Write(root);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Concord.Cli.AccessFiles;
 using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client;
@@ -10,6 +11,7 @@ internal sealed class PlanCommand : CliCommand
 {
     private readonly Argument<string> _directory = ConfigDirectory.Argument();
     private readonly Option<bool> _prune = PruneOption();
+    private readonly AccessOptions _access = new();
     private readonly Option<bool> _exitCode = new("--exit-code")
     {
         Description = "Exit with code 7 if there are changes, 0 if there are none",
@@ -20,28 +22,25 @@ internal sealed class PlanCommand : CliCommand
     {
         Add(_directory);
         Add(_prune);
+        _access.AddTo(this);
         Add(_exitCode);
         Add(new OutputOption(OutputFormat.Table, OutputFormat.Json, OutputFormat.Markdown));
     }
+
+    public static ApplyResult NoSettings { get; } =
+        new()
+        {
+            Items = [],
+            Drift = [],
+            Unmanaged = [],
+            Warnings = [],
+        };
 
     public override IReadOnlyList<string> Examples { get; } =
     ["concord plan ./config --exit-code", "concord plan ./config -o markdown"];
 
     public static Option<bool> PruneOption() =>
         new("--prune") { Description = "Delete what has no file, in the applications that the directory names" };
-
-    /// <summary>Sends the files and prints the result.</summary>
-    public static async Task<ApplyResult> SendAsync(
-        Invocation call,
-        ConfigDirectory directory,
-        ApplyOptions options,
-        CancellationToken stop
-    )
-    {
-        var result = await RequestAsync(call, directory, options, stop);
-        PlanReport.Write(call, result);
-        return result;
-    }
 
     /// <summary>An error gets the line of its file.</summary>
     public static async Task<ApplyResult> RequestAsync(
@@ -51,6 +50,11 @@ internal sealed class PlanCommand : CliCommand
         CancellationToken stop
     )
     {
+        if (directory.Count == 0)
+        {
+            return NoSettings;
+        }
+
         if (directory.Count > 500 && !call.WantsJson)
         {
             call.ErrorScreen.Hint($"Comparing {directory.Count} files…");
@@ -75,7 +79,17 @@ internal sealed class PlanCommand : CliCommand
             DryRun = true,
             Prune = call.Get(_prune),
         };
-        var plan = await SendAsync(call, new(call.Get(_directory)), options, stop);
-        return call.Get(_exitCode) && plan.Items.Count > 0 ? ExitCode.Differences : ExitCode.Ok;
+        var directory = _access.Read(call, call.Get(_directory));
+        var access = await _access.PlanAsync(call, directory, stop);
+        var plan = await RequestAsync(call, directory, options, stop);
+        PlanReport.Write(call, plan, access);
+        if (!call.Get(_exitCode))
+        {
+            return ExitCode.Ok;
+        }
+
+        // Neither 0 nor 7 would be true of entries that were not compared.
+        access?.RequirePermitted();
+        return plan.Items.Count > 0 || access?.Changes.Count > 0 ? ExitCode.Differences : ExitCode.Ok;
     }
 }

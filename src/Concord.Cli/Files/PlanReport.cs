@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Concord.Cli.AccessFiles;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
@@ -14,30 +16,49 @@ internal static class PlanReport
     private const int LineCharacters = 500;
     private const int NamesShown = 10;
 
-    public static void Write(Invocation call, ApplyResult plan)
+    /// <param name="access">Null without access files.</param>
+    /// <param name="outcome">Says why an apply has left changes of access.</param>
+    public static void Write(Invocation call, ApplyResult plan, AccessPlan? access, string? outcome = null)
     {
+        if (access is not null)
+        {
+            plan = plan with { Warnings = [.. plan.Warnings, .. AccessNotes(plan, access, outcome)] };
+        }
+
         if (OutputOption.Of(call.Parsed) == OutputFormat.Markdown)
         {
-            WriteMarkdown(call.Screen, plan);
+            WriteMarkdown(call.Screen, plan, access);
             return;
         }
 
         PublishReport.Warn(call, ImpactReport.Others(plan.Impact, Notes(plan)));
         if (call.WantsJson)
         {
-            call.WriteJson(plan, OutputJson.Pretty.ApplyResult);
+            WriteJson(call, plan, access);
             ImpactReport.Write(call, plan.Impact, []);
             return;
         }
 
         WriteItems(call.Screen, plan);
+        AccessPlanReport.WriteItems(call.Screen, access);
         foreach (var drift in plan.Drift)
         {
             call.Screen.Line(new Ink("drift: ", Palette.Warning), Describe(drift));
         }
 
-        call.Screen.Line(Ink.Strong(Summary(plan)));
+        call.Screen.Line(Ink.Strong(Summary(plan, access)));
         ImpactReport.Write(call, plan.Impact, []);
+    }
+
+    private static void WriteJson(Invocation call, ApplyResult plan, AccessPlan? access)
+    {
+        var document = JsonSerializer.SerializeToNode(plan, OutputJson.Pretty.ApplyResult)!;
+        if (access is not null)
+        {
+            document["access"] = JsonSerializer.SerializeToNode(access, OutputJson.Pretty.AccessPlan);
+        }
+
+        call.WriteJson(document, OutputJson.Pretty.JsonNode);
     }
 
     private static void WriteItems(Screen screen, ApplyResult plan) =>
@@ -53,10 +74,14 @@ internal static class PlanReport
             select new ChangedPlace(item.Path, item.Changes, what)
         );
 
-    private static void WriteMarkdown(Screen screen, ApplyResult plan)
+    private static void WriteMarkdown(Screen screen, ApplyResult plan, AccessPlan? access)
     {
         using var changes = new StringWriter();
-        WriteItems(new(changes, isTerminal: false, colors: false, screen.Width, screen.Time), plan);
+        var plain = new Screen(changes, isTerminal: false, colors: false, screen.Width, screen.Time);
+
+        // Access comes first, because a long comment is cut at its end.
+        AccessPlanReport.WriteItems(plain, access);
+        WriteItems(plain, plan);
 
         // A diff is coloured by the first character of each line.
         var lines = changes
@@ -70,7 +95,7 @@ internal static class PlanReport
                     _ => $"@@ {line} @@",
                 }
             );
-        screen.Line($"### Concord\n\n{Summary(plan)}");
+        screen.Line($"### Concord\n\n{Summary(plan, access)}");
         WriteBlock(
             screen,
             "Drift: `apply` overwrites it only with `--force`",
@@ -132,6 +157,27 @@ internal static class PlanReport
             ? plan.Warnings
             : plan.Warnings.Prepend($"Without a file, and deleted only with --prune: {Some(plan.Unmanaged)}.");
 
+    private static IEnumerable<string> AccessNotes(ApplyResult plan, AccessPlan access, string? outcome)
+    {
+        var hasBoth = plan.Items.Count > 0 && !access.HasBegun;
+        string?[] notes =
+        [
+            outcome,
+            access.NotPermitted.Count > 0 ? $"Not compared, for lack of rights: {Some(access.NotPermitted)}." : null,
+            hasBoth && access.Changes.Count > 0
+                ? "The settings are planned with the present rights and policies. 'apply' first adds the new ones."
+                : null,
+            hasBoth && access.MixedPolicies is [var pattern, ..]
+                ? $"{AccessPlanReport.Mixed(pattern)} {AccessPlanReport.MixedRemedy}"
+                : null,
+            .. access.Changes.Select(static one => one.Warning),
+            access.Unmanaged.Count > 0
+                ? $"Not in the access files, and removed only with --prune-access: {Some(access.Unmanaged)}."
+                : null,
+        ];
+        return notes.OfType<string>();
+    }
+
     private static string Describe(ConfigurationDrift drift) =>
         Visible.Of(
             $"{drift.Author} changed {drift.Path}"
@@ -143,6 +189,11 @@ internal static class PlanReport
     private static string Some(IReadOnlyList<string> names) =>
         string.Join(", ", names.Take(NamesShown))
         + (names.Count > NamesShown ? $" and {names.Count - NamesShown} more" : "");
+
+    private static string Summary(ApplyResult plan, AccessPlan? access) =>
+        access is null or { Changes: [], NotPermitted: [] }
+            ? Summary(plan)
+            : (plan.Items.Count > 0 ? $"{Summary(plan)} " : "") + AccessPlanReport.Summary(access);
 
     private static string Summary(ApplyResult plan)
     {

@@ -55,6 +55,8 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(EnvironmentDifferences))]
 [JsonSerializable(typeof(DraftedChanges))]
 [JsonSerializable(typeof(ApplyResult))]
+[JsonSerializable(typeof(JsonNode))]
+[JsonSerializable(typeof(AccessFiles.AccessPlan))]
 [JsonSerializable(typeof(Environments.EnvironmentKeysJson))]
 [JsonSerializable(typeof(Files.ValidationJson))]
 [JsonSerializable(typeof(Files.ExportedDirectory))]

@@ -40,7 +40,7 @@ public sealed record PublishPolicy(
             : null;
 
     /// <exception cref="ConfigException">The result is not valid.</exception>
-    internal PublishPolicy With(PolicyEdit edit)
+    public PublishPolicy With(PolicyEdit edit)
     {
         PublishPolicy next = new(
             Pattern,

@@ -1,0 +1,36 @@
+using Concord.Cli.Config;
+
+namespace Concord.Cli.AccessFiles;
+
+internal static class AccessExport
+{
+    /// <summary>The text of <see cref="AccessReader.FileName"/>, without the entries of other access files.</summary>
+    public static async Task<string> TextAsync(Invocation call, string root, CancellationToken stop)
+    {
+        var cluster = await ClusterAccess.ReadAsync(call.Client, stop);
+        var set = cluster.Set;
+        if (!cluster.IsRoot)
+        {
+            PublishReport.Warn(call, ["Only root exports all access. You get the grants and shares of what you own."]);
+            set.Policies = null;
+            set.Shares!.RemoveWhere(one => !cluster.Owns(one.Application));
+            set.Roles = cluster.Roles.Where(static one => one.Value.Count > 0).ToDictionary();
+        }
+
+        var files = Directory.Exists(root) ? AccessReader.FilesIn(root) : [];
+        var others = AccessReader.Read(files.Where(static one => Path.GetFileName(one) != AccessReader.FileName));
+        if (others.Places.Count > 0)
+        {
+            PublishReport.Warn(call, ["The entries of other access files stay as they are. 'plan' compares them."]);
+        }
+
+        set.Shares!.ExceptWith(others.Shares ?? []);
+        set.Roles = Without(set.Roles, others.Roles);
+        set.Trust = Without(set.Trust, others.Trust);
+        set.Policies = Without(set.Policies, others.Policies);
+        return AccessWriter.Write(set);
+    }
+
+    private static Dictionary<string, T>? Without<T>(Dictionary<string, T>? all, Dictionary<string, T>? others) =>
+        all?.Where(one => others?.ContainsKey(one.Key) != true).ToDictionary();
+}
