@@ -1,6 +1,7 @@
 """Three members with TLS, access control and secrets, and a load balancer for them. Everything is on loopback."""
 
 import contextlib
+import http.server
 import itertools
 import json
 import os
@@ -56,10 +57,10 @@ class Cluster(contextlib.ExitStack):
         self._environment |= {"CONCORD_USER": "root", "CONCORD_PASSWORD": "secret"}
         self.token = self.run("token create scenarios --role root --expires 1h").strip()
 
-    def request(self, path, body=None):
+    def request(self, path, body=None, method=None):
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
         url, tls = f"https://127.0.0.1:{self.ports[0]}/v1/{path}", ssl.create_default_context(cafile=self.certificate)
-        request = urllib.request.Request(url, body and json.dumps(body).encode(), headers)
+        request = urllib.request.Request(url, body and json.dumps(body).encode(), headers, method=method)
         with urllib.request.urlopen(request, timeout=90, context=tls) as response:
             return json.load(response)
 
@@ -78,24 +79,48 @@ class Cluster(contextlib.ExitStack):
 
 
 class Balancer(socketserver.ThreadingTCPServer):
-    """Gives each connection to the next member. While it is down, it closes all connections."""
+    """Gives each connection to the next member. While it is down, it closes all connections. Frozen, it is silent."""
 
     daemon_threads = True
 
     def __init__(self, ports):
         super().__init__(("127.0.0.1", 0), None)
         self.url = f"https://127.0.0.1:{self.server_address[1]}"
-        self.is_up = True
+        self.is_up, self.is_frozen = True, False
         self._ports = itertools.cycle(ports)
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
     def finish_request(self, client, _):
         with contextlib.suppress(ConnectionError), socket.create_connection(("127.0.0.1", next(self._ports))) as member:
             while self.is_up:
-                for source in select.select([client, member], [], [], 0.05)[0]:
+                ready = select.select([client, member], [], [], 0.05)[0]
+                if self.is_frozen:
+                    time.sleep(0.05)
+                    continue
+                for source in ready:
                     if not (data := source.recv(65536)):
                         return
                     (member if source is client else client).sendall(data)
+
+    def server_close(self):
+        self.is_up = False
+        self.shutdown()
+        super().server_close()
+
+
+class Backend(http.server.ThreadingHTTPServer):
+    """An instance of a service. It answers with its name and the path of the request."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response_only(200)
+            self.end_headers()
+            self.wfile.write(f"{self.server.name} {self.path}".encode())
+
+    def __init__(self, name):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.name = name
+        threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
     def server_close(self):
         self.shutdown()

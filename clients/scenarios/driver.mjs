@@ -3,8 +3,9 @@ import { createInterface } from "node:readline";
 import { Client, ConcordError } from "concord-client";
 import { z } from "zod";
 
-const Shop = z.looseObject({ size: z.int().positive() });
-const client = new Client({ host: "node", timeoutMs: 60_000 });
+const Shop = z.looseObject({ size: z.coerce.number().int().positive() });
+const client = new Client({ host: "node", timeoutMs: 1000 * (process.env.CONCORD_DRIVER_TIMEOUT ?? 60) });
+const options = { validate: Shop.parse, onChange, cacheFile: process.argv[2] };
 const opened = {};
 const changes = [];
 const tries = [];
@@ -18,8 +19,9 @@ async function onChange({ size, password }) {
 
 const commands = {
   get: (scope, labels) => client.get(scope, { labels }),
+  select: (labels, names) => void Object.assign(options, { labels, names }),
   async subscribe(scope) {
-    opened.shop = await client.subscribe(scope, { validate: Shop.parse, onChange, cacheFile: process.argv[2] });
+    opened.shop = await client.subscribe(scope, options);
   },
   async flags(scope) {
     opened.flags = await client.flags(scope, { cacheFile: process.argv[2] });
@@ -38,6 +40,11 @@ const commands = {
     opened.found = await client.discover(service, { environment });
   },
   instances: () => opened.found.instances.map(({ id, url }) => `${id} ${url}`).sort(),
+  // This client leaves the choice of an instance to its caller.
+  async call(service, environment, path) {
+    const { instances } = (opened.called ??= await client.discover(service, { environment }));
+    return (await fetch(instances[Math.floor(Math.random() * instances.length)].url + path)).text();
+  },
   close: (name) => opened[name].close(),
 };
 

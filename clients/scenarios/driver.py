@@ -1,13 +1,16 @@
 """Runs the commands of the scenarios with the Python client: one JSON line in, one out."""
 
 import json
+import os
+import random
 import sys
+import urllib.request
 
 import concord
 import pydantic
 
 
-class Shop(pydantic.BaseModel, strict=True, extra="allow"):
+class Shop(pydantic.BaseModel, extra="allow"):
     size: int = pydantic.Field(gt=0)
 
 
@@ -22,8 +25,10 @@ def run(command):
     match command:
         case ["get", scope, labels]:
             return client.get(scope, labels=labels)
+        case ["select", labels, names]:
+            options.update(labels=labels, names=names)
         case ["subscribe", scope]:
-            opened["shop"] = client.subscribe(scope, Shop.model_validate, on_change=on_change, cache_file=sys.argv[1])
+            opened["shop"] = client.subscribe(scope, Shop.model_validate, **options)
         case ["flags", scope]:
             opened["flags"] = client.flags(scope, cache_file=sys.argv[1])
         case ["evaluate", *question]:
@@ -43,11 +48,17 @@ def run(command):
             opened["found"] = client.discover(service, environment=environment)
         case ["instances"]:
             return sorted(f"{one.id} {one.url}" for one in opened["found"].instances)
+        case ["call", service, environment, path]:  # This client leaves the choice of an instance to its caller.
+            if "called" not in opened:
+                opened["called"] = client.discover(service, environment=environment)
+            with urllib.request.urlopen(random.choice(opened["called"].instances).url + path) as response:
+                return response.read().decode()
         case ["close", name]:
             opened.pop(name).close()
 
 
-client = concord.Client(host="python", timeout=60)
+client = concord.Client(host="python", timeout=int(os.environ.get("CONCORD_DRIVER_TIMEOUT", 60)))
+options = {"on_change": on_change, "cache_file": sys.argv[1]}
 opened, changes, tries, facts = {}, [], [], set()
 for line in sys.stdin:
     try:

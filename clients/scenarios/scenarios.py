@@ -1,6 +1,8 @@
-"""What both clients must do. Each scenario runs them side by side, installed from their packages.
+"""What every client must do. Each scenario runs them side by side, installed from their packages.
 
 python3 clients/scenarios/scenarios.py [-k WORD]     after a build of the server and the command line
+
+LANGUAGES="go python" runs only those. driver.py shows the commands that the driver of a language must know.
 """
 
 import json
@@ -17,18 +19,26 @@ import uuid
 from pathlib import Path
 from random import Random
 
-from cluster import CLEAN_ENVIRONMENT, REPOSITORY, Balancer, Cluster, until
+from cluster import CLEAN_ENVIRONMENT, REPOSITORY, Backend, Balancer, Cluster, until
 from random_flags import GROUPS, USERS, random_flags
 
-DRIVERS = {"node": ["node", "driver.mjs"], "python": [sys.executable, "driver.py"]}
+# The source of each driver, and the command that runs it after clients/install.
+DRIVERS = {
+    "node": ("driver.mjs", ["node", "driver.mjs"]),
+    "python": ("driver.py", [sys.executable, "driver.py"]),
+}
+TOOLS = {**CLEAN_ENVIRONMENT, "PYTHON": sys.executable}
+LANGUAGES = sorted(subprocess.check_output([REPOSITORY / "clients/languages"], env=TOOLS, text=True).split())
+COUNT = len(LANGUAGES)
+WITH_FLAGS = [name for name in LANGUAGES if name in ("node", "python")]
 
 
 class Clients:
     """One process for each language."""
 
-    def __init__(self, folder, caches, environment):
+    def __init__(self, folder, caches, environment, languages):
         options = {"cwd": folder, "env": environment, "stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-        self._processes = {name: subprocess.Popen([*run, caches[name]], **options) for name, run in DRIVERS.items()}
+        self._processes = {name: subprocess.Popen([*DRIVERS[name][1], caches[name]], **options) for name in languages}
 
     def ask(self, *command):
         for process in self._processes.values():
@@ -36,10 +46,10 @@ class Clients:
         return {name: json.loads(process.stdout.readline()) for name, process in self._processes.items()}
 
     def do(self, *command, gives=None):
-        assert (answers := self.ask(*command)) == both(gives), f"{command}: {answers} is not {gives}"
+        assert (answers := self.ask(*command)) == each(gives, answers), f"{command}: {answers} is not {gives}"
 
     def until(self, command, expected):
-        until(lambda: self.ask(command), both(expected))
+        until(lambda: self.ask(command), each(expected, self._processes))
 
     def kill(self):
         while self._processes:
@@ -57,33 +67,31 @@ class Clients:
             assert process.returncode == 0
 
 
-def both(value):
-    return dict.fromkeys(DRIVERS, value)
+def each(value, languages=LANGUAGES):
+    return dict.fromkeys(languages, value)
 
 
 class Scenarios(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        environment = {**CLEAN_ENVIRONMENT, "PYTHON": sys.executable}
-        subprocess.run([REPOSITORY / "clients/install", cls.folder], env=environment, check=True)
-        for _, driver in DRIVERS.values():
-            shutil.copy(Path(__file__).with_name(driver), cls.folder)
+        sources = [Path(__file__).with_name(DRIVERS[name][0]) for name in LANGUAGES]
+        subprocess.run([REPOSITORY / "clients/install", cls.folder, *sources], env=TOOLS, check=True)
         cls.cluster = cls.enterClassContext(Cluster())
         cls.cluster.start(cls.folder)
 
     def setUp(self):
         self.app = f"shop-{uuid.uuid4().hex[:8]}"
         self.scope = f"{self.app}/prod"
-        self.caches = {name: self.folder / self.app / f"{name}.json" for name in DRIVERS}
+        self.caches = {name: self.folder / self.app / f"{name}.json" for name in LANGUAGES}
         self.balancer = self.enterContext(Balancer(self.cluster.ports))
 
     def environment(self, **variables):
         usual = {"ENDPOINTS": self.balancer.url, "CACERT": self.cluster.certificate, "TOKEN": self.cluster.token}
         return CLEAN_ENVIRONMENT | {f"CONCORD_{name}": value for name, value in (usual | variables).items()}
 
-    def start(self, **variables):
-        clients = Clients(self.folder, self.caches, self.environment(**variables))
+    def start(self, languages=LANGUAGES, **variables):
+        clients = Clients(self.folder, self.caches, self.environment(**variables), languages)
         self.addCleanup(clients.stop)
         return clients
 
@@ -113,17 +121,17 @@ class Scenarios(unittest.TestCase):
         schema.write_text(json.dumps({"properties": {"db": {"x-restart": True}}}))
         self.cluster.run(f"schema put {self.app} --file {schema}")
         clients = self.subscribe()
-        until(lambda: [reported is not None for reported in self.listed("reported")], [True, True])
+        until(lambda: [reported is not None for reported in self.listed("reported")], [True] * COUNT)
         self.put({"size": 2, "db": {"hosts": ["a", "b"]}})
         self.cluster.run(f"rollout start {self.scope} -m test --strategy restart --steps 100 --bake 1s")
-        until(lambda: self.listed("restartKeys"), [["db:hosts:1"]] * 2)
+        until(lambda: self.listed("restartKeys"), [["db:hosts:1"]] * COUNT)
         until(lambda: "must be restarted by hand" in self.cluster.run(f"rollout status {self.scope}"), True)
 
         clients.stop()
         self.subscribe()
 
         self.cluster.run(f"rollout status {self.scope} --wait")
-        until(lambda: self.listed("restartKeys"), [[], []])
+        until(lambda: self.listed("restartKeys"), [[]] * COUNT)
 
     def test_one_call_gets_typed_settings_with_a_token_and_a_trusted_certificate(self):
         settings = {"on": False, "text": "false", "none": None, "db": {"ports": [1, 2.5], "name": 'é😀"\n'}, "list": []}
@@ -145,16 +153,19 @@ class Scenarios(unittest.TestCase):
     def test_releases_are_validated_and_reported_without_their_secrets(self):
         self.publish(size=1)
         clients = self.subscribe()
-        self.publish(size="2")
-        until(lambda: self.listed("state"), ["rejected"] * 2)
-        self.assertEqual([reason[:6] for reason in self.listed("reason")], ["size: "] * 2)
-        clients.do("size", gives=1)
+        for wrong in ("many", 2.5, {"width": 2}):
+            self.publish(size=wrong)
+            until(lambda: self.listed("state"), ["rejected"] * COUNT)
+            self.assertEqual([reason[:6] for reason in self.listed("reason")], ["size: "] * COUNT)
+            clients.do("size", gives=1)
+            self.publish(size=1)
+            until(lambda: self.listed("state"), ["applied"] * COUNT)
 
-        self.publish(size=2)
-        until(lambda: self.listed("state"), ["applied"] * 2)
+        self.publish(size="2")  # Formats such as .properties have no numbers.
+        clients.until("size", 2)
 
         self.publish(size=13, password="correct-horse")
-        until(lambda: self.listed("reason"), ["cannot connect with (secret)"] * 2)
+        until(lambda: self.listed("reason"), ["cannot connect with (secret)"] * COUNT)
         clients.do("size", gives=2)
         clients.do("changes", gives=[2])
 
@@ -163,13 +174,13 @@ class Scenarios(unittest.TestCase):
         self.publish(size=1)
         clients = self.subscribe()
         self.publish(size=13, password="correct-horse")
-        until(lambda: self.listed("state"), ["rejected"] * 2)
+        until(lambda: self.listed("state"), ["rejected"] * COUNT)
 
-        self.assertIn("0 applied, 2 rejected", self.cluster.run(retry, exit_code=1))
+        self.assertIn(f"0 applied, {COUNT} rejected", self.cluster.run(retry, exit_code=1))
         clients.do("tries", gives=[13, 13])
 
         clients.do("repair")
-        self.assertIn("2 applied, 0 rejected", self.cluster.run(retry))
+        self.assertIn(f"{COUNT} applied, 0 rejected", self.cluster.run(retry))
         self.assertIn("No connected instance has rejected", self.cluster.run(retry))
         self.publish(size=2)
         clients.until("size", 2)
@@ -179,25 +190,25 @@ class Scenarios(unittest.TestCase):
         self.publish(size=1)
         clients = self.subscribe()
         self.put({"size": 0})
-        output = self.cluster.run(f"rollout start {self.scope} -m bad --steps 50 --wait", exit_code=1)
+        output = self.cluster.run(f"rollout start {self.scope} -m bad --steps 1 --wait", exit_code=1)
         self.assertIn("1 of 1 canary rejected", output)
 
         self.put({"size": 2})
-        self.cluster.run(f"rollout start {self.scope} -m good --steps instance:node")
-        until(lambda: clients.ask("size"), {"node": 2, "python": 1})
+        self.cluster.run(f"rollout start {self.scope} -m good --steps instance:{LANGUAGES[0]}")
+        until(lambda: clients.ask("size"), each(1) | {LANGUAGES[0]: 2})
         self.cluster.run(f"rollout promote {self.scope}")
         clients.until("size", 2)
-        until(lambda: self.listed("state"), ["applied"] * 2)
-        self.assertEqual(self.cached(), both(1))
+        until(lambda: self.listed("state"), ["applied"] * COUNT)
+        self.assertEqual(self.cached(), each(1))
 
         self.cluster.run(f"rollout promote {self.scope}")
-        until(self.cached, both(2))
+        until(self.cached, each(2))
         clients.do("changes", gives=[2])
 
     def test_a_service_starts_from_its_private_file_and_fails_over(self):
         self.publish(size=1, password="correct-horse")
         self.subscribe().stop()
-        self.assertEqual([file.stat().st_mode & 0o777 for file in self.caches.values()], [0o600] * 2)
+        self.assertEqual([file.stat().st_mode & 0o777 for file in self.caches.values()], [0o600] * COUNT)
         self.start(TOKEN="wrong").do("subscribe", self.scope, gives={"error": "invalid_token"})
         other = self.enterContext(Balancer(self.cluster.ports))
         self.balancer.is_up = other.is_up = False
@@ -214,6 +225,37 @@ class Scenarios(unittest.TestCase):
         self.publish(size=3)
         clients.until("size", 3)
 
+    def test_a_member_that_hangs_is_passed_over(self):
+        self.publish(size=1)
+        other = self.enterContext(Balancer(self.cluster.ports))
+        self.balancer.is_frozen = True
+        clients = self.start(ENDPOINTS=f"{self.balancer.url},{other.url}", DRIVER_TIMEOUT="3")
+        until(lambda: clients.ask("get", self.scope, {}), each({"size": 1}))
+        clients.do("subscribe", self.scope)
+
+        self.balancer.is_frozen, other.is_frozen = False, True
+        self.publish(size=2)
+
+        clients.until("size", 2)
+
+    def test_names_and_labels_select_settings_and_every_client_reads_the_file_of_another(self):
+        def start():
+            clients = self.start()
+            clients.do("select", {"zone": "a", "tier": "web"}, ["application", "extra"])
+            clients.do("subscribe", self.scope)
+            return clients
+
+        self.put({"size": 2}, "/extra")
+        self.put({"size": 3}, "/extra@zone=a")
+        self.publish(size=1)
+        start().stop()
+        files = [file.read_bytes() for file in self.caches.values()]
+        for file, content in zip(self.caches.values(), files[1:] + files[:1], strict=True):
+            file.write_bytes(content)
+        self.balancer.is_up = False
+
+        start().do("size", gives=3)
+
     def test_a_start_with_an_invalid_release_needs_a_whole_file(self):
         self.publish(size=1)
         self.subscribe().stop()
@@ -222,7 +264,7 @@ class Scenarios(unittest.TestCase):
         clients.do("size", gives=1)
         clients.do("close", "shop")
 
-        whole = self.caches["node"].read_bytes()
+        whole = self.caches[LANGUAGES[0]].read_bytes()
         for damaged in (whole[:-9], whole.replace(b"settings", b"other"), b"", b"null", b"[]", b"\xff\x00"):
             for file in self.caches.values():
                 file.write_bytes(damaged)
@@ -235,15 +277,15 @@ class Scenarios(unittest.TestCase):
 
         self.publish(size=1)
         closed, killed = self.subscribe(), self.subscribe()
-        until(states, ["applied"] * 4)
+        until(states, ["applied"] * 2 * COUNT)
 
         closed.do("close", "shop")
         killed.kill()
 
-        until(states, ["lost"] * 2)
+        until(states, ["lost"] * COUNT)
 
     def test_instances_find_each_other_and_come_back_after_an_outage(self):
-        found = ["node-81 http://[::1]:81", "python-81 http://[::1]:81"]
+        found = [f"{name}-81 http://[::1]:81" for name in LANGUAGES]
         callers, services = self.start(ENDPOINTS=f"127.0.0.1:{self.cluster.ports[0]}"), self.start()
         callers.do("discover", self.app, "prod")
         callers.do("instances", gives=[])
@@ -254,7 +296,7 @@ class Scenarios(unittest.TestCase):
         callers.until("instances", found)
 
         self.balancer.is_up = False
-        for name in DRIVERS:
+        for name in LANGUAGES:
             self.cluster.run(f"service deregister {self.app} {name}-81")
         callers.until("instances", [])
         self.balancer.is_up = True
@@ -264,13 +306,30 @@ class Scenarios(unittest.TestCase):
         services.do("discover", self.app, "prod")
         services.do("instances", gives=[])
 
+    def test_calls_are_spread_over_the_instances_of_one_environment(self):
+        def answers():
+            rounds = [clients.ask("call", self.app, "prod", "/items/a%2Fb?n=1") for _ in range(30)]
+            return {name: {one[name] for one in rounds} for name in LANGUAGES}
+
+        for name, environment in (("a", "prod"), ("b", "prod"), ("c", "dev")):
+            endpoint = {"scheme": "http", "host": "127.0.0.1", "port": self.enterContext(Backend(name)).server_port}
+            body = {"endpoints": [endpoint], "environment": environment, "ttlSeconds": 300}
+            self.cluster.request(f"services/{self.app}/instances/{name}", body, "PUT")
+        clients = self.start()
+        until(answers, each({"a /items/a%2Fb?n=1", "b /items/a%2Fb?n=1"}))
+
+        self.cluster.run(f"service deregister {self.app} a")
+
+        until(answers, each({"b /items/a%2Fb?n=1"}))
+
+    @unittest.skipUnless(WITH_FLAGS, "needs Node or Python")
     def test_flags_choose_the_same_users_as_the_library_for_dotnet(self):
         random = Random(1)
         flags = random_flags(random, 80)
         custom = {"enabled": True, "conditions": {"client_filters": [{"name": "Browser"}]}}
         self.put(flags | {"custom": custom, "cache": {"enabled": True, "size": 1}}, "/flags")
         self.cluster.run(f"config publish {self.scope} -m test")
-        clients = self.start()
+        clients = self.start(WITH_FLAGS)
         clients.do("flags", self.scope)
 
         for user in USERS:
@@ -285,9 +344,10 @@ class Scenarios(unittest.TestCase):
         clients.do("evaluate", "cache", "ann", [], gives=[False, None])
         clients.do("evaluate", "custom", "ann", [], gives={"error": "invalid_flag"})
 
+    @unittest.skipUnless(WITH_FLAGS, "needs Node or Python")
     def test_flags_are_off_until_they_are_published_and_outlast_an_outage(self):
-        self.start(TOKEN="wrong").do("flags", self.scope, gives={"error": "invalid_token"})
-        early, offline = self.start(), self.start()
+        self.start(WITH_FLAGS, TOKEN="wrong").do("flags", self.scope, gives={"error": "invalid_token"})
+        early, offline = self.start(WITH_FLAGS), self.start(WITH_FLAGS)
         early.do("flags", self.scope)
         self.balancer.is_up = False
         offline.do("flags", self.scope)
@@ -295,15 +355,16 @@ class Scenarios(unittest.TestCase):
         self.balancer.is_up = True
 
         self.cluster.run(f"flag on {self.scope} new")
-        until(lambda: [one.ask("evaluate", "new", "ann", []) for one in (early, offline)], [both([True, None])] * 2)
+        on = each([True, None], WITH_FLAGS)
+        until(lambda: [one.ask("evaluate", "new", "ann", []) for one in (early, offline)], [on, on])
 
         early.stop()
         self.balancer.is_up = False
-        late = self.start()
+        late = self.start(WITH_FLAGS)
         late.do("flags", self.scope)
         late.do("evaluate", "new", "ann", [], gives=[True, None])
 
-    @unittest.skipUnless(shutil.which("gunicorn"), "needs gunicorn")
+    @unittest.skipUnless("python" in LANGUAGES and shutil.which("gunicorn"), "needs Python and gunicorn")
     def test_a_forked_worker_follows_by_itself_and_leaves_the_registration_to_its_parent(self):
         def ask(field):
             with urllib.request.urlopen(f"http://127.0.0.1:{listener.getsockname()[1]}", timeout=90) as response:
@@ -323,7 +384,7 @@ class Scenarios(unittest.TestCase):
 
         self.publish(size=2)
         self.start().do("register", f"{self.app}-stock", "prod")
-        until(lambda: (ask("size"), ask("stock")), (2, 2))
+        until(lambda: (ask("size"), ask("stock")), (2, COUNT))
         until(lambda: self.listed("state"), ["applied"])
 
         os.kill(worker, signal.SIGTERM)
@@ -335,6 +396,7 @@ class Scenarios(unittest.TestCase):
         master.terminate()
         until(registered, 0)
 
+    @unittest.skipUnless("python" in LANGUAGES, "needs Python")
     def test_a_forked_child_of_multiprocessing_ends_without_aborting_a_rollout(self):
         program = """if True:
             import concord, multiprocessing, sys, time
