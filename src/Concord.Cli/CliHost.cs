@@ -36,6 +36,11 @@ internal sealed class CliHost : IDisposable
     /// <summary>Finds out whether a person has typed the command at a terminal.</summary>
     public Func<bool> IsTyped { get; init; } = static () => false;
 
+    /// <summary>Reads a line from the terminal without showing it. Null if the input is no terminal.</summary>
+    public Func<string>? ReadSecret { get; init; }
+
+    public Action<Uri> OpenBrowser { get; init; } = static _ => { };
+
     /// <summary>Columns of the terminal.</summary>
     public int Width { get; init; } = 80;
 
@@ -65,6 +70,8 @@ internal sealed class CliHost : IDisposable
             // The classic Windows console has them switched off. The detection switches them on where it can.
             SupportsAnsi = !OperatingSystem.IsWindows() || Spectre.Console.AnsiConsole.Profile.Capabilities.Ansi,
             IsTyped = Question.IsProcessTyped,
+            ReadSecret = Console.IsInputRedirected ? null : Question.ReadHiddenLine,
+            OpenBrowser = Contexts.BrowserLogin.Open,
             RelaySignals = signals.RelayTo,
             Width = WidthOfTerminal(),
             Variable = Environment.GetEnvironmentVariable,

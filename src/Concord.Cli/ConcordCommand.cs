@@ -6,6 +6,7 @@ using Concord.Cli.Audit;
 using Concord.Cli.Cluster;
 using Concord.Cli.Completion;
 using Concord.Cli.Config;
+using Concord.Cli.Contexts;
 using Concord.Cli.Coordination;
 using Concord.Cli.Engines;
 using Concord.Cli.FeatureFlags;
@@ -35,6 +36,7 @@ internal sealed class ConcordCommand : RootCommand
         : base("Work with a Concord cluster: configurations, services, keys, locks, members, backups and rights.")
     {
         Add(Global.Endpoints);
+        Add(Global.Context);
         Add(Global.CaFile);
         Add(Global.CertificateFile);
         Add(Global.KeyFile);
@@ -43,6 +45,10 @@ internal sealed class ConcordCommand : RootCommand
         Add(Global.User);
         Add(Global.Author);
         Add(Global.NoColor);
+        Add(new LoginCommand());
+        Add(new LogoutCommand());
+        Add(new AuthWhoAmICommand("concord whoami"));
+        Add(ContextCommands.Create());
         Add(ConfigCommands.Create());
         Add(new ValidateCommand());
         Add(new PlanCommand());
@@ -77,6 +83,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(UserCommands.Create());
         Add(RoleCommands.Create());
         Add(AuditCommands.Create());
+        Add(SessionCommands.Create());
         Add(MachineCommands.Tokens());
         Add(MachineCommands.Trust());
         Add(new CompletionCommand());

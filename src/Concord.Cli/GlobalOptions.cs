@@ -19,8 +19,16 @@ internal sealed class GlobalOptions
         {
             Description =
                 $"The servers, separated by commas; the first one that answers is used. "
-                + $"Default: $CONCORD_ENDPOINTS, else {DefaultEndpoints}",
+                + $"Default: $CONCORD_ENDPOINTS, else those of the context, else {DefaultEndpoints}",
             HelpName = "URL,…",
+            Recursive = true,
+        };
+
+    public Option<string?> Context { get; } =
+        new("--context")
+        {
+            Description = "A cluster that 'concord login' has saved. Default: $CONCORD_CONTEXT, else the current one",
+            HelpName = "NAME",
             Recursive = true,
         };
 
@@ -93,6 +101,15 @@ internal sealed class GlobalOptions
 
     public TimeSpan TimeoutOf(ParseResult parsed) =>
         parsed.GetResult(Timeout) is null ? TimeSpan.FromSeconds(10) : parsed.GetValue(Timeout);
+
+    public string? ContextOf(ParseResult parsed, CliHost host) =>
+        Set(parsed.GetValue(Context)) ?? Set(host.Variable("CONCORD_CONTEXT"));
+
+    /// <summary>Null if no flag or variable names endpoints.</summary>
+    public IReadOnlyList<Uri>? NamedEndpointsOf(ParseResult parsed, CliHost host) =>
+        (parsed.GetValue(Endpoints) ?? Set(host.Variable(ConcordEndpoints.EnvironmentVariable))) is null
+            ? null
+            : EndpointsOf(parsed, host);
 
     /// <summary>An endpoint without a scheme is https if any option about certificates is set.</summary>
     public IReadOnlyList<Uri> EndpointsOf(ParseResult parsed, CliHost host)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Serialization.Metadata;
+using Concord.Cli.Contexts;
 using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client;
@@ -9,8 +10,8 @@ namespace Concord.Cli;
 /// <summary>One run of a command: its arguments, its connection, its output.</summary>
 internal sealed class Invocation : IAsyncDisposable
 {
-    private readonly GlobalOptions _global;
-    private readonly OlderMembers.OlderMemberCheck _olderMembers = new();
+    private readonly ContextNotice _writeCheck;
+    private readonly Lazy<SavedContext?> _context;
     private ConcordClient? _client;
     private ConcordClient? _patientClient;
 
@@ -21,8 +22,10 @@ internal sealed class Invocation : IAsyncDisposable
     {
         Parsed = parsed;
         Host = host;
-        _global = ((ConcordCommand)parsed.RootCommandResult.Command).Global;
-        var noColor = parsed.GetValue(_global.NoColor);
+        Global = ((ConcordCommand)parsed.RootCommandResult.Command).Global;
+        _context = new(() => ContextChoice.Of(Global, parsed, Host));
+        _writeCheck = new(this, new OlderMembers.OlderMemberCheck());
+        var noColor = parsed.GetValue(Global.NoColor);
         Screen = Host.Screen(noColor);
         ErrorScreen = Host.ErrorScreen(noColor);
     }
@@ -30,6 +33,14 @@ internal sealed class Invocation : IAsyncDisposable
     public ParseResult Parsed { get; }
 
     public CliHost Host { get; }
+
+    public GlobalOptions Global { get; }
+
+    /// <summary>The context that gives what flags and variables leave open. Null if none applies.</summary>
+    public SavedContext? Context => _context.Value;
+
+    /// <summary>The session that the calls use. Null if they have other credentials, or none.</summary>
+    public SavedSession? Session => Global.CredentialsOf(Parsed, Host) is null ? Context?.Session : null;
 
     /// <summary>The warnings that are printed already.</summary>
     public HashSet<string> Told { get; } = [];
@@ -43,16 +54,17 @@ internal sealed class Invocation : IAsyncDisposable
     /// </summary>
     public SourceText? Source { get; set; }
 
-    public IReadOnlyList<Uri> Endpoints => _global.EndpointsOf(Parsed, Host);
+    public IReadOnlyList<Uri> Endpoints =>
+        Global.NamedEndpointsOf(Parsed, Host) ?? Context?.Endpoints ?? Global.EndpointsOf(Parsed, Host);
 
-    public TimeSpan Timeout => _global.TimeoutOf(Parsed);
+    public TimeSpan Timeout => Global.TimeoutOf(Parsed);
 
-    public string? KeyFile => _global.TlsOf(Parsed, Host).KeyFile;
+    public string? KeyFile => Global.TlsOf(Parsed, Host).KeyFile;
 
-    public string Author => _global.AuthorOf(Parsed, Host);
+    public string Author => Global.AuthorOf(Parsed, Host);
 
     /// <summary>The value of <c>--author</c>, without its defaults.</summary>
-    public string? GivenAuthor => Parsed.GetValue(_global.Author);
+    public string? GivenAuthor => Parsed.GetValue(Global.Author);
 
     /// <summary>The user that signs in with a password. Null if there is none.</summary>
     public async Task<string?> UserAsync(CancellationToken stop) =>
@@ -64,7 +76,7 @@ internal sealed class Invocation : IAsyncDisposable
 
     /// <summary>For calls that may cover thousands of documents. Without --timeout they get two minutes.</summary>
     public ConcordClient PatientClient =>
-        Parsed.GetResult(_global.Timeout) is null
+        Parsed.GetResult(Global.Timeout) is null
             ? _patientClient ??= Connect(Endpoints, TimeSpan.FromMinutes(2))
             : Client;
 
@@ -74,7 +86,7 @@ internal sealed class Invocation : IAsyncDisposable
     public T? Get<T>(Option<T> option) => Parsed.GetValue(option);
 
     /// <summary>The value of <c>--store-key</c>, or of its older spelling.</summary>
-    public string? GetStoreKey(Option<string?> option) => Get(option) ?? _global.StoreKeyOf(Parsed);
+    public string? GetStoreKey(Option<string?> option) => Get(option) ?? Global.StoreKeyOf(Parsed);
 
     /// <summary>The value of a required argument. The parser has checked that it is there.</summary>
     public T Get<T>(Argument<T> argument) => Parsed.GetRequiredValue(argument);
@@ -85,21 +97,37 @@ internal sealed class Invocation : IAsyncDisposable
         IReadOnlyList<Uri> endpoints,
         TimeSpan? callTimeout = null,
         ConcordCredentials? credentials = null
-    ) =>
-        new(
-            new ConcordClientOptions
+    )
+    {
+        var tls = Global.TlsOf(Parsed, Host);
+        return new(
+            OptionsFor(endpoints, Context?.Complete(tls) ?? tls) with
             {
-                Endpoints = endpoints,
-                Credentials = credentials ?? _global.CredentialsOf(Parsed, Host),
-                // Users expect that the first endpoint in their list is tried first.
-                SpreadOverEndpoints = false,
+                Credentials = credentials ?? Global.CredentialsOf(Parsed, Host) ?? CredentialsOf(Context),
                 CallTimeout = callTimeout ?? Timeout,
-                ConnectTimeout = ConnectTimeoutOf(Timeout, endpoints.Count),
-                TimeProvider = Host.Time,
-                Tls = _global.TlsOf(Parsed, Host),
-                WriteCheck = _olderMembers,
+                WriteCheck = _writeCheck,
             }
         );
+    }
+
+    /// <summary>Connects with exactly this context, whatever the flags and variables name.</summary>
+    public ConcordClient Connect(SavedContext context) =>
+        new(OptionsFor(context.Endpoints, context.Complete(new())) with { Credentials = CredentialsOf(context) });
+
+    private static ConcordCredentials? CredentialsOf(SavedContext? context) =>
+        ConcordCredentials.FromTokenOrFile(context?.Session?.Token, path: null);
+
+    private ConcordClientOptions OptionsFor(IReadOnlyList<Uri> endpoints, ConcordTlsOptions tls) =>
+        new()
+        {
+            Endpoints = endpoints,
+            // Users expect that the first endpoint in their list is tried first.
+            SpreadOverEndpoints = false,
+            CallTimeout = Timeout,
+            ConnectTimeout = ConnectTimeoutOf(Timeout, endpoints.Count),
+            TimeProvider = Host.Time,
+            Tls = tls,
+        };
 
     /// <summary>
     /// One connection attempt gets a fifth of the call's time, so that further endpoints can be tried. A single

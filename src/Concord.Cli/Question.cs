@@ -36,6 +36,38 @@ internal static partial class Question
         return answer.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 
+    /// <summary>Null if there is no terminal to ask at.</summary>
+    public static async Task<string?> AskSecretAsync(Invocation call, string question, CancellationToken stop)
+    {
+        if (call.Host.ReadSecret is not { } read)
+        {
+            return null;
+        }
+
+        await call.Host.Error.WriteAsync($"{question} ".AsMemory(), stop);
+        var secret = await Task.Run(read, stop).WaitAsync(stop);
+        await call.Host.Error.WriteLineAsync();
+        return secret;
+    }
+
+    public static string ReadHiddenLine()
+    {
+        var line = new StringBuilder();
+        while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
+        {
+            if (key.Key == ConsoleKey.Backspace)
+            {
+                line.Length = Math.Max(0, line.Length - 1);
+            }
+            else if (!char.IsControl(key.KeyChar))
+            {
+                line.Append(key.KeyChar);
+            }
+        }
+
+        return line.ToString();
+    }
+
     /// <summary>Reads no further than the line, because the next one answers the next question.</summary>
     private static string ReadLine(Stream input)
     {

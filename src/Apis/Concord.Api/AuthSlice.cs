@@ -1,4 +1,5 @@
 using Concord.AccessControl;
+using Concord.AccessControl.Logins;
 using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Settings;
@@ -34,12 +35,15 @@ public static class AuthSlice
             provider.GetRequiredService<ConsoleSessions>(),
             provider.GetRequiredService<SignInAudit>(),
             provider.GetRequiredService<MachineTokens>(),
+            provider.GetRequiredService<LoginSessions>(),
             options.ClientTls.ClientCertAuth
         ));
         services.AddSingleton<SignInAudit>();
         services.AddSingleton<AuthRoom>();
         services.AddSingleton<TokenKeyRotation>();
         services.AddSingleton<ConsoleSessions>();
+        services.AddSingleton<LoginSessions>();
+        services.AddSingleton<LoginRequests>();
         services.AddSingleton<OpenCalls>();
         services.AddHostedService(static provider => provider.GetRequiredService<OpenCalls>());
         services.AddSingleton<AuthWriter>();

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Concord.AccessControl;
+using Concord.AccessControl.Logins;
 using Concord.AccessControl.Machines;
 using Concord.Http.InProcess;
 using Concord.Http.Tls;
@@ -25,6 +26,7 @@ public sealed class CallerAuthenticator(
     ConsoleSessions sessions,
     SignInAudit audit,
     MachineTokens machines,
+    LoginSessions logins,
     bool trustsCertificates
 )
 {
@@ -162,9 +164,13 @@ public sealed class CallerAuthenticator(
 
     private async ValueTask<(Caller?, AuthRefusal)> ByMachineAsync(string token, HttpContext http)
     {
-        var result = await machines
-            .IdentifyAsync(token, ForwardedClient.AddressOf(http), http.RequestAborted)
+        var result = await ByLongTokenAsync(token, ForwardedClient.AddressOf(http), http.RequestAborted)
             .ConfigureAwait(false);
+        if (result.Caller is not null && LoginSessions.HasShape(token))
+        {
+            http.Response.RegisterForDisposeAsync(logins.Watch(token, http.Abort));
+        }
+
         if (result.Caller is { } caller && machines.BeginCall(caller) is { } call)
         {
             http.Response.RegisterForDispose(call);
@@ -178,6 +184,15 @@ public sealed class CallerAuthenticator(
 
         return result;
     }
+
+    private ValueTask<(Caller? Caller, AuthRefusal Refusal)> ByLongTokenAsync(
+        string token,
+        string address,
+        CancellationToken cancellation
+    ) =>
+        LoginSessions.HasShape(token)
+            ? logins.IdentifyAsync(token, cancellation)
+            : machines.IdentifyAsync(token, address, cancellation);
 
     private async ValueTask<(Caller?, AuthRefusal)> ByTokenAsync(
         TokenIssuer issuer,
@@ -239,7 +254,7 @@ public sealed class CallerAuthenticator(
         // For clients that can only send a password, a token serves as one. It names its user itself.
         if (MachineTokens.HasShape(password) && password.Length <= RequestCredentials.CharactersMax)
         {
-            return await machines.IdentifyAsync(password, address, cancellation).ConfigureAwait(false);
+            return await ByLongTokenAsync(password, address, cancellation).ConfigureAwait(false);
         }
 
         try

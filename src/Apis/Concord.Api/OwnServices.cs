@@ -29,7 +29,11 @@ public static class OwnServices
     /// <param name="method">As <c>Service/Method</c>.</param>
     public static EndpointPolicy? PolicyOf(string method) =>
         MethodTable.All.TryGetValue(method, out var traits)
-            ? new(traits.HasFlag(MethodTraits.Root) ? AccessLevel.Root : AccessLevel.User)
+            ? new(
+                traits.HasFlag(MethodTraits.Root) ? AccessLevel.Root
+                : traits.HasFlag(MethodTraits.Open) ? AccessLevel.Open
+                : AccessLevel.User
+            )
             {
                 Work =
                     traits.HasFlag(MethodTraits.ConfigRead) ? WorkClass.ConfigRead

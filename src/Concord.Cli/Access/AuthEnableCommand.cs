@@ -36,7 +36,7 @@ internal sealed class AuthEnableCommand : CliCommand
         var exitCode = AccessReport.Write(
             call,
             new AccessJson(Enabled: true, Revision: null),
-            "Access is checked from now on: name a user with --user name:password or CONCORD_USER."
+            "Access is checked from now on: run 'concord login', or set CONCORD_USER."
         );
         if (!call.WantsJson)
         {

@@ -4,25 +4,27 @@ namespace Concord.Cli.Access;
 
 internal sealed class AuthWhoAmICommand : CliCommand
 {
-    public AuthWhoAmICommand()
+    public AuthWhoAmICommand(string example = "concord auth whoami")
         : base("whoami", "Show the user and the roles that your credentials stand for.")
     {
+        Examples = [example];
         Add(OutputOption.TableOrJson());
     }
 
-    public override IReadOnlyList<string> Examples { get; } = ["concord auth whoami"];
+    public override IReadOnlyList<string> Examples { get; }
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var me = await call.Client.Identities.WhoAmIAsync(stop);
         var roles = me.Roles.Count > 0 ? string.Join(", ", me.Roles) : "none";
+        var context = call.Context is { } used ? $", context: {used.Name}" : "";
         return AccessReport.Write(
             call,
             me,
             OutputJson.Pretty.CallerIdentity,
             me.User is null
                 ? "Access control is off."
-                : Visible.Of($"{me.User}{(me.Subject is null ? "" : $" ({me.Subject})")}, roles: {roles}")
+                : Visible.Of($"{me.User}{(me.Subject is null ? "" : $" ({me.Subject})")}, roles: {roles}{context}")
         );
     }
 }

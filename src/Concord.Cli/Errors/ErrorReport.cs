@@ -58,6 +58,13 @@ internal sealed record ErrorReport
                 Message = failure.Message,
                 Remedy = failure.Remedy,
             },
+            ConcordServerException refused when ServerErrors.RefusesToken(refused) && call.Session is not null => Of(
+                refused
+            ) with
+            {
+                Message = $"Your session in the context '{call.Context!.Name}' has ended.",
+                Remedy = $"Run 'concord login --context {call.Context.Name}'.",
+            },
             ConcordServerException refused => Of(refused),
             ConcordUnavailableException { IsForeign: true } => new()
             {
@@ -153,7 +160,9 @@ internal sealed record ErrorReport
             ExitCode = ServerErrors.ExitCodeOf(refused),
             Code = refused.Code,
             Message =
-                detail.Message.Length > 0 ? detail.Message : $"The server refused with the status {refused.Status}.",
+                ServerErrors.LacksUser(refused) ? "You are not signed in."
+                : detail.Message.Length > 0 ? detail.Message
+                : $"The server refused with the status {refused.Status}.",
             Field = detail.Field,
             Remedy = ServerErrors.RemedyOf(refused),
             Line = detail.Line,

@@ -32,13 +32,20 @@ internal static class ServerErrors
             _ => ExitCode.Failure,
         };
 
+    public static bool LacksUser(ConcordServerException exception) =>
+        exception.Message.Contains("etcdserver: user name is empty", StringComparison.Ordinal);
+
+    /// <summary>The client has tried to sign in with its token, and the server has refused that.</summary>
+    public static bool RefusesToken(ConcordServerException exception) =>
+        exception is { Code: "unauthenticated", InnerException: ConcordServerException };
+
     /// <summary>
     /// etcd uses the same status for errors about users and for other errors. Only the text distinguishes them.
     /// </summary>
     private static bool IsAboutWho(ConcordServerException exception) =>
         exception.Code is "permission_denied" or "unauthenticated"
         || exception.Message.Contains("etcdserver: permission denied", StringComparison.Ordinal)
-        || exception.Message.Contains("etcdserver: user name is empty", StringComparison.Ordinal)
+        || LacksUser(exception)
         || exception.Message.Contains("etcdserver: authentication failed", StringComparison.Ordinal);
 
     /// <summary>The remedy to show, if the server gave none or a less useful one.</summary>
@@ -47,6 +54,7 @@ internal static class ServerErrors
         {
             // The client has explained why its token was refused.
             { InnerException: ConcordServerException, Remedy.Length: > 0 } => exception.Remedy,
+            _ when LacksUser(exception) => "Run 'concord login'. Scripts set CONCORD_TOKEN or CONCORD_USER.",
             { Status: StatusCode.InvalidArgument } when IsAboutWho(exception) =>
                 "Name a user with its password: --user name:password, or CONCORD_USER. Or set CONCORD_TOKEN.",
             { Remedy.Length: > 0 } => exception.Remedy,

@@ -9,14 +9,14 @@ namespace Concord.Client.Users;
 /// </summary>
 public sealed class IdentitiesClient
 {
-    private readonly V1.Identities.IdentitiesClient _api;
+    internal IdentitiesClient(CallInvoker invoker) => Api = new(invoker);
 
-    internal IdentitiesClient(CallInvoker invoker) => _api = new(invoker);
+    /// <summary>For the sessions of the command line.</summary>
+    internal V1.Identities.IdentitiesClient Api { get; }
 
     public async Task<CallerIdentity> WhoAmIAsync(CancellationToken cancellationToken = default)
     {
-        var me = await _api.WhoAmIAsync(new(), cancellationToken: cancellationToken)
-            .ResponseAsync.ConfigureAwait(false);
+        var me = await Api.WhoAmIAsync(new(), cancellationToken: cancellationToken).ResponseAsync.ConfigureAwait(false);
         return new(Optional(me.User), [.. me.Roles], Optional(me.Subject));
     }
 
@@ -26,7 +26,7 @@ public sealed class IdentitiesClient
         string newPassword,
         CancellationToken cancellationToken = default
     ) =>
-        await _api.ChangeOwnPasswordAsync(
+        await Api.ChangeOwnPasswordAsync(
                 new() { CurrentPassword = currentPassword, NewPassword = newPassword },
                 cancellationToken: cancellationToken
             )
@@ -48,14 +48,14 @@ public sealed class IdentitiesClient
             request.LifetimeSeconds = (long)limited.TotalSeconds;
         }
 
-        var created = await _api.CreateTokenAsync(request, cancellationToken: cancellationToken)
+        var created = await Api.CreateTokenAsync(request, cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
         return created.Token;
     }
 
     public async Task<IReadOnlyList<TokenInfo>> ListTokensAsync(CancellationToken cancellationToken = default)
     {
-        var list = await _api.ListTokensAsync(new(), cancellationToken: cancellationToken)
+        var list = await Api.ListTokensAsync(new(), cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
         return
         [
@@ -72,7 +72,7 @@ public sealed class IdentitiesClient
 
     /// <summary>Also ends the open streams and the leases of the token.</summary>
     public async Task RevokeTokenAsync(string name, CancellationToken cancellationToken = default) =>
-        await _api.RevokeTokenAsync(new() { Name = name }, cancellationToken: cancellationToken)
+        await Api.RevokeTokenAsync(new() { Name = name }, cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
 
     /// <param name="replace">Replaces a rule with this name. Its clients sign in again.</param>
@@ -94,14 +94,14 @@ public sealed class IdentitiesClient
             KeysUrl = rule.KeysUrl ?? "",
             CertificateAuthority = rule.CertificateAuthority ?? "",
         };
-        await _api.AddTrustRuleAsync(new() { Rule = message, Replace = replace }, cancellationToken: cancellationToken)
+        await Api.AddTrustRuleAsync(new() { Rule = message, Replace = replace }, cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
     }
 
     /// <summary>The first rule that accepts a JWT applies.</summary>
     public async Task<IReadOnlyList<TrustRule>> ListTrustRulesAsync(CancellationToken cancellationToken = default)
     {
-        var list = await _api.ListTrustRulesAsync(new(), cancellationToken: cancellationToken)
+        var list = await Api.ListTrustRulesAsync(new(), cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
         return
         [
@@ -117,7 +117,7 @@ public sealed class IdentitiesClient
 
     /// <summary>Also ends the open streams and the leases of its clients.</summary>
     public async Task DeleteTrustRuleAsync(string name, CancellationToken cancellationToken = default) =>
-        await _api.DeleteTrustRuleAsync(new() { Name = name }, cancellationToken: cancellationToken)
+        await Api.DeleteTrustRuleAsync(new() { Name = name }, cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
 
     /// <param name="right">A name of <see cref="V1.ConfigurationRight.All"/>.</param>
@@ -128,7 +128,7 @@ public sealed class IdentitiesClient
         string target,
         CancellationToken cancellationToken = default
     ) =>
-        await _api.GrantRightAsync(
+        await Api.GrantRightAsync(
                 new()
                 {
                     Role = role,
@@ -147,7 +147,7 @@ public sealed class IdentitiesClient
         string target,
         CancellationToken cancellationToken = default
     ) =>
-        await _api.RevokeRightAsync(
+        await Api.RevokeRightAsync(
                 new()
                 {
                     Role = role,
@@ -164,7 +164,7 @@ public sealed class IdentitiesClient
         CancellationToken cancellationToken = default
     )
     {
-        var list = await _api.ListRightsAsync(
+        var list = await Api.ListRightsAsync(
                 new() { Application = application ?? "" },
                 cancellationToken: cancellationToken
             )

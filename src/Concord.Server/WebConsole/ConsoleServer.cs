@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Concord.AccessControl;
+using Concord.AccessControl.Logins;
 using Concord.AccessControl.Machines;
 using Concord.Admission;
 using Concord.Api;
@@ -30,6 +31,7 @@ internal sealed class ConsoleServer(
     GatewayChannel channel,
     CallerAuthenticator callers,
     ConsoleSessions sessions,
+    LoginRequests logins,
     AuthRoom room,
     SignInAudit audit,
     ConsoleChanges news,
@@ -177,6 +179,46 @@ internal sealed class ConsoleServer(
                 session,
                 new("session.end", user) { User = user, Address = ForwardedClient.AddressOf(http) }
             );
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+    }
+
+    public async Task<Protocol.V1.LoginSession> DescribeLoginAsync(HttpContext http, string request)
+    {
+        try
+        {
+            return await logins.DescribeAsync(request, http.RequestAborted);
+        }
+        catch (IdentityException e)
+        {
+            throw RpcErrors.Of(e.Error);
+        }
+        catch (StoreException e)
+        {
+            throw RpcErrors.Of(e);
+        }
+    }
+
+    public async Task AnswerLoginAsync(HttpContext http, string session, string request, string? code)
+    {
+        try
+        {
+            var (caller, refusal) = await callers.BySessionAsync(session, http.RequestAborted);
+            var person = caller is null
+                ? throw IdentityException.Of(refusal)
+                : new Approver(caller, ForwardedClient.AddressOf(http), sessions.EndOf(session, caller));
+            await (
+                code is null
+                    ? logins.DenyAsync(request, person, http.RequestAborted)
+                    : logins.ConfirmAsync(request, code, person, http.RequestAborted)
+            );
+        }
+        catch (IdentityException e)
+        {
+            throw RpcErrors.Of(e.Error);
         }
         catch (StoreException e)
         {

@@ -27,7 +27,7 @@ public sealed class ConsoleSessions(IStore store, TokenKeyRotation keys, TimePro
     /// <summary>
     /// The lifetime of a session, counted from the last page. It covers a lunch break, but not a night.
     /// </summary>
-    private static readonly TimeSpan Lasts = TimeSpan.FromHours(10);
+    internal static readonly TimeSpan Lasts = TimeSpan.FromHours(10);
 
     /// <summary>
     /// A session token is replaced after this time, so that every member counts its lifetime from about its last use.
@@ -42,6 +42,10 @@ public sealed class ConsoleSessions(IStore store, TokenKeyRotation keys, TimePro
     /// <summary>Whether the user must sign in again although the token is valid.</summary>
     public bool IsOver(string session, Caller caller) =>
         (IsOfProvider(caller) && time.GetUtcNow() - SignedTokens.IssuedAt(session) > Lasts) || IsSignedOut(session);
+
+    /// <summary>When a recognised session ends if it is not used again.</summary>
+    public DateTimeOffset EndOf(string session, Caller caller) =>
+        (IsOfProvider(caller) ? SignedTokens.IssuedAt(session) : time.GetUtcNow()) + Lasts;
 
     /// <summary>Ends a recognised session with all its copies and renewals, on all members.</summary>
     /// <exception cref="StoreException">It may still be valid.</exception>

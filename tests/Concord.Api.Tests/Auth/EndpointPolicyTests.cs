@@ -14,6 +14,9 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
 {
     private static readonly string[] Open =
     [
+        "concord.v1.Identities/Login",
+        "concord.v1.Identities/PollLogin",
+        "concord.v1.Identities/StartLogin",
         "etcdserverpb.Auth/Authenticate",
         "etcdserverpb.Watch/Watch",
         "grpc.health.v1.Health/Check",
@@ -42,7 +45,9 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         "concord.v1.Identities/ChangeOwnPassword",
         "concord.v1.Identities/GrantRight",
         "concord.v1.Identities/ListRights",
+        "concord.v1.Identities/ListSessions",
         "concord.v1.Identities/RevokeRight",
+        "concord.v1.Identities/RevokeSession",
         "concord.v1.Identities/WhoAmI",
         "concord.v1.SecretKeys/ProtectHistory",
         "etcdserverpb.Auth/AuthStatus",

@@ -103,12 +103,12 @@ public sealed class AccessCommandTests
         Assert.Contains("--root-password", refused.Error, StringComparison.Ordinal);
 
         Assert.Equal(
-            "Access is checked from now on: name a user with --user name:password or CONCORD_USER.\n",
+            "Access is checked from now on: run 'concord login', or set CONCORD_USER.\n",
             await OkAsync(server, "auth", "enable", "--root-password", "secret")
         );
         var nobody = await RunAsync(server, "kv", "get", "a");
         Assert.Equal(6, nobody.ExitCode);
-        Assert.Contains("--user", nobody.Error, StringComparison.Ordinal);
+        Assert.Contains("concord login", nobody.Error, StringComparison.Ordinal);
         Assert.Equal(6, (await RunAsync(server, "kv", "get", "a", "--user", "root:wrong")).ExitCode);
         Assert.Equal(2, (await RunAsync(server, "kv", "get", "a", "--user", "root")).ExitCode);
 

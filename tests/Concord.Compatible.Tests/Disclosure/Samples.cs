@@ -70,6 +70,11 @@ internal static partial class Samples
         - RPC History/SetPin {"application":"shop","environment":"prod","release":1,"pinned":true}
         - RPC Identities/WhoAmI
         - RPC Identities/ChangeOwnPassword {"currentPassword":"wrong","newPassword":"new"}
+        - RPC Identities/StartLogin {"machine":"desk"}
+        - RPC Identities/PollLogin {"token":"guess"}
+        - RPC Identities/Login {"user":"nobody","password":"wrong","machine":"desk"}
+        - RPC Identities/ListSessions
+        - RPC Identities/RevokeSession {"id":"0"}
         - RPC Identities/GrantRight {"role":"r","right":"read","target":"shop/prod"}
         - RPC Identities/RevokeRight {"role":"r","right":"read","target":"shop/prod"}
         RPC Identities/ListTokens

@@ -94,6 +94,15 @@ internal static class WaysInData
 
         ["concord.v1.Identities/WhoAmI"] = ("grep", static _ => new V1.WhoAmIRequest()),
         ["concord.v1.Identities/ChangeOwnPassword"] = ("grep", static _ => new V1.ChangeOwnPasswordRequest()),
+        ["concord.v1.Identities/StartLogin"] = ("ngrep", static _ => new V1.StartLoginRequest { Machine = "desk" }),
+        ["concord.v1.Identities/PollLogin"] = ("ngrep", static _ => new V1.PollLoginRequest()),
+        ["concord.v1.Identities/Login"] = ("ngrep", static _ => new V1.LoginRequest
+        {
+            User = "root",
+            Password = "root",
+        }),
+        ["concord.v1.Identities/ListSessions"] = ("grep", static _ => new V1.ListSessionsRequest()),
+        ["concord.v1.Identities/RevokeSession"] = ("grep", static _ => new V1.RevokeSessionRequest()),
         ["concord.v1.Identities/ListRights"] = ("grep", static _ => new V1.ListRightsRequest()),
         ["concord.v1.Identities/GrantRight"] = ("", static _ => new V1.RoleRight
         {

@@ -41,6 +41,12 @@ internal sealed record CliStart
     /// <summary>Environment variables in addition to the endpoints.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>What a person types when the command asks for a password.</summary>
+    public string? Secret { get; init; }
+
+    /// <summary>Gets the link that the command opens, and its standard error so far.</summary>
+    public Action<Uri, string>? Browser { get; init; }
+
     public CancellationToken Stop { get; init; }
 
     /// <summary>Is called after each output, with everything that was printed so far.</summary>
@@ -62,6 +68,8 @@ internal sealed record CliStart
             OutIsTerminal = IsTerminal,
             ErrorIsTerminal = IsTerminal,
             IsTyped = () => IsTyped,
+            ReadSecret = Secret is null ? null : () => Secret,
+            OpenBrowser = link => Browser?.Invoke(link, error.ToString()),
             Width = Width,
             Variable = name =>
                 name switch

@@ -1,9 +1,11 @@
 using Concord.AccessControl;
+using Concord.AccessControl.Logins;
 using Concord.AccessControl.Machines;
 using Concord.Configuration.Storage;
 using Concord.Http;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
+using Concord.Settings;
 using Concord.Store;
 using Grpc.Core;
 
@@ -14,6 +16,10 @@ internal sealed class IdentitiesService(
     ConfigStore configs,
     MachineAdministration machines,
     OwnPassword password,
+    LoginRequests logins,
+    LoginSessions sessions,
+    CallerAuthenticator callers,
+    ServerOptions options,
     AuthWriter writer
 ) : Identities.IdentitiesBase
 {
@@ -38,6 +44,57 @@ internal sealed class IdentitiesService(
     )
     {
         await password.ChangeAsync(context.Context(), request.CurrentPassword, request.NewPassword);
+        return new();
+    }
+
+    public override async Task<StartLoginResponse> StartLogin(StartLoginRequest request, ServerCallContext context)
+    {
+        var started = await logins.StartAsync(request.Machine, context.Context().Address, context.CancellationToken);
+        started.ConsoleUrl = options.Oidc.Console?.AbsoluteUri ?? "";
+        return started;
+    }
+
+    public override Task<PollLoginResponse> PollLogin(PollLoginRequest request, ServerCallContext context) =>
+        Task.FromResult(logins.Poll(request.Token));
+
+    public override async Task<LoginResponse> Login(LoginRequest request, ServerCallContext context)
+    {
+        var call = context.Context();
+        try
+        {
+            // Only a real password counts here, so no token or session can get a new session.
+            var (state, isGood) = await callers.CheckPasswordAsync(
+                request.User,
+                request.Password,
+                call.Address,
+                call.Cancellation
+            );
+            if (!state.IsEnabled)
+            {
+                return new();
+            }
+
+            return isGood
+                ? await sessions.CreateAsync(call, new(request.User, state.Revision), request.Machine)
+                : throw IdentityException.Of(AuthRefusal.WrongPassword);
+        }
+        catch (TooManySignInsException error)
+        {
+            throw StoreException.Overloaded(error.Message);
+        }
+    }
+
+    public override async Task<ListSessionsResponse> ListSessions(
+        ListSessionsRequest request,
+        ServerCallContext context
+    ) => new() { Sessions = { await sessions.ListAsync(context.Context()) } };
+
+    public override async Task<RevokeSessionResponse> RevokeSession(
+        RevokeSessionRequest request,
+        ServerCallContext context
+    )
+    {
+        await sessions.RevokeAsync(context.Context(), request.Id);
         return new();
     }
 

@@ -83,6 +83,15 @@ public interface IConsoleServer
     /// <exception cref="RpcException">It may still be valid.</exception>
     Task SignOutAsync(HttpContext http, string user, string session);
 
+    /// <summary>The machine behind a request of <c>concord login</c>.</summary>
+    /// <exception cref="RpcException">The request cannot be answered.</exception>
+    Task<Protocol.V1.LoginSession> DescribeLoginAsync(HttpContext http, string request);
+
+    /// <summary>Signs that machine in as the user of the session. No API does this, so no token can.</summary>
+    /// <param name="code">Null denies the request.</param>
+    /// <exception cref="RpcException">The code is wrong, or the request cannot be answered.</exception>
+    Task AnswerLoginAsync(HttpContext http, string session, string request, string? code);
+
     /// <summary>The OpenID Connect provider that people can sign in with; null if there is none.</summary>
     ProviderSettings? Provider { get; }
 

@@ -41,6 +41,7 @@ internal static class Sessions
         );
         pages.Post(SignInPlace, SignInAsync);
         pages.Post("signout", SignOutAsync);
+        LoginPage.Map(pages);
         pages.Post("theme", Themes.ChooseAsync);
     }
 
@@ -232,7 +233,14 @@ internal static class Sessions
         [
             .. visit
                 .Http.Request.Form.Where(static field =>
-                    field.Key is not (Visit.TokenField or "password" or "new-password" or "repeated-password")
+                    field.Key
+                        is not (
+                            Visit.TokenField
+                            or LoginPage.CodeField
+                            or "password"
+                            or "new-password"
+                            or "repeated-password"
+                        )
                 )
                 .SelectMany(static field => field.Value.Select(value => KeyValuePair.Create(field.Key, value ?? ""))),
         ];

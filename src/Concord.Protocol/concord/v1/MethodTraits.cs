@@ -41,4 +41,7 @@ internal enum MethodTraits
 
     /// <summary>A stream that services keep open.</summary>
     Subscription = (1 << 11) | Streams | HandlesRevocation,
+
+    /// <summary>It needs no user, because it is a step of signing in.</summary>
+    Open = 1 << 12,
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Concord.AccessControl.Logins;
 using Concord.Admission;
 using Concord.Mvcc.Auth;
 using Concord.Store;
@@ -36,10 +37,14 @@ public sealed class MachineTokens(
         AuthRefusal Refusal = AuthRefusal.InvalidToken
     );
 
-    /// <summary>True if the text looks like an access token or a JWT. Then it is too long for a password.</summary>
+    /// <summary>True if the text looks like an access token, a session or a JWT. No password is so long.</summary>
     public static bool HasShape(string text) =>
         text.Length > PasswordHashes.PasswordBytesMax
-        && (AccessToken.HasShape(text) || (text[0] == 'e' && text.AsSpan().Count('.') == 2));
+        && (
+            AccessToken.HasShape(text)
+            || LoginSessions.HasShape(text)
+            || (text[0] == 'e' && text.AsSpan().Count('.') == 2)
+        );
 
     /// <inheritdoc cref="TokenIssuer.Recall"/>
     public Caller? Recall(AuthState state, TokenId token)

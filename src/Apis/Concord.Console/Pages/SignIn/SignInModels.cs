@@ -32,3 +32,6 @@ public sealed record KeptForm(
     public IEnumerable<KeyValuePair<string, string>> Written =>
         Fields.Where(static one => one.Value.Length > 0 && Typed.Contains(one.Key)).DistinctBy(static one => one.Key);
 }
+
+/// <summary>How a request of <c>concord login</c> has ended.</summary>
+public sealed record LoginEnd(string Title, string Text);
