@@ -15,7 +15,10 @@ internal static class HelpSections
     private static readonly Section[] OfRoot =
     [
         new(Everyday, "login logout whoami context config flag secrets review rollout service run validate plan apply"),
-        new(Operating, "status version cluster snapshot auth user role token trust policy audit webhook sync migrate"),
+        new(
+            Operating,
+            "status version cluster snapshot auth user role session token trust policy audit webhook sync migrate"
+        ),
         new(Advanced, "schema render mirror kv lock elect engine region global members event keyring completion"),
     ];
 

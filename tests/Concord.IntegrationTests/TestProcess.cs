@@ -62,6 +62,9 @@ internal sealed partial class TestProcess : IAsyncDisposable
 
         // On a busy machine, a new service and a new server need more than ten seconds for their first call.
         start.Environment["Concord__StartupBudget"] = "60s";
+
+        // No command may find the contexts of the person who runs the tests.
+        start.Environment["XDG_CONFIG_HOME"] = Path.Join(AppContext.BaseDirectory, "user-config");
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
         {
             start.Environment[name] = value;
