@@ -124,6 +124,23 @@ public sealed class ReaderGroupTests
     }
 
     [Fact]
+    public async Task A_canary_by_label_does_not_include_its_neighbour_on_the_host()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await host.PublishAsync("orders/prod", """{"v":1}""");
+        using var eu = await FrameClient.ConnectAsync(host, repeatsHeaders: true);
+        using var us = await FrameClient.ConnectAsync(host, repeatsHeaders: true, zone: "us");
+        await eu.FollowAsync(Orders);
+        await us.FollowAsync(Orders);
+
+        await host.CliAsync("config", "put", "orders/prod", "v=2");
+        await host.CliAsync("rollout", "start", "orders/prod", "-m", "why", "--steps", "zone=us,100");
+
+        await us.UntilNoticesAsync(1);
+        Assert.Equal(("v: 2", "v: 1"), (await us.QueryAsync(Orders), await eu.QueryAsync(Orders)));
+    }
+
+    [Fact]
     public async Task Labels_divide_a_group_and_a_long_answer_arrives_whole()
     {
         await using var host = await AdapterHost.StartAsync();

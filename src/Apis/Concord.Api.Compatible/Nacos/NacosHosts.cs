@@ -75,7 +75,7 @@ internal static class NacosHosts
                 or { State: InstanceState.Critical, Persistent: false, Said: not InstanceState.Critical }
             );
 
-    /// <summary>An operator means an address, so the entries of a batch that repeat it share drain and override.</summary>
+    /// <summary>An operator means an address, so all its entries in a batch share drain and override.</summary>
     private static IEnumerable<Host> WithOperatorChanges(IEnumerable<Host> atOneAddress)
     {
         foreach (var host in atOneAddress)

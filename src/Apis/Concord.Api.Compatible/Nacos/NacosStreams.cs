@@ -127,10 +127,12 @@ internal sealed class NacosStreams(
         }
     }
 
+    /// <summary>Labels are in the id, so that a canary by label does not include its neighbours on the host.</summary>
     private static InstanceIdentity IdentityOf(HttpContext http, PayloadHead head, NacosSetup setup)
     {
         var host = head.ClientIp.Length > 0 ? head.ClientIp : http.CallerAddress();
-        return InstanceIdentity.From($"nacos@{host}", host, 0, setup.ClientVersion ?? "nacos");
+        var id = LabelsOf(setup) is { IsEmpty: false } labels ? $"nacos@{host}/{labels}" : $"nacos@{host}";
+        return InstanceIdentity.From(id, host, 0, setup.ClientVersion ?? "nacos");
     }
 
     /// <summary>Clients put the prefix before the labels from <c>nacos.app.conn.labels</c>.</summary>
