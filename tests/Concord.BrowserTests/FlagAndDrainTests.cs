@@ -67,6 +67,23 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
     }
 
     [Fact]
+    public async Task A_phone_shows_the_whole_navigation_and_hides_a_secret_while_it_is_typed()
+    {
+        var page = await console.Chromium.OpenAsync(console.Address);
+        await page.SetViewportSizeAsync(360, 800);
+        await page.GotoAsync("apps/orders/prod/key");
+        foreach (var link in await page.Locator(".top nav a, .tabs a").AllAsync())
+        {
+            await Expect(link).ToBeInViewportAsync(new() { Ratio = 0.99f });
+        }
+
+        await page.Locator("[name=secret]").CheckAsync();
+        await Expect(page.Locator("#value")).ToHaveCSSAsync("-webkit-text-security", "disc");
+        await page.GetByLabel("Show what I type").CheckAsync();
+        await Expect(page.Locator("#value")).ToHaveCSSAsync("-webkit-text-security", "none");
+    }
+
+    [Fact]
     public async Task Draining_the_last_instance_of_an_environment_asks_first_and_can_be_undone()
     {
         await using var client = new ConcordClient(console.Address);

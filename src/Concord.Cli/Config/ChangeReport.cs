@@ -87,13 +87,28 @@ internal sealed record ChangeReport(
             screen.Line($"  {Visible.Of(text)}");
         }
 
-        if (ChangeList.ByPath(one.Changes) is { Count: > 1 } documents)
+        foreach (var flag in entry.Flags)
+        {
+            var where = entry.Scopes.Count > 1 ? $" in {flag.Id.Application}/{flag.Id.Environment}" : "";
+            var was = flag.Before.Length > 0 ? $"before: {flag.Before}" : "new";
+            screen.Line(
+                Ink.Strong($"  {Visible.Of(flag.Name)}"),
+                Visible.Of($"{where}: {(flag.After.Length > 0 ? flag.After : "removed")} "),
+                Ink.Dim($"({Visible.Of(was)})")
+            );
+        }
+
+        var keys = entry
+            .Changes.Where(change => !entry.Flags.Any(flag => flag.Covers(change)))
+            .Select(static change => change.ToRecord())
+            .ToList();
+        if (ChangeList.ByPath(keys) is { Count: > 1 } documents)
         {
             DistinctDiffs.WriteConfigurations(screen, documents, indent: "  ");
         }
         else
         {
-            ChangeList.WriteRows(screen, ChangeList.RowsOf(one.Changes));
+            ChangeList.WriteRows(screen, ChangeList.RowsOf(keys));
         }
 
         if (one.MoreChanges)

@@ -35,6 +35,7 @@ internal sealed class FlagListCommand : CliCommand
             new("STATE"),
             new("AUDIENCE"),
             new("VARIANTS"),
+            new("OWNER", Dispensable: true),
             new("DESCRIPTION", Dispensable: true)
         );
         foreach (var flag in list.Flags)
@@ -45,6 +46,7 @@ internal sealed class FlagListCommand : CliCommand
                 FlagCommands.State(flag.Enabled),
                 Visible.Of(flag.Audience),
                 Visible.Of(variants),
+                Visible.Of(flag.Owner),
                 Visible.Of(flag.Description)
             );
         }

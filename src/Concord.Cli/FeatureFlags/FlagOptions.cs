@@ -49,9 +49,17 @@ internal sealed class FlagOptions
         HelpName = "TEXT",
         Description = "What the flag is for",
     };
+    private readonly Option<string?> _owner = new("--owner")
+    {
+        HelpName = "NAME",
+        Description = "The person or team that looks after the flag",
+    };
 
     public void AddTo(Command command) =>
-        Array.ForEach<Option>([_percent, _users, _groups, _excluded, _variants, _default, _description], command.Add);
+        Array.ForEach<Option>(
+            [_percent, _users, _groups, _excluded, _variants, _default, _description, _owner],
+            command.Add
+        );
 
     public FlagChange ApplyTo(FlagChange change, Invocation call)
     {
@@ -65,6 +73,7 @@ internal sealed class FlagOptions
             Variants = Given(_variants),
             DefaultVariant = call.Get(_default),
             Description = call.Get(_description),
+            Owner = call.Get(_owner),
         };
 
         T[]? Given<T>(Option<T[]> option) => call.Parsed.GetResult(option) is null ? null : call.Get(option);

@@ -79,6 +79,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(UseList))]
 [JsonSerializable(typeof(UsageList))]
 [JsonSerializable(typeof(FoundFlags))]
+[JsonSerializable(typeof(Secrets.FoundSecrets))]
 [JsonSerializable(typeof(Redrafted))]
 [JsonSerializable(typeof(RolloutPage))]
 [JsonSerializable(typeof(JsonObject))]

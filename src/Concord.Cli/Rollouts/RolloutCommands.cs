@@ -15,6 +15,7 @@ internal static class RolloutCommands
             new RolloutControlCommand(RolloutAction.Resume, "Continue a paused rollout."),
             new RolloutControlCommand(RolloutAction.Promote, "Go to the next step without waiting for the gates."),
             new RolloutControlCommand(RolloutAction.Abort, "Give the stable settings back to the canaries."),
+            new RolloutAcknowledgeCommand(),
             new RolloutRedraftCommand()
         );
 }

@@ -11,7 +11,8 @@ internal static class SecretsCommands
     public static CommandGroup Create() =>
         new(
             "secrets",
-            "Mark values as secret, and manage the keys that encrypt them.",
+            "List and mark secrets, and manage the keys that encrypt them.",
+            new SecretsListCommand(),
             new SecretsKeygenCommand(),
             new SecretsMarkCommand(),
             new SecretsStatusCommand(),

@@ -11,6 +11,9 @@ public sealed record FlagDetails
 
     public required string Description { get; init; }
 
+    /// <summary>The person or team that looks after the flag. Empty if there is none.</summary>
+    public string Owner { get; init; } = "";
+
     /// <summary>Who gets the flag while it is enabled, as text for people.</summary>
     public required string Audience { get; init; }
 
@@ -60,6 +63,8 @@ public sealed record FlagChange(string Name)
     public bool? Enabled { get; init; }
 
     public string? Description { get; init; }
+
+    public string? Owner { get; init; }
 
     public double? Percent { get; init; }
 

@@ -68,6 +68,7 @@ public sealed class FlagsClient
         [
             ("enabled", change.Enabled),
             ("description", change.Description),
+            ("owner", change.Owner),
             ("percent", change.Percent),
             ("users", change.Users),
             ("groups", change.Groups),
@@ -109,6 +110,7 @@ public sealed class FlagsClient
             Name = change.Name,
             Enabled = change.Enabled ?? false,
             Description = change.Description ?? "",
+            Owner = change.Owner ?? "",
             Percent = change.Percent ?? 0,
             Users = { change.Users ?? [] },
             Groups =
@@ -138,6 +140,7 @@ public sealed class FlagsClient
             Name = flag.Name,
             Enabled = flag.Enabled,
             Description = flag.Description,
+            Owner = flag.Owner,
             Audience = flag.Audience,
             Percent = flag.Percent,
             Users = [.. flag.Users],

@@ -55,6 +55,7 @@ public sealed class Feature
     public static readonly Feature SpringImports = new(Fifth, "Imports among Spring's files");
     public static readonly Feature UnverifiedChecks = new(Fifth, "Checks that trust any certificate");
     public static readonly Feature LoginSessions = new(Fifth, "Sessions of the command line");
+    public static readonly Feature AcknowledgedAborts = new(Fifth, "Acknowledgements of aborts");
     public static readonly Feature Sharing = new(Fifth, "Sharing");
     public static readonly Feature Retries = new(Fifth, "Retries of rejected releases");
     public static readonly Feature LockOutPolicies = new(Fifth, "Policies that refuse lock-outs");

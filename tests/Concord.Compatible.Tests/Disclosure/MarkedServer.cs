@@ -119,6 +119,7 @@ internal sealed class MarkedServer(AdapterHost host) : IAsyncDisposable
             "config put shop/prod@zone=xxname plain=xxvalue",
             "flag set shop/prod f --description xxflag --users xxflag --variant xxflag=100 --draft",
             "config put shop/test plain=xxtest xxtest=1",
+            "config put shop/test xxtestkey=xxtest --secret",
             "config put shop-xxapp/prod plain=xxhidden xxhidden=1",
             "config put billing/prod plain=xxvalue",
             "config put billing/prod password=xxsecret --secret",

@@ -82,6 +82,7 @@ internal static partial class Samples
         RPC Sharing/ListShares
         - RPC Sharing/SetShare {"application":"shop","with":"nobody","shared":true}
         RPC Overview/ListFleet {"application":"shop","withRegistry":true,"withImporters":true}
+        - RPC Overview/AcknowledgeAbort {"release":3}
         RPC Overview/FindUses {"application":"shop","key":"plain"}
         - RPC Registry/Register {"put":{"instance":{"service":"shop","id":"new"} } }
         - RPC Registry/RegisterInstance {"instance":{"service":"shop","id":"a","persistent":true} }

@@ -36,15 +36,15 @@ public sealed class AuditTests
         var mirror = new MirrorRecord($"redis://u:hunter2@127.0.0.1:{port}", "a", "b", "k", ":", Replaces: false);
         (string Command, string Entry)[] steps =
         [
-            ("config put orders/prod a=hunter2", "draft.edit|orders/prod/application|single keys|"),
+            ("config put orders/prod a=hunter2", "draft.edit|orders/prod/application|1 key set|"),
             ("config publish orders/prod -m first", "release.publish|orders/prod/application|release 1|first"),
-            ("config put orders/prod a=2", "draft.edit|orders/prod/application|single keys|"),
+            ("config put orders/prod a=2", "draft.edit|orders/prod/application|1 key set|"),
             ("config publish orders/prod -m next", "release.publish|orders/prod/application|release 2|next"),
             (
                 "config rollback orders/prod --to 1 -m oops",
                 "release.rollback|orders/prod/application|release 3, back to 1|oops"
             ),
-            ("config put orders/prod a=3", "draft.edit|orders/prod/application|single keys|"),
+            ("config put orders/prod a=3", "draft.edit|orders/prod/application|1 key set|"),
             ("config discard orders/prod", "draft.discard|orders/prod/application||"),
             ("user add bob:hunter2", "user.add|bob||"),
             ("user grant bob r", "user.grant|bob|role r|"),

@@ -183,7 +183,7 @@ public sealed class PageMemoryTests
             var (place, text) in ((string, string)[])
                 [
                     ("", $"delivered to {ids.Count} instances"),
-                    ("apps", $"{ids.Count} delivered"),
+                    ("apps", $"{ids.Count} instances"),
                     ("apps/shop/prod/changes", "name=\"seen\""),
                     ("apps/shop/prod/instances", $"100 of {ids.Count}"),
                     ("releases/1", $"delivered to {ids.Count} instances"),

@@ -303,6 +303,8 @@ internal static class WaysInData
             Environment = "prod",
         }),
         ["concord.v1.Overview/FindUses"] = ("rep", static _ => new FindUsesRequest { Application = "shop" }),
+        ["concord.v1.Overview/ListSecrets"] = ("grep", static _ => new ListSecretsRequest()),
+        ["concord.v1.Overview/AcknowledgeAbort"] = ("grep", static _ => new AcknowledgeAbortRequest { Release = 1 }),
         ["concord.v1.Overview/SearchFlags"] = ("grep", static _ => new SearchFlagsRequest()),
         ["concord.v1.Flags/GetFlagRules"] = ("rep", static _ => new ListFlagsRequest { Id = Shop }),
         ["concord.v1.Flags/EvaluateFlags"] = ("rep", static _ => new EvaluateFlagsRequest { Id = Shop }),

@@ -40,6 +40,14 @@ internal sealed class OverviewService(
     public override Task<SearchFlagsResponse> SearchFlags(SearchFlagsRequest request, ServerCallContext context) =>
         For(context).FlagsAsync(request, context.CancellationToken);
 
+    public override Task<ListSecretsResponse> ListSecrets(ListSecretsRequest request, ServerCallContext context) =>
+        For(context).SecretsAsync(request, context.CancellationToken);
+
+    public override Task<AcknowledgeAbortResponse> AcknowledgeAbort(
+        AcknowledgeAbortRequest request,
+        ServerCallContext context
+    ) => For(context).AcknowledgeAsync(request, context.CancellationToken);
+
     public ConfigOverview For(ServerCallContext context)
     {
         var http = context.GetHttpContext();

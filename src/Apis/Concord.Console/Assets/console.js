@@ -248,14 +248,8 @@
   // The framework leaves the focus on a link that may be gone. Readers should begin at the new page instead.
   let place = location.pathname;
 
-  // On a narrow screen the navigation and the tabs are wider than the page.
-  function showPlace() {
-    each("nav [aria-current]", one => one.parentElement.scrollLeft = one.offsetLeft - one.parentElement.offsetLeft - 40);
-  }
-
   function arrive() {
     showTimes();
-    showPlace();
     follow();
     if (place !== location.pathname) {
       place = location.pathname;

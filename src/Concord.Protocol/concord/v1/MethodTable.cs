@@ -92,6 +92,8 @@ internal static class MethodTable
             ["Overview/FindUses"] = ConfigRead,
             ["Overview/GetUsage"] = ConfigRead,
             ["Overview/SearchFlags"] = ConfigRead,
+            ["Overview/ListSecrets"] = ConfigRead,
+            ["Overview/AcknowledgeAbort"] = ConfigEdit,
             ["Regions/ListRegions"] = Root | Read,
             ["Regions/ChangeRegions"] = Root,
             ["Regions/SetGlobal"] = Root,

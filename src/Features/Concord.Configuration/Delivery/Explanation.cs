@@ -10,7 +10,14 @@ namespace Concord.Configuration.Delivery;
 /// <summary>The value that one layer has for a key.</summary>
 /// <param name="Release">The release that gave the key this value in the layer.</param>
 /// <param name="Author">The author of that release.</param>
-public sealed record ValueOrigin(Layer Layer, string Value, long Release, string Author, Authorship People);
+public sealed record ValueOrigin(Layer Layer, string Value, long Release, string Author, Authorship People)
+{
+    /// <summary>The time of that release, or 0.</summary>
+    public long TimeUnixMs { get; init; }
+
+    /// <summary>When the secret in the value was first published.</summary>
+    public Protocol.V1.Since? SecretSet { get; init; }
+}
 
 /// <param name="Hidden">The same key in lower layers, highest first.</param>
 public sealed record ExplainedSetting(ResolvedSetting Setting, ValueOrigin Source, IReadOnlyList<ValueOrigin> Hidden);
@@ -57,6 +64,8 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
         var sources = new ValueOrigin[asked.Count];
         var hidden = asked.ConvertAll(static _ => new List<ValueOrigin>());
         var (hiddenCount, characters) = (0, 0L);
+        var times = new ReleaseTimes(state);
+        var secrets = new SecretAges(state, times);
         for (var number = view.Layers.Layers.Count - 1; number >= 0; number--)
         {
             var layer = view.Layers.Layers[number];
@@ -100,6 +109,10 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
                 // A share gives the values of a layer, but not its history.
                 return state.Rights.MayRead(layer.Head.Path)
                     ? new(layer, value, release, authorOf(release), PeopleOf(release))
+                    {
+                        TimeUnixMs = times.TimeOf(release),
+                        SecretSet = secrets.Of(layer.Head, value),
+                    }
                     : new(layer, value, release, "", Authorship.None);
             }
 

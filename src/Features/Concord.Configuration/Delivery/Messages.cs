@@ -348,6 +348,8 @@ public static class Messages
             Id = Id(origin.Layer.Head.Path),
             Release = origin.Release,
             Value = origin.Value,
+            TimeUnixMs = origin.TimeUnixMs,
+            SecretSet = origin.SecretSet,
             Author = origin.Author,
             WrittenBy = { origin.People.WrittenBy },
             ApprovedBy = { origin.People.ApprovedBy },

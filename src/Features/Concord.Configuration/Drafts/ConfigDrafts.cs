@@ -436,7 +436,8 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                         record.Document is null ? "deletion"
                         : ciphertexts is not null ? "new secret values"
                         : keys is null ? "whole document"
-                        : "single keys",
+                        : keys.Count == 0 ? "part of the document"
+                        : $"{keys.Count} {(keys.Count == 1 ? "key" : "keys")} set",
                 },
             };
         }

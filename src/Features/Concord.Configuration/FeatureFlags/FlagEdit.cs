@@ -16,6 +16,7 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
     [
         "enabled",
         "description",
+        "owner",
         "variants",
         "default_variant",
         .. AudienceFields,
@@ -61,6 +62,11 @@ internal sealed class FlagEdit(ConfigNode? present, FlagInfo wanted, IList<strin
         if (fields.Contains("description"))
         {
             yield return Text("description", wanted.Description);
+        }
+
+        if (fields.Contains("owner"))
+        {
+            yield return Text(Owner, wanted.Owner);
         }
     }
 

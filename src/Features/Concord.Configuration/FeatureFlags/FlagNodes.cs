@@ -11,6 +11,9 @@ internal static class FlagNodes
     public const string Filters = "conditions:client_filters";
     public const string Targeting = "Microsoft.Targeting";
 
+    /// <summary>Microsoft's schema allows any metadata here. With a new field, clients might not see a flag.</summary>
+    public const string Owner = "telemetry:metadata:owner";
+
     public static ConfigNode? At(this ConfigNode? node, string key) =>
         key.Split(KeyText.Separator)
             .Aggregate(node, static (at, name) => at is not null && at.TryGet(name, out var child) ? child : null);

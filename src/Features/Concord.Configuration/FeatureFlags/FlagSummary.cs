@@ -18,6 +18,7 @@ public static class FlagSummary
             Name = flag.Name,
             Enabled = flag.IsEnabled,
             Description = flag.Node.TextAt("description"),
+            Owner = flag.Node.TextAt(FlagNodes.Owner),
             Percent = flag.Audience?.DefaultRolloutPercentage ?? 100,
             Users = { flag.Audience?.Users?.OfType<string>() ?? [] },
             ExcludedUsers = { flag.Audience?.Exclusion?.Users?.OfType<string>() ?? [] },
@@ -38,8 +39,53 @@ public static class FlagSummary
         return info;
     }
 
+    /// <summary>Whether all users get the flag, or none. Null if that depends on the user or the time.</summary>
+    internal static bool? ResultForAll(Flag? flag) =>
+        flag is not { IsEnabled: true }
+            ? false
+            : Of(flag) switch
+            {
+                { Audience: "nobody" } => false,
+                { Audience: "everybody" } info when HasOneVariant(flag, info) => true,
+                _ => null,
+            };
+
+    /// <summary>What differs, in words. One side is empty if the flag does not exist there.</summary>
+    internal static (string Before, string After) Difference(Flag? before, Flag? after)
+    {
+        if (before is null || after is null)
+        {
+            return (before is null ? "" : State(Of(before)), after is null ? "" : State(Of(after)));
+        }
+
+        var (old, now) = (Of(before), Of(after));
+        Func<FlagInfo, string>[] parts =
+        [
+            old.Enabled || now.Enabled ? State : static one => $"off, prepared for {one.Audience}",
+            static one => Named("variants", string.Join(", ", one.Variants.Select(Share))),
+            static one => Named("default variant", one.DefaultVariant),
+            static one => Named("owner", one.Owner),
+            static one => Named("description", one.Description),
+        ];
+        var changed = Array.FindAll(parts, part => part(old) != part(now));
+        return (Words(old), Words(now));
+
+        string Words(FlagInfo flag) => string.Join("; ", changed.Select(part => part(flag)));
+
+        static string State(FlagInfo flag) => flag.Enabled ? $"on for {flag.Audience}" : "off";
+
+        static string Share(FlagInfo.Types.Variant one) => $"{one.Name} {Percent(one.Percent)}";
+
+        static string Named(string noun, string text) => text.Length == 0 ? $"no {noun}" : $"{noun}: {text}";
+    }
+
     internal static string Percent(double percent) =>
         string.Create(CultureInfo.InvariantCulture, $"{percent:0.######} %");
+
+    private static bool HasOneVariant(Flag flag, FlagInfo info) =>
+        !flag.Allocation.User.Any()
+        && !flag.Allocation.Group.Any()
+        && info.Variants.All(static one => one.Percent is 0 or 100);
 
     /// <summary>A string loses its quotes, unless it would then be read as other JSON.</summary>
     private static FlagInfo.Types.Variant Variant(Flag flag, string name, string json) =>

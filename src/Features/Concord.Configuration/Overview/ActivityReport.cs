@@ -15,8 +15,6 @@ internal sealed class ActivityReport(ConfigState state, Actor actor, DateTimeOff
     private const int TroublesMax = 20;
     private const int DraftsRead = 200;
 
-    private static readonly TimeSpan AbortsShownFor = TimeSpan.FromHours(1);
-
     private List<Rollout> Active => field ??= [.. state.ActiveRollouts().Select(state.Rollout).OfType<Rollout>()];
 
     private List<ReviewRecord> Open => field ??= [.. ApprovalRecords.Open(state).Reverse()];
@@ -32,15 +30,9 @@ internal sealed class ActivityReport(ConfigState state, Actor actor, DateTimeOff
     public Activity Everywhere(FleetSnapshot fleet)
     {
         var anywhere = new Reach("", "", []);
-        var since = (now - AbortsShownFor).ToUnixTimeMilliseconds();
-        var aborted = state
-            .Items(RolloutKeys.AllRecords)
-            .OrderByDescending(static item => item.ModRevision)
-            .Select(item => state.Rollout(ConfigKeys.NumberOf(item))!)
-            .TakeWhile(one => one.IsActive || one.EndedUnixMs >= since)
-            .Where(static one => one.State == RolloutState.Aborted);
         var troubles = fleet
             .All.Where(FleetSnapshot.NeedsAttention)
+            .Where(one => !IsStartingCanary(fleet, one))
             .GroupBy(static one => new Scope(one.Status.View.Application, one.Status.View.Environment))
             .Select(static same => (Scope: same.Key, Worst: same.MinBy(FleetSnapshot.StateOf)!))
             .OrderBy(static one => FleetSnapshot.StateOf(one.Worst))
@@ -48,7 +40,7 @@ internal sealed class ActivityReport(ConfigState state, Actor actor, DateTimeOff
             .ToList();
         return new()
         {
-            Rollouts = { Rollouts(Active.Concat(aborted), anywhere) },
+            Rollouts = { Rollouts(Active.Concat(Aborts.Open(state, Active, now)), anywhere) },
             Reviews = { Reviews(anywhere).Select(WithState) },
             Troubles = { troubles.Take(TroublesMax).Select(one => Trouble(fleet, one.Scope, one.Worst)) },
             MoreTroubles = Math.Max(0, troubles.Count - TroublesMax),
@@ -78,12 +70,25 @@ internal sealed class ActivityReport(ConfigState state, Actor actor, DateTimeOff
         return entry;
     }
 
+    /// <summary>The gates of its rollout watch it, and abort if it takes too long.</summary>
+    private bool IsStartingCanary(FleetSnapshot fleet, ConnectedInstance one) =>
+        Active.Count > 0
+        && FleetSnapshot.StateOf(one) is FleetState.Pending or FleetState.RestartPending
+        && fleet.IsCanary(one);
+
+    private ChangeEntry Entry(Rollout rollout)
+    {
+        var entry = ChangeEntries.Of(rollout);
+        entry.MayAcknowledge = !rollout.IsActive && rollout.ConfigPaths().All(state.Rights.MayPublish);
+        return entry;
+    }
+
     private IEnumerable<ChangeEntry> Rollouts(IEnumerable<Rollout> rollouts, Reach reach) =>
         (
             from rollout in rollouts
             let paths = rollout.ConfigPaths().Where(path => reach.Includes(path) && state.Rights.MayRead(path)).ToList()
             where paths.Count > 0
-            select ChangeEntries.Of(rollout).In(paths)
+            select Entry(rollout).In(paths)
         ).Take(EntriesMax);
 
     private IEnumerable<ReviewView> Reviews(Reach reach) =>

@@ -16,6 +16,8 @@ internal sealed class ApplicationMatrix(
 {
     private const int CellsMax = 50;
 
+    private readonly ReleaseTimes _times = new(state);
+
     public ListMatrixResponse Read(FleetInstances instances, ListMatrixRequest request)
     {
         var matches = Asked.Words(request.Text, "text");
@@ -60,10 +62,12 @@ internal sealed class ApplicationMatrix(
             var going = activity.In(Reach.Of(state, row.Name, environment.Name));
             var key = new ViewKey(row.Name, environment.Name, [ConfigNames.DefaultName], Labels.Empty);
             var isDefault = environment.Name == ConfigNames.DefaultEnvironment;
+            var release = Math.Max(environment.Release, ViewLayers.Find(state, key)?.Release ?? 0);
             return new()
             {
                 Environment = environment.Name,
-                Release = Math.Max(environment.Release, ViewLayers.Find(state, key)?.Release ?? 0),
+                Release = release,
+                TimeUnixMs = _times.TimeOf(release),
                 Drafts = environment.Drafts,
                 Instances = fleet.Count(fleet.In(row.Name, environment.Name, withImporters: true)),
                 Critical = isDefault ? 0 : critical.Count(one => one.Serves(environment.Name)),

@@ -30,6 +30,9 @@ internal sealed class ChangeFeed(
     /// <summary>A page ends after 25,000 records or their equivalent, so that a filter cannot hold a permit.</summary>
     private const long CostMax = 25_000 * RecordCost;
 
+    /// <summary>Putting the flags of a document into words merges two views.</summary>
+    private const int FlagDocumentsMax = 3;
+
     private readonly Reach _reach = Reach.Of(state, request.Application, request.Environment);
     private readonly Func<string, bool> _isAuthor = Asked.Words(request.Author, "author");
     private readonly Func<string, bool> _isMessage = Asked.Words(request.Text, "text");
@@ -157,6 +160,15 @@ internal sealed class ChangeFeed(
         entry.WrittenBy.AddRange(writers);
         entry.ApprovedBy.AddRange(approvers);
         entry.Changes.AddRange(changes.Take(ReleaseDigests.ChangesMax));
+        entry.Flags.AddRange(
+            items
+                .Where(static one => one.Path.Name == FlagDocuments.Name)
+                .Take(FlagDocumentsMax)
+                .Select(one => digests.FlagsOf(state, number, one.Item, characters => _cost += characters))
+                .Where(digest => digest.Access.All(access => access.IsGrantedTo(state.Rights)))
+                .SelectMany(static digest => digest.Texts)
+                .Where(flag => entry.Changes.Any(flag.Covers))
+        );
         entry.Rejections.AddRange(
             from finding in state.Outcome(number)?.Rejections ?? []
             let shown = ConfigRollouts.Visible(state.Rights, finding)

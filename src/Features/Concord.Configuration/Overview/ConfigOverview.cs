@@ -47,7 +47,15 @@ public sealed class ConfigOverview(
         WithFleetAsync(state => new UsageReport(state, hub.Resolver).Read(store, fleet, request), cancellation);
 
     public Task<SearchFlagsResponse> FlagsAsync(SearchFlagsRequest request, CancellationToken cancellation) =>
-        store.ReadAsync(state => new FlagSearch(state, hub.Resolver).Read(request), cancellation);
+        store.ReadAsync(state => new FlagSearch(state, hub.Resolver).Read(request, Now), cancellation);
+
+    public Task<ListSecretsResponse> SecretsAsync(ListSecretsRequest request, CancellationToken cancellation) =>
+        store.ReadAsync(state => SecretList.Of(state, request), cancellation);
+
+    public Task<AcknowledgeAbortResponse> AcknowledgeAsync(
+        AcknowledgeAbortRequest request,
+        CancellationToken cancellation
+    ) => Aborts.AcknowledgeAsync(store, request, cancellation);
 
     public Task<FlagRules> FlagRulesAsync(ConfigPath flags, CancellationToken cancellation) =>
         store.ReadAsync(state => FlagSearch.RulesOf(state, flags, Now), cancellation);

@@ -19,6 +19,13 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
     private const int OverlaysMax = 20;
     private const int UnreadableMax = 10;
 
+    private static readonly TimeSpan SettlesAfter = TimeSpan.FromDays(30);
+
+    /// <summary>The documents that the flags of each application come from.</summary>
+    private readonly Dictionary<string, HashSet<PublishedHead>> _sources = [];
+
+    /// <summary>The flags that some users or instances of an environment get, and others do not.</summary>
+    private readonly HashSet<string> _divided = new(KeyText.Identity);
     private readonly List<ConfigPath> _staged =
     [
         .. state.StagedPaths().Where(static path => path.Name == FlagDocuments.Name),
@@ -44,7 +51,7 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
         };
     }
 
-    public SearchFlagsResponse Read(SearchFlagsRequest request)
+    public SearchFlagsResponse Read(SearchFlagsRequest request, DateTimeOffset now)
     {
         var matches = Asked.Words(request.Text, "text");
         var first = request.After.Split(' ')[0];
@@ -59,9 +66,25 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
             .OrderBy(static documents => documents.Key, StringComparer.Ordinal)
             .Where(MayMatch)
             .SelectMany(documents => RowsOf(documents.Key))
-            .Where(row => matches($"{row.Application} {row.Name} {row.Description}"));
+            .Where(row => matches($"{row.Application} {row.Name} {row.Description} {row.Owner}"));
         var page = new Page(Asked.Limit(request.Limit, 100, 500), request.After);
         var (rows, next) = page.Of(all, static row => $"{row.Application} {row.Name}");
+        var ages = new FlagAges(state);
+        foreach (var row in rows)
+        {
+            var sources = _sources[row.Application];
+            row.Created = ages.Created(sources, row.Name);
+            row.Changed = ages.Changed(sources, row.Name);
+            if (
+                !_divided.Contains($"{row.Application} {row.Name}")
+                && ages.RulesChanged(sources, row.Name) is { } since
+                && since.TimeUnixMs <= (now - SettlesAfter).ToUnixTimeMilliseconds()
+            )
+            {
+                row.Settled = since;
+            }
+        }
+
         return new()
         {
             Rows = { rows },
@@ -98,6 +121,7 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
                 Application = application,
                 Name = same.Key,
                 Description = Asked.Cut(same.Max(static one => one.Flag.Description)!),
+                Owner = Asked.Cut(same.Max(static one => one.Flag.Owner)!),
                 Cells = { same.Select(static one => one.Cell) },
             });
 
@@ -113,6 +137,14 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
         }
 
         var (usual, others) = (FlagSet.Of(resolver.Inspect(state, selection)), OthersOf(selection).ToList());
+        AddSources(application, selection.Layers);
+        var all = others.SelectMany(static one => one.Flags.All).Concat(usual.All).Select(static one => one.Name);
+        _divided.UnionWith(
+            from name in all
+            let result = FlagSummary.ResultForAll(usual.Find(name))
+            where result is null || others.Exists(one => FlagSummary.ResultForAll(one.Flags.Find(name)) != result)
+            select $"{application} {name}"
+        );
         return from flag in usual
                 .All.Concat(others.SelectMany(static one => one.Flags.All))
                 .DistinctBy(static one => one.Name, KeyText.Identity)
@@ -135,6 +167,22 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
             );
     }
 
+    /// <summary>A removed document has changed its flags too. A share gives no history.</summary>
+    private void AddSources(string application, ViewLayers view)
+    {
+        var removed = view
+            .Scopes.Where(scope => scope.Application == application)
+            .SelectMany(scope => state.Heads(application, scope.Environment))
+            .Where(static head => head.Removed);
+        _sources.TryAdd(application, []);
+        _sources[application]
+            .UnionWith(
+                view.Layers.Select(static layer => layer.Head)
+                    .Concat(removed)
+                    .Where(head => head.Path.Name == FlagDocuments.Name && state.Rights.MayRead(head.Path))
+            );
+    }
+
     /// <summary>The instances of an environment that may have other flags than the rest.</summary>
     private IEnumerable<(string Who, FlagSet Flags)> OthersOf(ViewSelection usual)
     {
@@ -143,6 +191,7 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
             var labelled = new ViewSelection(state, new(usual.Key.With(labels)));
             if (labelled.Layers.Access.IsGrantedTo(state.Rights))
             {
+                AddSources(usual.Key.Application, labelled.Layers);
                 yield return (labels.Text, FlagSet.Of(resolver.Inspect(state, labelled)));
             }
         }

@@ -200,11 +200,13 @@ internal sealed class FleetSnapshot
         {
             State = WordOf(StateOf(one)),
             Subscriber = entry,
-            IsCanary =
-                RolloutOf(one) is > 0 and var rollout
-                && one.Status.Instance.IsAmong(_state.Canaries(rollout), rollout, one.Status.View),
+            IsCanary = IsCanary(one),
         };
     }
+
+    public bool IsCanary(ConnectedInstance one) =>
+        RolloutOf(one) is > 0 and var rollout
+        && one.Status.Instance.IsAmong(_state.Canaries(rollout), rollout, one.Status.View);
 
     private static bool Follows(ConnectedInstance one, List<ConfigPath> paths)
     {

@@ -19,6 +19,7 @@ public sealed class ReleaseDigests
     private const int KeptMax = 5_000;
 
     private readonly ConcurrentDictionary<(long Revision, long History, string Path), KeyChange[]> _digests = [];
+    private readonly ConcurrentDictionary<(long Revision, long History, string Path), FlagDigest> _flags = [];
     private int _kept;
 
     /// <summary>One more than <see cref="ChangesMax"/> if there are more. The messages are shared.</summary>
@@ -48,6 +49,23 @@ public sealed class ReleaseDigests
         return isWanted is null ? digest
             : digest.Length <= ChangesMax ? Array.FindAll(digest, one => isWanted(one.Key))
             : Compare(state, release, item, isWanted, compared);
+    }
+
+    /// <param name="compared">As in <see cref="Of"/>.</param>
+    internal FlagDigest FlagsOf(ConfigState state, long release, ReleaseItem item, Action<long> compared)
+    {
+        var key = (state.RevisionOf(release) ?? 0, state.HistoryRevision, item.Path);
+        if (!_flags.TryGetValue(key, out var digest))
+        {
+            _flags[key] = digest = FlagDigest.Of(
+                state,
+                release,
+                item.ConfigPath,
+                Of(state, release, item, null, compared)
+            );
+        }
+
+        return digest;
     }
 
     private static KeyChange[] Compare(
@@ -95,6 +113,7 @@ public sealed class ReleaseDigests
         if (Interlocked.Add(ref _kept, 1 + digest.Length) > KeptMax)
         {
             _digests.Clear();
+            _flags.Clear();
             Volatile.Write(ref _kept, 1 + digest.Length);
         }
 

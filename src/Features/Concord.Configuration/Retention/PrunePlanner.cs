@@ -143,6 +143,7 @@ internal static class PrunePlanner
                 deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Record(release))));
                 deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Outcome(release))));
                 deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Passed(release))));
+                deletes.Add(new DeleteOperation(KeyRange.Single(RolloutKeys.Acknowledged(release))));
             }
         }
 

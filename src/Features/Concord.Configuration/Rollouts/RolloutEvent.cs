@@ -52,6 +52,6 @@ internal sealed record RolloutEvent(string Verb, string Type, string Text)
         };
     }
 
-    private static string TargetOf(Rollout rollout) =>
+    public static string TargetOf(Rollout rollout) =>
         string.Join(", ", rollout.Scopes().Select(static scope => $"{scope.Application}/{scope.Environment}"));
 }

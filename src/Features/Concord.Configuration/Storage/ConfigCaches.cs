@@ -21,6 +21,8 @@ public sealed class ConfigCaches
 
     public KeyHistory History { get; } = new();
 
+    internal FactHistory Facts { get; } = new();
+
     public ImportIndex Imports { get; } = new();
 
     internal LargeReleases Releases { get; } = new();

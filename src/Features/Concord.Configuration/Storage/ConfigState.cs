@@ -101,6 +101,8 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
 
     internal KeyHistory History => caches.History;
 
+    internal FactHistory Facts => caches.Facts;
+
     /// <summary>The names that are published now, without planned changes.</summary>
     internal ForeignIndex ForeignNames => caches.ForeignNames.At((_published ?? this).After(0));
 

@@ -17,6 +17,7 @@ namespace Concord.Configuration.Storage;
 /// /concord/config/rollouts/passed/RELEASE      the scopes that the releases which have passed it have added
 /// /concord/config/rollouts/records/RELEASE     plan and progress (Rollout)
 /// /concord/config/rollouts/outcomes/RELEASE    what instances did with any release (DeliveryOutcome)
+/// /concord/config/rollouts/acknowledged/RELEASE  empty; somebody has acknowledged its abort
 /// </code>
 /// </summary>
 /// <remarks>Each step writes the marker again. It lies among the heads, so caches and the feed notice that.</remarks>
@@ -47,6 +48,8 @@ internal static class RolloutKeys
     public static ReadOnlyMemory<byte> Record(long release) => Key("records", release);
 
     public static ReadOnlyMemory<byte> Outcome(long release) => Key("outcomes", release);
+
+    public static ReadOnlyMemory<byte> Acknowledged(long release) => Key("acknowledged", release);
 
     public static ReadOnlyMemory<byte> Marker(Scope scope) =>
         Encoding.UTF8.GetBytes($"{ConfigurationRight.Published}{scope.Application}/{scope.Environment}{MarkerName}");

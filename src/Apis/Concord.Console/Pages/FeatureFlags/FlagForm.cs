@@ -17,6 +17,7 @@ internal static class FlagForm
             Version = visit.Form("version"),
             Enabled = visit.Form("enabled") == "on",
             Description = visit.Form("description"),
+            Owner = visit.Form("owner").Trim(),
             Percent = Number(visit.Form("percent"), 100),
             Users = { Split(visit.Form("users"), '\n') },
             ExcludedUsers = { Split(visit.Form("excluded"), '\n') },
@@ -51,6 +52,7 @@ internal static class FlagForm
         [
             ("enabled", before.Enabled != after.Enabled),
             ("description", before.Description != after.Description),
+            ("owner", before.Owner != after.Owner),
             ("percent", before.Percent != after.Percent || users || groups),
             ("users", users),
             ("groups", groups),

@@ -39,7 +39,7 @@ internal static class FlagsPage
     {
         var (head, all, words) = (await EnvironmentHead.ReadAsync(visit), await ReadAsync(visit), visit.FilterWords());
         var found = all
-            .Flags.Where(one => words.All(word => Filters.Has(one.Name, word) || Filters.Has(one.Description, word)))
+            .Flags.Where(one => words.All(word => Filters.Has($"{one.Name} {one.Description} {one.Owner}", word)))
             .ToList();
         var page = Paging.Clamp(visit.Number("page"), found.Count, FlagsModel.RowsPerPage);
         var asked = new EvaluateFlagsRequest

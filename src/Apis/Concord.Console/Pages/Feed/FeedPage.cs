@@ -15,12 +15,18 @@ internal static class FeedPage
 
     public static void Map(PageRoutes pages) => pages.Get("changes", ShowAsync);
 
-    private static async Task ShowAsync(Visit visit)
+    /// <summary>The start of the chosen period; 0 for any time.</summary>
+    public static long SinceUnixMs(Visit visit)
     {
         var age = Periods.FirstOrDefault(one => one.Value == visit.Query("since")).Age;
+        return age == default ? 0 : (DateTimeOffset.UtcNow - age).ToUnixTimeMilliseconds();
+    }
+
+    private static async Task ShowAsync(Visit visit)
+    {
         var request = new ListChangesRequest
         {
-            SinceUnixMs = age == default ? 0 : (DateTimeOffset.UtcNow - age).ToUnixTimeMilliseconds(),
+            SinceUnixMs = SinceUnixMs(visit),
             Application = visit.Query("app").Trim(),
             Environment = visit.Query("env").Trim(),
             Author = visit.Query("by"),

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Concord.Protocol.Etcd;
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
@@ -22,6 +23,9 @@ public sealed record Need(
 {
     /// <summary>Instances of its environment have rejected a release, and can be asked to try again.</summary>
     public bool CanRetry { get; init; }
+
+    /// <summary>The aborted rollout that the visitor may acknowledge, or 0.</summary>
+    public long Abort { get; init; }
 }
 
 /// <summary>The kinds of needs, in the order in which they are shown.</summary>
@@ -47,7 +51,21 @@ internal static class HomePage
 {
     private const int ChangesShown = 20;
 
-    public static void Map(PageRoutes pages) => pages.Get("", ShowAsync);
+    public static void Map(PageRoutes pages)
+    {
+        pages.Get("", ShowAsync);
+        pages.Post("", AcknowledgeAsync);
+    }
+
+    private static async Task AcknowledgeAsync(Visit visit)
+    {
+        var release = long.TryParse(visit.Form("abort"), CultureInfo.InvariantCulture, out var number) ? number : 0;
+        await visit.Overview.AcknowledgeAbortAsync(
+            new() { Release = release, Author = Authors.Of(visit) },
+            cancellationToken: visit.Aborted
+        );
+        await visit.GoTo("");
+    }
 
     private static async Task ShowAsync(Visit visit)
     {
@@ -92,7 +110,10 @@ internal static class HomePage
                             one.Scopes[0].Application,
                             one.Scopes[0].Environment,
                             one.Detail
-                        )),
+                        )
+                        {
+                            Abort = one.MayAcknowledge ? one.Number : 0,
+                        }),
                     .. (await problems).Problems.Select(static one => new Need(
                         NeedKind.Background,
                         one.Summary,
