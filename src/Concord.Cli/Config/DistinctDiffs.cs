@@ -33,19 +33,16 @@ internal static class DistinctDiffs
             }
         });
 
-    /// <summary>Names the views with the most instances, and counts the others.</summary>
+    /// <summary>
+    /// Names the views with the most instances, and counts the others. Only the impact has the number of instances,
+    /// because a process may follow several views.
+    /// </summary>
     public static void WriteViews(Screen screen, IEnumerable<ChangedPlace> places) => Write(screen, places, "", same =>
         {
             var names = same.OrderByDescending(static one => one.Instances)
                 .Take(NamesMax)
                 .Select(static one => one.Name);
-            var instances = same.Exists(static one => one.Instances is not null)
-                ? same.Sum(static one => one.Instances)
-                : null;
-            screen.Line(
-                Ink.Strong($"{string.Join(", ", names)} and {same.Count - NamesMax} more"),
-                InstancesOf(instances)
-            );
+            screen.Line(Ink.Strong($"{string.Join(", ", names)} and {same.Count - NamesMax} more"));
         });
 
     private static void Write(

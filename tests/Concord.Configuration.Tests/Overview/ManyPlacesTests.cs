@@ -29,7 +29,7 @@ public sealed class ManyPlacesTests
             published,
             StringComparison.Ordinal
         );
-        Assert.Matches(@"Effective values:\n[^\n]+ and \d more  0 instances\n  \+ rate  5\n$", preview);
+        Assert.Matches(@"Effective values:\n[^\n]+ and \d more\n  \+ rate  5\n$", preview);
         await team.ShowsAsync("root", "config history shop", "shop/c/application and 2 more");
     }
 }

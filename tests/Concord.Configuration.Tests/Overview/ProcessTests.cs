@@ -19,6 +19,9 @@ public sealed class ProcessTests
         await cluster.RunAsync(0, "\"id\": \"a\"", "config instances shop/prod -o json");
         await cluster.RunAsync(0, "\"id\": \"b\"", "config instances shop/prod -o json");
         Assert.Equal((1, 1), await CountAsync());
+        await cluster.RunAsync(0, "", "config put shop/prod mode=new");
+        await cluster.RunAsync(0, "", "config put shop/prod/flags pay:enabled=false");
+        await cluster.RunAsync(0, "reaches 1 connected instance.", "config publish shop/prod --dry-run");
 
         // Containers on the network of their host have its name, and may have the same process id.
         await PollAsync("c", 7, "application");

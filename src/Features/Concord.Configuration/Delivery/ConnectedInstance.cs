@@ -38,12 +38,13 @@ public sealed record ConnectedInstance(
 
     public ConnectedInstance With(InstanceStatus status) => new(status, Labels, ConnectedUnixMs, Number, Server);
 
-    internal CountedInstance Counted()
+    /// <param name="id">That of its process.</param>
+    internal CountedInstance Counted(string id)
     {
         var (instance, hasReported) = (Status.Instance, Status.ReportedUnixMs > 0);
         return new(Status.View.With(Labels))
         {
-            Id = instance.Id,
+            Id = id,
             Host = instance.Host,
             User = Status.User,
             Usage = Status.Usage,

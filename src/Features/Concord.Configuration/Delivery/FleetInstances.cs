@@ -201,9 +201,10 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         var silent = (await OthersAsync(_last is { Instances.Count: > LargeFleet } ? IsFresh : TimeSpan.Zero)).Silent;
         return new(
             isWanted =>
-                WithAbsent((view, _) => isWanted(view))
-                    .All.Where(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
-                    .Select(static one => one.Counted()),
+                Processes.Counted(
+                    WithAbsent((view, _) => isWanted(view))
+                        .All.Where(static one => one.Status.Presence is Presence.Connected or Presence.Refused)
+                ),
             silent
         )
         {

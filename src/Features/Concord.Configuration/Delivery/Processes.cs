@@ -1,7 +1,7 @@
-using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases.Impacts;
 using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
 
-namespace Concord.Configuration.Overview;
+namespace Concord.Configuration.Delivery;
 
 /// <summary>
 /// Finds the subscribers of an environment that are one process, such as those for its settings and its flags. The
@@ -38,6 +38,14 @@ internal static class Processes
 
         return numbers;
     }
+
+    /// <summary>The subscribers of a process get the first of their ids, so an impact counts and names it once.</summary>
+    public static IEnumerable<CountedInstance> Counted(IEnumerable<ConnectedInstance> all) =>
+        from pair in Number(all)
+        group pair.Key by pair.Value into process
+        let id = process.Select(static one => one.Status.Instance.Id).Min(StringComparer.Ordinal)!
+        from one in process
+        select one.Counted(id);
 
     /// <param name="IsLost">A container's successor has the same host and process id.</param>
     private readonly record struct Origin(
