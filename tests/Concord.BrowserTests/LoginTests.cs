@@ -69,7 +69,9 @@ public sealed partial class LoginTests : IAsyncLifetime
             () => page.GetByRole(AriaRole.Link, new() { Name = "Continue with" }).ClickAsync(),
             static request => request.Url.Contains("/authorize?", StringComparison.Ordinal)
         );
-        await page.WaitForURLAsync(url => url.StartsWith(vault.Address.AbsoluteUri, StringComparison.Ordinal));
+
+        // Playwright's own wait for a navigation can miss the event.
+        await Expect(page).ToHaveURLAsync(new Regex("^" + Regex.Escape(vault.Address.AbsoluteUri)));
         await page.GotoAsync(await provider.AuthorizeAsync(new(asked.Url)));
         await Expect(page.Locator("dd")).ToHaveTextAsync(["ada@desk", "127.0.0.1", "oidc:maria"]);
         await AccessibilityTests.CheckAsync(page, "login");
@@ -103,7 +105,7 @@ public sealed partial class LoginTests : IAsyncLifetime
             .Where(static one => (string?)one!["user"] == "oidc:maria")
             .Select(static one => (string)one!["action"]!);
         Assert.Superset(
-            new HashSet<string> { "session.start", "rollout.abort", "release.rollback" },
+            new HashSet<string> { "session.start", "rollout.abort", "release.emergency" },
             actions.ToHashSet()
         );
 
