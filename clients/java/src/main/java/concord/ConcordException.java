@@ -1,0 +1,19 @@
+package concord;
+
+/** A call to Concord has failed. */
+public class ConcordException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    /** See {@link #code()}. */
+    private final String code;
+
+    ConcordException(String code, String message, Throwable cause) {
+        super(message, cause);
+        this.code = code;
+    }
+
+    /** {@return a stable word for the failure, such as {@code permission_denied}} */
+    public String code() {
+        return code;
+    }
+}

@@ -1,0 +1,118 @@
+package concord;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodySubscriber;
+import java.net.http.HttpResponse.BodySubscribers;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+
+/** JSON requests with failover between endpoints. It is thread-safe. */
+final class Transport {
+    private final List<String> endpoints;
+    private final Supplier<String> authorization;
+    private final Duration timeout;
+    private final HttpClient http;
+    private volatile int preferred;
+
+    Transport(List<String> endpoints, Supplier<String> authorization, SSLContext tls, Duration timeout) {
+        this.endpoints = endpoints.stream().map(text -> endpoint(text.strip(), tls != null)).toList();
+        this.authorization = authorization;
+        this.timeout = timeout;
+        // With HTTP/2, requests would keep going to a dead connection after one of them has timed out.
+        var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(timeout);
+        http = (tls == null ? builder : builder.sslContext(tls)).build();
+        preferred = ThreadLocalRandom.current().nextInt(endpoints.size()); // Spreads a fleet over the members.
+    }
+
+    /** The server may hold the request for the given time. */
+    JsonNode poll(String method, Target target, JsonNode body, Duration wait) {
+        return send(method, target.with("wait", wait.toSeconds()), body, timeout.plus(wait));
+    }
+
+    JsonNode send(String method, Target target, JsonNode body) {
+        return send(method, target, body, timeout);
+    }
+
+    /** Gives each endpoint the limit. */
+    JsonNode send(String method, Target target, JsonNode body, Duration limit) {
+        var request = HttpRequest.newBuilder()
+                .method(method, body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body.toString()))
+                .headers("User-Agent", "concord-java", "Content-Type", "application/json")
+                .timeout(limit);
+        String credentials = authorization.get();
+        if (credentials != null) {
+            request.header("Authorization", credentials);
+        }
+        var failures = new LinkedHashSet<String>();
+        int first = preferred;
+        // A single endpoint may be a load balancer, which has other members.
+        for (int offset = 0; offset < Math.max(endpoints.size(), 2); offset++) {
+            int index = (first + offset) % endpoints.size();
+            request.uri(URI.create(endpoints.get(index) + target.path() + target.query()));
+            try {
+                JsonNode answer = read(http.send(request.build(), head -> bodyWithin(timeout)));
+                preferred = index;
+                return answer;
+            } catch (IOException e) {
+                failures.add(endpoints.get(index) + ": " + (e.getMessage() == null ? e : e.getMessage()));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new ConcordException("interrupted", "The thread was interrupted.", e);
+            }
+        }
+        throw new UnavailableException("No Concord server answers. " + String.join("; ", failures));
+    }
+
+    /** The timeout of a request ends with the headers of the response, but a member can also hang after them. */
+    private static BodySubscriber<byte[]> bodyWithin(Duration limit) {
+        BodySubscriber<byte[]> body = BodySubscribers.ofByteArray();
+        body.getBody().toCompletableFuture().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
+        return body;
+    }
+
+    /** Anything but JSON from Concord, such as the error page of a proxy, counts as an outage. */
+    private static JsonNode read(HttpResponse<byte[]> response) throws IOException {
+        int status = response.statusCode();
+        JsonNode answer = Json.parse(response.body());
+        if (status == 204 || status == 200 && answer.isObject()) {
+            return answer;
+        }
+        if (!answer.has("remedy")) {
+            throw new IOException("HTTP " + status + ", not from Concord");
+        }
+        String message = (answer.path("detail").asText() + " " + answer.get("remedy").asText()).strip();
+        if (status >= 500 || status == 408 || status == 429) {
+            throw new IOException(message);
+        }
+        throw new ConcordException(answer.path("code").asText(), message, null);
+    }
+
+    /** The error does not quote the text, because that may have a password. */
+    private static String endpoint(String text, boolean secure) {
+        var invalid = new IllegalArgumentException("Write each endpoint as http://HOST:PORT or https://HOST:PORT.");
+        URI uri;
+        try {
+            uri = new URI(text.contains("://") ? text : (secure ? "https://" : "http://") + text);
+        } catch (URISyntaxException e) {
+            throw invalid;
+        }
+        if (uri.getHost() == null || uri.getUserInfo() != null || uri.getPort() == 0 || uri.getPort() > 65_535
+                || !"http".equals(uri.getScheme()) && !"https".equals(uri.getScheme())) {
+            throw invalid;
+        }
+        int port = uri.getPort() < 0 ? 2379 : uri.getPort();
+        return uri.getScheme() + "://" + uri.getHost() + ":" + port + uri.getRawPath().replaceAll("/+$", "");
+    }
+}

@@ -1,0 +1,2 @@
+/** Live settings and service discovery from Concord. Start with {@link concord.ConcordClient}. */
+package concord;

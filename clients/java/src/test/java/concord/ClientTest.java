@@ -1,0 +1,186 @@
+package concord;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.management.ThreadMXBean;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import concord.BinderTest.Pool;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What the scenarios cannot see or cause with a real server. */
+@Timeout(120)
+class ClientTest {
+    private final BlockingQueue<HttpExchange> polls = new LinkedBlockingQueue<>();
+    private final AtomicInteger goodbyes = new AtomicInteger();
+    private HttpServer server;
+    private ConcordClient.Builder builder;
+
+    static String release(int size) {
+        return "{'id': 'N-vN', 'version': 'vN', 'release': N, 'revision': N, 'settings': {'size': N}}"
+                .replace("N", String.valueOf(size));
+    }
+
+    static void answer(HttpExchange exchange, int status, String text) throws IOException {
+        byte[] body = text.replace('\'', '"').getBytes(UTF_8);
+        try (exchange) {
+            exchange.sendResponseHeaders(status, body.length);
+            exchange.getResponseBody().write(body);
+        }
+    }
+
+    private static JsonNode report(HttpExchange poll) throws IOException {
+        return Json.parse(poll.getRequestBody().readAllBytes());
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        server.createContext("/v1/apps/a/b/effective/poll", poll -> {
+            if (poll.getRequestURI().getQuery().contains("from=0&")) {
+                answer(poll, 200, release(1));
+            } else {
+                polls.add(poll);
+            }
+        });
+        server.createContext("/v1/apps/a/b/effective/goodbye", goodbye -> {
+            goodbyes.incrementAndGet();
+            answer(goodbye, 200, "{}");
+        });
+        server.start();
+        builder = new ConcordClient.Builder(Map.of()).host("test").timeout(Duration.ofMinutes(1));
+        builder.endpoints("127.0.0.1:" + server.getAddress().getPort());
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    @Test
+    void readingTheValueAllocatesNothingAndDoesNotWaitForACallback() throws Exception {
+        var entered = new CompletableFuture<Void>();
+        var finish = new CompletableFuture<Void>();
+        try (var client = builder.build()) {
+            var pool = client.subscribe("a/b", Pool.class, options -> options.onChange(next -> {
+                entered.complete(null);
+                finish.join();
+            }));
+            answer(polls.take(), 200, release(2));
+            entered.get();
+            var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+            int reads = 100_000_000;
+            long sum = 0;
+
+            long before = threads.getCurrentThreadAllocatedBytes();
+            long start = System.nanoTime();
+            for (int i = 0; i < reads; i++) {
+                sum += pool.value().size();
+            }
+            long nanos = System.nanoTime() - start;
+            long bytes = threads.getCurrentThreadAllocatedBytes() - before;
+
+            finish.complete(null);
+            System.out.printf("value(): %.2f ns each, %d bytes in %d reads%n", (double) nanos / reads, bytes, reads);
+            assertEquals(reads, sum);
+            assertTrue(bytes < 10_000, "Only the compiler may allocate, when it resolves constants.");
+        }
+    }
+
+    @Test
+    void errorOfACallbackIsReportedButNotLogged() throws Exception {
+        Queue<String> log = new ConcurrentLinkedQueue<>();
+        var logger = Logger.getLogger("concord");
+        logger.setFilter(entry -> log.add(new SimpleFormatter().format(entry)));
+        try (var client = builder.build()) {
+            var pool = client.subscribe("a/b", Pool.class, options -> options.onChange(next -> {
+                throw new AssertionError("hunter");
+            }));
+
+            answer(polls.take(), 200, release(2));
+
+            assertEquals("hunter", report(polls.take()).at("/rejected/reason").asText());
+            assertEquals(1, pool.value().size());
+            assertTrue(log.toString().contains("Release 2 of a/b was rejected"));
+            assertFalse(log.toString().contains("hunter"));
+        } finally {
+            logger.setFilter(null);
+        }
+    }
+
+    @Test
+    void olderServerGetsTheReportWithoutChangedKeys() throws Exception {
+        try (var client = builder.build()) {
+            client.subscribe("a/b", Pool.class);
+            answer(polls.take(), 200, release(2));
+            HttpExchange poll = polls.take();
+            assertEquals("size", report(poll).at("/changed/0").asText());
+
+            answer(poll, 400, "{'code': 'invalid_request', 'remedy': ''}");
+
+            assertEquals(BinderTest.json("{'applied': {'version': 'v2', 'release': 2}}"), report(polls.take()));
+        }
+    }
+
+    @Test
+    void closeEndsTheThreadsAndSaysGoodbyeOnceAlsoAfterAnInterrupt() throws Exception {
+        var client = builder.build();
+        var pool = client.subscribe("a/b", Pool.class);
+        polls.take();
+        List<Thread> workers = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("concord "))
+                .toList();
+        assertEquals(List.of(true), workers.stream().map(Thread::isDaemon).toList());
+
+        Thread.currentThread().interrupt();
+        client.close();
+        pool.close();
+
+        assertTrue(Thread.interrupted());
+        assertFalse(workers.get(0).isAlive());
+        assertEquals(1, goodbyes.get());
+        assertThrows(IllegalStateException.class, () -> client.subscribe("a/b", Pool.class));
+    }
+
+    @Test
+    void memberThatHangsInTheMiddleOfAnAnswerIsAnOutage() {
+        server.createContext("/v1/apps/hangs", exchange -> {
+            exchange.sendResponseHeaders(200, 100);
+            exchange.getResponseBody().write('{');
+            exchange.getResponseBody().flush();
+        });
+        try (var client = builder.timeout(Duration.ofMillis(500)).build()) {
+            assertThrows(UnavailableException.class, () -> client.get("hangs/b", Map.class));
+        }
+    }
+
+    @Test
+    void pageOfAProxyIsAnOutage() {
+        server.createContext("/v1/apps/proxy", exchange -> answer(exchange, 200, "<html>"));
+        try (var client = builder.build()) {
+            assertThrows(UnavailableException.class, () -> client.get("proxy/b", Map.class));
+        }
+    }
+}
