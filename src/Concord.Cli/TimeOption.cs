@@ -16,9 +16,12 @@ internal static class TimeOption
             CustomParser = result => Parse(result, name, canBeZero),
         };
 
-    public static TimeSpan? Parse(ArgumentResult result, string name, bool canBeZero = false)
+    public static TimeSpan? Parse(ArgumentResult result, string name, bool canBeZero = false) =>
+        Parse(result, result.Tokens.Single().Value, name, canBeZero);
+
+    /// <param name="text">A part of the option's value.</param>
+    public static TimeSpan? Parse(ArgumentResult result, string text, string name, bool canBeZero)
     {
-        var text = result.Tokens.Single().Value;
         if (Read(text, canBeZero) is { } time)
         {
             return time;

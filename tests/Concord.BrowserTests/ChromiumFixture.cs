@@ -57,7 +57,8 @@ public sealed class ChromiumFixture : IAsyncLifetime
         string address,
         int width = 1280,
         ColorScheme scheme = ColorScheme.Light,
-        bool withCodeEditor = false
+        bool withCodeEditor = false,
+        string timeZone = "UTC"
     )
     {
         Assert.SkipWhen(_browser is null, "There is no Chromium: install it, or set CONCORD_CHROMIUM to its path.");
@@ -68,7 +69,7 @@ public sealed class ChromiumFixture : IAsyncLifetime
                 ViewportSize = new() { Width = width, Height = 900 },
                 ColorScheme = scheme,
                 Locale = "en-GB",
-                TimezoneId = "UTC",
+                TimezoneId = timeZone,
             }
         );
         if (!withCodeEditor)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Concord.Tests.Approvals;
 using Concord.Tests.Configs;
@@ -119,6 +120,30 @@ public sealed class SafeChangeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_schedule_is_in_local_time_in_summer_and_in_winter()
+    {
+        var sam = await SignInAsync("sam", "Europe/Berlin");
+        await EditAsync(sam, "one");
+        await ClickAsync(sam, "Request review");
+        await ShowsAsync(sam, "Time in Europe/Berlin");
+        await sam.Locator("#at").FillAsync("2027-03-28T02:30");
+        await Expect(sam.Locator("#at:invalid")).ToHaveCountAsync(1);
+
+        foreach (var (month, utc) in new[] { (1, "05:00"), (7, "04:00") })
+        {
+            var day = Enumerable
+                .Range(2, 360)
+                .Select(static days => DateTime.UtcNow.AddDays(days))
+                .First(one => one.Month == month)
+                .ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+            await sam.Locator("#at").FillAsync($"{day}T06:00");
+            await ClickAsync(sam, "Schedule");
+            await Expect(sam.Locator(".note time")).ToHaveAttributeAsync("datetime", $"{day}T{utc}:00Z");
+            await Expect(sam.Locator(".timeline p time").Last).ToContainTextAsync("06:00");
+        }
+    }
+
+    [Fact]
     public async Task A_policy_and_a_review_set_the_steps_and_times_of_a_rollout()
     {
         var root = await SignInAsync("root");
@@ -199,9 +224,9 @@ public sealed class SafeChangeTests : IAsyncLifetime
 
     private static Task ShowsAsync(IPage page, string text) => Expect(page.Locator("main")).ToContainTextAsync(text);
 
-    private async Task<IPage> SignInAsync(string user)
+    private async Task<IPage> SignInAsync(string user, string timeZone = "UTC")
     {
-        var page = await _chromium.OpenAsync(_team.Server.Url);
+        var page = await _chromium.OpenAsync(_team.Server.Url, timeZone: timeZone);
         await page.GotoAsync("reviews");
         await page.Locator("#user").FillAsync(user);
         await page.Locator("#password").FillAsync(user);

@@ -63,6 +63,7 @@ internal sealed class RolloutArguments
             Strategy = call.Get(_strategy) ?? "",
             Steps = settings.Steps ?? [],
             Bake = settings.Bake,
+            Manual = settings.Manual ?? false,
             GateTimeout = settings.GateTimeout,
             TolerancePercent = settings.TolerancePercent ?? 0,
             Service = call.Get(_service) ?? "",

@@ -11,6 +11,7 @@ internal static class RolloutCommands
             new RolloutStartCommand(),
             new RolloutStatusCommand(),
             new RolloutListCommand(),
+            new RolloutControlCommand(RolloutAction.Continue, "End a step that waits for a person (--bake manual)."),
             new RolloutControlCommand(RolloutAction.Pause, "Stay at the present step. A failed gate still aborts."),
             new RolloutControlCommand(RolloutAction.Resume, "Continue a paused rollout."),
             new RolloutControlCommand(RolloutAction.Promote, "Go to the next step without waiting for the gates."),

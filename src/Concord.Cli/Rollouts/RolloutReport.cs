@@ -17,6 +17,11 @@ internal static class RolloutReport
         var reason = rollout is { State: RolloutPhase.Completed, Regional: { } all } ? all.AbortReason : rollout.Reason;
         call.Screen.Line($"Rollout {rollout.Release} is ", State(rollout), Visible.Of($". {reason}".TrimEnd()));
         Reasons(call.Screen, rollout.Gates.SelectMany(static gate => gate.Findings));
+        if (rollout.IsWaiting)
+        {
+            call.Screen.Hint($"Next:  concord rollout continue {rollout.Release}");
+        }
+
         if (rollout.RestartsPending > 0)
         {
             call.Screen.Hint("These instances still use earlier values:  concord config instances --behind");
@@ -124,7 +129,7 @@ internal static class RolloutReport
             RolloutPhase.Completed when rollout.Regional is { } all => RegionalReport.State(all),
             RolloutPhase.Completed => new("completed", Palette.Added),
             RolloutPhase.Aborted => new("aborted", Palette.Problem),
-            RolloutPhase.Paused => new("paused", Palette.Warning),
+            RolloutPhase.Paused => new(rollout.IsWaiting ? "waiting" : "paused", Palette.Warning),
             _ => new("running", Palette.Name),
         };
 

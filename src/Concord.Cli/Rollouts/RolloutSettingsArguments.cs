@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Concord.Client.Configs;
 using RolloutText = Concord.Protocol.V1.RolloutText;
 
@@ -9,6 +10,7 @@ namespace Concord.Cli.Rollouts;
 internal sealed class RolloutSettingsArguments(bool canClear = false)
 {
     private const string None = "none";
+    private const string Manual = "manual";
 
     private readonly Option<string?> _steps = new("--steps")
     {
@@ -17,11 +19,15 @@ internal sealed class RolloutSettingsArguments(bool canClear = false)
             "Percentages, labels (track=canary), zone:NAME or instance:HOST+HOST. The last step is always 100"
             + (canClear ? $". '{None}' clears them" : ""),
     };
-    private readonly Option<TimeSpan?> _bake = TimeOption.Create(
-        "--bake",
-        "How long all gates must pass in each step" + (canClear ? ". 0 clears it" : ""),
-        canClear
-    );
+    private readonly Option<RolloutSettings?> _bake = new("--bake")
+    {
+        HelpName = $"TIME|{Manual}",
+        Description =
+            $"How long all gates must pass in each step. '{Manual}' waits for 'concord rollout continue', "
+            + $"and '5m,{Manual}' for both"
+            + (canClear ? ". 0 clears both" : ""),
+        CustomParser = result => ParseBake(result, canClear),
+    };
     private readonly Option<TimeSpan?> _timeout = TimeOption.Create(
         "--gate-timeout",
         "How long canaries may take to apply the release, and a gate may have no data. "
@@ -44,20 +50,33 @@ internal sealed class RolloutSettingsArguments(bool canClear = false)
                 settings?.Steps,
                 settings?.Bake?.TotalMilliseconds,
                 settings?.GateTimeout?.TotalMilliseconds,
-                settings?.TolerancePercent
+                settings?.TolerancePercent,
+                settings?.Manual
             )
         );
 
     /// <summary>Null if no option is given.</summary>
     public RolloutSettings? Of(Invocation call)
     {
-        var settings = new RolloutSettings
+        var settings = (call.Get(_bake) ?? new()) with
         {
             Steps = canClear && call.Get(_steps) is None ? [] : call.Get(_steps)?.Split(','),
-            Bake = call.Get(_bake),
             GateTimeout = call.Get(_timeout),
             TolerancePercent = call.Get(_tolerate) is { } percent ? int.CreateSaturating(percent) : null,
         };
         return settings == new RolloutSettings() ? null : settings;
+    }
+
+    private static RolloutSettings ParseBake(ArgumentResult result, bool canClear)
+    {
+        var parts = result.Tokens.Single().Value.Split(',');
+        var times = Array.FindAll(parts, static part => part != Manual);
+        var time = times.Length == 0 ? null : TimeOption.Parse(result, string.Join(',', times), "--bake", canClear);
+        if (times.Length < parts.Length)
+        {
+            return new() { Bake = time, Manual = true };
+        }
+
+        return new() { Bake = time, Manual = time == TimeSpan.Zero ? false : null };
     }
 }

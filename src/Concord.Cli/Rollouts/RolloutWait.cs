@@ -52,6 +52,8 @@ internal static class RolloutWait
     private static string? Progress(RolloutProgress rollout) =>
         rollout switch
         {
+            { IsWaiting: true } => $"{Applied(rollout.Instances)}. It waits for a person: "
+                + $"'concord rollout continue {rollout.Release}', or 'abort'. A failed gate still aborts.",
             { State: RolloutPhase.Paused } =>
                 $"{rollout.Reason} It waits for 'concord rollout resume', 'promote' or 'abort'.",
             { Instances: { Pending: > 0 } counts } => $"{Applied(counts)}, waiting for {counts.Pending}",

@@ -14,6 +14,12 @@ public sealed record RolloutOptions
     /// <summary>How long all gates must pass in each step.</summary>
     public TimeSpan? Bake { get; init; }
 
+    /// <summary>
+    /// Each step waits for <see cref="RolloutAction.Continue"/> after its bake time, except the last of several. The
+    /// bake time is then one second, unless <see cref="Bake"/> or a policy sets it. It needs servers of 0.5.
+    /// </summary>
+    public bool Manual { get; init; }
+
     /// <summary>How long canaries may take to apply the release, and a gate may have no data.</summary>
     public TimeSpan? GateTimeout { get; init; }
 

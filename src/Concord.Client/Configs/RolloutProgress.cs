@@ -61,6 +61,9 @@ public sealed record RolloutProgress
     /// <summary>Once it is completed: the instances that still need a restart to use it.</summary>
     public int RestartsPending { get; init; }
 
+    /// <summary>It is paused because the present step waits for <see cref="RolloutAction.Continue"/>.</summary>
+    public bool IsWaiting { get; init; }
+
     /// <summary>Set for a rollout across regions. All other properties are about this region.</summary>
     public RegionalProgress? Regional { get; init; }
 }

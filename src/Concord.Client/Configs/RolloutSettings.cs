@@ -9,6 +9,9 @@ public sealed record RolloutSettings
     /// <inheritdoc cref="RolloutOptions.Bake"/>
     public TimeSpan? Bake { get; init; }
 
+    /// <inheritdoc cref="RolloutOptions.Manual"/>
+    public bool? Manual { get; init; }
+
     /// <inheritdoc cref="RolloutOptions.GateTimeout"/>
     public TimeSpan? GateTimeout { get; init; }
 

@@ -108,4 +108,7 @@ public enum RolloutAction
     /// <summary>Skips all remaining steps.</summary>
     Complete = 4,
     Abort = 5,
+
+    /// <summary>Lets a step end that waits for a person. Its gates must still pass.</summary>
+    Continue = 6,
 }

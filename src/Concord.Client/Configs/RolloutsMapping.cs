@@ -10,6 +10,7 @@ internal static class RolloutsMapping
             Strategy = options.Strategy,
             Steps = { options.Steps },
             BakeMs = MsOf(options.Bake) ?? 0,
+            Manual = options.Manual,
             TimeoutMs = MsOf(options.GateTimeout) ?? 0,
             TolerancePercent = options.TolerancePercent,
             Service = options.Service,
@@ -21,7 +22,8 @@ internal static class RolloutsMapping
             settings.Steps,
             MsOf(settings.Bake),
             MsOf(settings.GateTimeout),
-            settings.TolerancePercent
+            settings.TolerancePercent,
+            settings.Manual
         );
 
     public static RolloutSettings ToRecord(this V1.RolloutSettings settings) =>
@@ -29,6 +31,7 @@ internal static class RolloutsMapping
         {
             Steps = settings.Steps?.Items.ToList(),
             Bake = settings.HasBakeMs ? TimeSpan.FromMilliseconds(settings.BakeMs) : null,
+            Manual = settings.HasManual ? settings.Manual : null,
             GateTimeout = settings.HasTimeoutMs ? TimeSpan.FromMilliseconds(settings.TimeoutMs) : null,
             TolerancePercent = settings.HasTolerancePercent ? settings.TolerancePercent : null,
         };
@@ -55,6 +58,7 @@ internal static class RolloutsMapping
             Instances = ToRecord(status.Instances),
             Gates = [.. status.Gates.Select(ToRecord)],
             RestartsPending = RestartsPendingOf(status),
+            IsWaiting = status.IsWaiting,
             Regional = status.Regional is { } all ? ToRecord(all) : null,
         };
 

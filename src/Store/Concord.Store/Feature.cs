@@ -57,6 +57,7 @@ public sealed class Feature
     public static readonly Feature LoginSessions = new(Fifth, "Sessions of the command line");
     public static readonly Feature AcknowledgedAborts = new(Fifth, "Acknowledgements of aborts");
     public static readonly Feature Sharing = new(Fifth, "Sharing");
+    public static readonly Feature ManualSteps = new(Fifth, "Steps that wait for a person");
     public static readonly Feature Retries = new(Fifth, "Retries of rejected releases");
     public static readonly Feature LockOutPolicies = new(Fifth, "Policies that refuse lock-outs");
     public static readonly Feature RolloutSettings = new(Fifth, "Rollout settings in policies and schedules");

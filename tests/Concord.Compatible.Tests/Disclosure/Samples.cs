@@ -148,6 +148,7 @@ internal static partial class Samples
         GET /v1/rollouts/3
         POST /v1/rollouts/3/resume
         POST /v1/rollouts/3/pause
+        - POST /v1/rollouts/3/continue
         - POST /v1/rollouts/3/promote
         - POST /v1/rollouts/3/complete
         - POST /v1/rollouts/3/abort

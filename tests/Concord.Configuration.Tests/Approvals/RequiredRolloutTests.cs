@@ -104,6 +104,43 @@ public sealed class RequiredRolloutTests : IAsyncDisposable
         Assert.Equal(180_000, _centre.Store.State().Rollout(1)!.Plan.TimeoutMs);
     }
 
+    [Theory]
+    [InlineData("", 1)]
+    [InlineData("quick", 10)]
+    [InlineData("canary", 300)]
+    public async Task A_person_replaces_the_bake_time_of_a_strategy_but_not_that_of_a_policy(string required, int bake)
+    {
+        await SetAsync("*/prod", required, null);
+
+        Assert.Equal(
+            $"steps 10%,50%,100%, bake {bake} s, manual, gate timeout 120 s",
+            await StartAsync("", new(Manual: true))
+        );
+    }
+
+    [Fact]
+    public async Task One_policy_that_requires_a_person_is_enough()
+    {
+        await SetAsync("*/prod", "canary", null);
+        await SetAsync("orders/*", "quick", new(Manual: true));
+
+        await ConfigErrors.Of(() => StartAsync("", new(Manual: false)), ConfigErrorCode.RolloutRequired, "");
+        await ConfigErrors.Of(
+            () => StartAsync("", new(BakeMs: 1_000, Manual: true)),
+            ConfigErrorCode.RolloutRequired,
+            ""
+        );
+        Assert.Equal("steps 10%,50%,100%, bake 300 s, manual, gate timeout 120 s", await StartAsync("", new()));
+    }
+
+    [Fact]
+    public async Task Manual_steps_wait_until_all_members_know_them()
+    {
+        _centre.Bare.Level = FeatureLevel.Fourth;
+
+        await Assert.ThrowsAsync<StoreException>(() => StartAsync("", new(Manual: true)));
+    }
+
     private Task<PublishPolicy> SetAsync(string pattern, string? strategy, RolloutSettings? settings) =>
         new ConfigPolicies(_centre.Store).SetAsync(pattern, new(Strategy: strategy, Rollout: settings), Stop);
 
@@ -114,6 +151,6 @@ public sealed class RequiredRolloutTests : IAsyncDisposable
         var request = new ReleaseRequest("ann", "") { Rollout = RolloutPlan.From(strategy, settings, "plan") };
         await _centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], request, Stop);
         var plan = _centre.Store.State().Rollout(1)!.Plan;
-        return $"{new RolloutSettings(plan.Steps, plan.BakeMs, plan.TimeoutMs, plan.TolerancePercent)}";
+        return $"{new RolloutSettings(plan.Steps, plan.BakeMs, plan.TimeoutMs, plan.TolerancePercent, plan.Manual)}";
     }
 }

@@ -262,6 +262,27 @@ public sealed class RolloutControllerTests
         Assert.Single(_rollout.Steps);
     }
 
+    [Theory]
+    [InlineData("50")]
+    [InlineData("100")]
+    public void A_manual_step_ends_after_its_bake_time_a_person_and_its_gates(string steps)
+    {
+        Start(steps);
+        _rollout = _rollout with { Plan = _rollout.Plan with { Manual = true } };
+        Run(19);
+        Assert.False(_rollout.IsWaiting);
+        Run(1_000);
+        Assert.True(_rollout.IsWaiting);
+
+        _remote.Add(new("webhook", GateVerdict.NoData, null, 0, ""));
+        _rollout = RolloutController.Continue(_rollout);
+        Run(60);
+        Assert.Equal(0, _rollout.Passed);
+
+        _remote.Clear();
+        Assert.Equal(RolloutState.Completed, Run(30));
+    }
+
     private bool IsCanary(Subscriber one) => _canaries.Contains(CanarySet.KeyOf(_rollout.Release, one.Id));
 
     private void Start(string steps, int tolerance = 0, bool isComplete = true)

@@ -30,6 +30,9 @@ public enum RolloutBug
     ReplacedPodsAreListed,
     ReadyPodsAreNotSeen,
     FlappingIsProgress,
+    LeaderIgnoresManual,
+    ContinueCoversAllSteps,
+    WaitingIsNotGuarded,
 }
 
 internal sealed class RolloutViolationException(string message) : Exception(message);
@@ -44,7 +47,11 @@ internal sealed class RolloutViolationException(string message) : Exception(mess
 /// <param name="pods">
 /// Each instance is a workload of three slow pods, under the default timeout. A release that crashes makes them flap.
 /// </param>
-internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts, bool pods) : IAsyncDisposable
+/// <param name="manual">
+/// A person continues each step, through any member. A bad release shows its effect only once a step has waited.
+/// </param>
+internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts, bool pods, bool manual)
+    : IAsyncDisposable
 {
     private const int Replicas = 3;
     private const int PodSeconds = 45;
@@ -65,6 +72,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
     private int _now;
     private int _stepBegan;
     private bool _isAbortedByHand;
+    private int? _firstWaited;
+
+    /// <summary>The steps that a person has asked to continue, counted from 0.</summary>
+    private readonly HashSet<int> _continued = [];
 
     /// <summary>The value of the other key in the newest release, and by the revision that wrote it.</summary>
     private readonly List<(long Revision, int Value)> _others = [(0, 0)];
@@ -107,6 +118,15 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
             _instances.ForEach(Supervise);
             _instances.ForEach(Follow);
             _members.ForEach(Lead);
+            if (manual && OfRelease == Effect.Works && _random.Next(8) == 0)
+            {
+                Continue(AnyMember());
+            }
+
+            Check(
+                OfRelease == Effect.Works || !_rollout.IsWaiting || _now < _firstWaited + SecondsMax / 2,
+                "a bad release keeps waiting"
+            );
             if (_rollout.IsActive && seed / 6 % 2 == 1 && _random.Next(5) == 0)
             {
                 await ReleaseOtherKeyAsync();
@@ -148,7 +168,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         var timeoutSeconds = restarts ? 90 : SecondsMax;
         var plan = RolloutPlan.From(
             restarts ? "restart" : "",
-            new(steps, BakeSeconds * 1000, pods ? 0 : timeoutSeconds * 1000, 0, "", [])
+            new(steps, BakeSeconds * 1000, pods ? 0 : timeoutSeconds * 1000, 0, "", []) { Manual = manual }
         );
         await _centre.Releases.PublishAsync(
             [ConfigCentre.Target("shop/prod")],
@@ -200,6 +220,19 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         var member = AnyMember();
         (member.Controller, member.Recovery, member.DownUntil) = (null, null, _now + _random.Next(1, 8));
         _instances.FindAll(one => one.At == member).ForEach(static one => one.At = null);
+    }
+
+    /// <summary>The member may be behind, and its write may arrive after those of others.</summary>
+    private void Continue(Member member)
+    {
+        if (member.State.Rollout(Release) is { IsWaiting: true } waiting)
+        {
+            _continued.Add(waiting.Passed);
+            var next = RolloutController.Continue(waiting);
+            next = bug == RolloutBug.ContinueCoversAllSteps ? next with { Continued = int.MaxValue } : next;
+            var update = TransitionEncoder.Encode(member.State, new(next), new("", "ann"), default);
+            _proposals.Add((Math.Max(_now, member.CutOffUntil) + _random.Next(20), update.Transaction!));
+        }
     }
 
     private void Partition() => AnyMember().CutOffUntil = _now + _random.Next(1, 25);
@@ -281,6 +314,11 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         {
             var able = _members.FindAll(one => one.DownUntil <= _now && one.State.Store.Revision >= instance.Revision);
             instance.At = able.Count > 0 ? able[_random.Next(able.Count)] : null;
+        }
+
+        if (manual && Shows(instance, Effect.Crashes))
+        {
+            (instance.HasCrashed, instance.At) = (true, null);
         }
 
         if (instance.At is not { State: var state } || state.Store.Revision == instance.ServedFrom)
@@ -368,6 +406,10 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
             RolloutBug.CountsPastAStep when transition?.Next.Passed == 1 => new(
                 RolloutController.Pass(transition.Next)
             ),
+            RolloutBug.LeaderIgnoresManual when transition is { Next.IsWaiting: true } => new(
+                RolloutController.Pass(stored)
+            ),
+            RolloutBug.WaitingIsNotGuarded when stored.IsWaiting => null,
             RolloutBug.DrawsCanariesAgain when transition?.Canaries is not null => transition with
             {
                 Canaries = new Fleet(Release, default, seen.Fleet.Subscribers, []).Choose(
@@ -501,22 +543,29 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         Check(_rollout.Passed <= before.Steps.Count, "a step is skipped");
         Check(_rollout.Passed == before.Passed || _now - _stepBegan >= BakeSeconds, "a step is cut short");
         Check(OfRelease == Effect.Works || _rollout.Passed == 0, "a bad release passes a step");
+        Check(
+            !manual || _rollout.Passed == before.Passed || !_rollout.IsActive || _continued.Contains(before.Passed),
+            "a step ends without a person"
+        );
+        _firstWaited ??= _rollout.IsWaiting ? _now : null;
         var isCompleted = _rollout.State == RolloutState.Completed;
         Check(isCompleted == (_rollout.Passed == _rollout.Plan.Steps.Count), "a step is skipped");
         Check(
             _centre.Settings("shop", "prod") == $"mode={(isCompleted ? "new" : "old")} other={_others[^1].Value}",
             "a reader has wrong settings"
         );
-        if (_rollout.Steps.Count > before.Steps.Count || (restarts && !_rollout.IsActive))
+        var hasBegun = _rollout.Steps.Count > before.Steps.Count || (restarts && !_rollout.IsActive);
+        _stepBegan = hasBegun ? _now : _stepBegan;
+        if (hasBegun || _rollout.IsWaiting != before.IsWaiting)
         {
-            _stepBegan = _now;
             _faults.AddRange(
                 new[] { Crash, Partition, Elect, Join }.Select(fault => (_now + 1 + _random.Next(BakeSeconds), fault))
             );
         }
     }
 
-    private bool Shows(Instance instance, Effect effect) => instance.Uses == true && OfRelease == effect;
+    private bool Shows(Instance instance, Effect effect) =>
+        instance.Uses == true && OfRelease == effect && (!manual || _firstWaited is not null);
 
     /// <summary>Those that came after the last step had begun are never asked to restart.</summary>
     private static bool NeedsRestart(Instance one) => one.Uses is { } uses && uses != one.HasChange && one.WasCanary;

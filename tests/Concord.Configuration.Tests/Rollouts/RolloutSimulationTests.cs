@@ -24,6 +24,13 @@ public sealed class RolloutSimulationTests
     [SystemTest]
     public Task Pods_are_replaced_in_a_hundred_rollouts() => RunAsync(100, RolloutBug.None, pods: true);
 
+    [Fact]
+    public Task Steps_wait_for_a_person_under_the_same_faults() => RunAsync(36, RolloutBug.None, manual: true);
+
+    [Fact]
+    [SystemTest]
+    public Task Steps_wait_for_a_person_in_a_thousand_rollouts() => RunAsync(1_000, RolloutBug.None, manual: true);
+
     [Theory]
     [InlineData(RolloutBug.WritesWithoutComparing, "a step runs twice")]
     [InlineData(RolloutBug.NewLeaderEndsTheStep, "a step is cut short")]
@@ -42,22 +49,34 @@ public sealed class RolloutSimulationTests
     [InlineData(RolloutBug.ReplacedPodsAreListed, "a good release is aborted. The gate 'healthy'", false, true)]
     [InlineData(RolloutBug.ReadyPodsAreNotSeen, "a good release is aborted. The gate 'applied'", false, true)]
     [InlineData(RolloutBug.FlappingIsProgress, "it does not end", false, true)]
+    [InlineData(RolloutBug.LeaderIgnoresManual, "a step ends without a person", false, false, true)]
+    [InlineData(RolloutBug.ContinueCoversAllSteps, "a step ends without a person", false, false, true)]
+    [InlineData(RolloutBug.WaitingIsNotGuarded, "a bad release keeps waiting", false, false, true)]
     public async Task A_deliberate_bug_is_found(
         RolloutBug bug,
         string violation,
         bool restarts = false,
-        bool pods = false
+        bool pods = false,
+        bool manual = false
     )
     {
-        var found = await Assert.ThrowsAsync<RolloutViolationException>(() => RunAsync(200, bug, restarts, pods));
+        var found = await Assert.ThrowsAsync<RolloutViolationException>(() =>
+            RunAsync(200, bug, restarts, pods, manual)
+        );
         Assert.Contains(violation, found.Message, StringComparison.Ordinal);
     }
 
-    private static async Task RunAsync(int seeds, RolloutBug bug, bool restarts = false, bool pods = false)
+    private static async Task RunAsync(
+        int seeds,
+        RolloutBug bug,
+        bool restarts = false,
+        bool pods = false,
+        bool manual = false
+    )
     {
         for (var seed = 0; seed < seeds; seed++)
         {
-            await using var simulation = new RolloutSimulation(seed, bug, restarts, pods);
+            await using var simulation = new RolloutSimulation(seed, bug, restarts, pods, manual);
             await simulation.RunAsync();
         }
     }

@@ -45,7 +45,7 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
         page = await _visitor.SubmitAsync(page.Form("apps/first/prod/changes"));
         Assert.Equal("Price:Apple|3|4", Cells(page, ".diff tbody tr"));
         Assert.Equal(
-            "Price:Apple|4|this environment",
+            "Price.Apple|4|this environment",
             Cells(await _visitor.OpenAsync("apps/first/prod"), "#results tbody tr", 3)
         );
 
@@ -54,7 +54,7 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
         Assert.Equal("Price:Apple|4|3", Cells(page, ".diff tbody tr"));
         await _visitor.SubmitAsync(page.QuerySelectorAll("form.publish").OfType<IHtmlFormElement>().Single());
         Assert.Equal(
-            "Price:Apple|3|this environment",
+            "Price.Apple|3|this environment",
             Cells(await _visitor.OpenAsync("apps/first/prod"), "#results tbody tr", 3)
         );
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using AngleSharp.Html.Dom;
 using Concord.Client;
 using Concord.Configuration.Storage;
 using Concord.Tests.Cli;
@@ -38,6 +39,96 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
                     == "completed, 1 restart pending",
                 page
             );
+        }
+    }
+
+    [Fact]
+    public async Task A_chosen_canary_waits_for_a_person_and_its_values_are_shown()
+    {
+        await using var own = new RestServer();
+        await own.InitializeAsync();
+        using var visitor = new Visitor(own.Url);
+        await own.ReleaseAsync("shop/prod", "properties", "mode=old\n# <b>Seconds</b>\ndb.timeout=5\n");
+        await using var client = new ConcordClient(TestClients.Options(own.Url));
+        foreach (var host in (string[])["10.0.0.7", "10.0.0.8"])
+        {
+            var one = client.Subscribe(
+                new("shop", "prod"),
+                new()
+                {
+                    OnBehalfOf = new() { Id = host, Host = host },
+                }
+            );
+            await one.WaitForServerAsync(TestContext.Current.CancellationToken);
+        }
+
+        Assert.Equal(0, (await RunAsync("config put shop/prod db:timeout=9 added=1")).ExitCode);
+        var page = await visitor.OpenAsync("apps/shop/prod/changes");
+        await visitor.SubmitAsync(
+            (IHtmlFormElement)page.GetElementById("publish")!,
+            "Publish 2 changes",
+            HttpStatusCode.OK,
+            ("canary-hosts", "10.0.0.7, web-9"),
+            ("canary-labels", "gray, zone=a"),
+            ("steps", "60"),
+            ("manual", "on")
+        );
+        var plan = own.Services.GetRequiredService<ConfigStore>().State().Rollout(2)!.Plan;
+        Assert.Equal(["instance:10.0.0.7+web-9", "label=gray&zone=a", "60%", "100%"], plan.Steps);
+        Assert.True(plan.Manual);
+
+        page = await visitor.OpenAsync("apps/shop/prod");
+        Assert.Equal(
+            ["canaries 1", "canaries 9"],
+            page.QuerySelectorAll(".canaries").Select(static one => one.TextContent)
+        );
+        Assert.Contains(page.QuerySelectorAll("td.key"), static one =>
+            one.TextContent.Trim() == "db.timeout<b>Seconds</b>"
+        );
+
+        Task<CliRun> RunAsync(string command) => new CliStart { Endpoint = $"{own.Url}" }.RunAsync(command.Split(' '));
+    }
+
+    [Fact]
+    public async Task Each_step_is_continued_once()
+    {
+        await using var own = new RestServer();
+        await own.InitializeAsync();
+        using var visitor = new Visitor(own.Url);
+        await own.ReleaseAsync("shop/prod", "yaml", "mode: old\n");
+        await using var fleet = new SampleFleet("shop", _ => TestClients.Options(own.Url));
+        await fleet.AddAsync(4);
+        await RunAsync("config put shop/prod mode=new");
+        await RunAsync("rollout start shop/prod -m m --bake manual");
+
+        var first = await WaitingAsync(0);
+        Assert.Equal("Rollout 2 is waiting", (await visitor.OpenAsync("")).QuerySelector("h1")!.TextContent);
+        await visitor.SubmitAsync(first.Form("rollouts/2"), "Continue");
+        await WaitingAsync(1);
+        await visitor.SubmitAsync(first.Form("rollouts/2"), "Continue", HttpStatusCode.UnprocessableEntity);
+        Assert.Contains("is waiting", (await RunAsync("rollout status 2")).Out, StringComparison.Ordinal);
+
+        Assert.Equal(0, (await RunAsync("rollout continue 2")).ExitCode);
+        Assert.Equal(0, (await RunAsync("rollout status 2 --wait")).ExitCode);
+        await RunAsync("config put shop/prod mode=newer");
+        await RunAsync("rollout start shop/prod -m m --bake 1h,manual");
+        Assert.Contains(
+            "must first pass for 3600 s",
+            (await RunAsync("rollout continue 3")).Error,
+            StringComparison.Ordinal
+        );
+
+        Task<CliRun> RunAsync(string command) => new CliStart { Endpoint = $"{own.Url}" }.RunAsync(command.Split(' '));
+
+        async Task<IHtmlDocument> WaitingAsync(int passed)
+        {
+            await Wait.UntilAsync(
+                async () =>
+                    (await visitor.OpenAsync("rollouts/2")).QuerySelector($"[name=passed][value='{passed}']")
+                        is not null,
+                $"step {passed + 1} waits"
+            );
+            return await visitor.OpenAsync("rollouts/2");
         }
     }
 

@@ -398,6 +398,7 @@ internal static class WaysInData
         ["GetRollout"] = ("grep", "", null),
         ["PauseRollout"] = ("grep", "", null),
         ["ResumeRollout"] = ("grep", "", null),
+        ["ContinueRollout"] = ("grep", "", null),
         ["PromoteRollout"] = ("grep", "", null),
         ["CompleteRollout"] = ("grep", "", null),
         ["AbortRollout"] = ("grep", "", null),

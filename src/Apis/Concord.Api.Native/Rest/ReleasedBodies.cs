@@ -35,6 +35,9 @@ internal sealed record Rollout(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int RestartsPending { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsWaiting { get; init; }
+
     public static Rollout Of(Model.Rollout one) =>
         new(
             one.Release,
@@ -58,6 +61,7 @@ internal sealed record Rollout(
             RevertedBy = one.RevertedBy,
             CompletedBy = one.CompletedBy,
             RestartsPending = one.RestartsPending,
+            IsWaiting = one.IsWaiting,
         };
 }
 
@@ -70,6 +74,9 @@ internal sealed record RolloutPlan(
     IReadOnlyList<RemoteGate> Gates
 )
 {
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Manual { get; init; }
+
     public static RolloutPlan Of(Model.RolloutPlan one) =>
         new(
             one.Steps,
@@ -78,7 +85,10 @@ internal sealed record RolloutPlan(
             one.TolerancePercent,
             one.Service,
             [.. one.Gates.Select(static gate => new RemoteGate(gate.Url, gate.Query, gate.Min, gate.Max))]
-        );
+        )
+        {
+            Manual = one.Manual,
+        };
 }
 
 internal sealed record RemoteGate(string Url, string? Query = null, double? Min = null, double? Max = null)

@@ -18,7 +18,9 @@ internal sealed record RolloutPlanBody(
     long TimeoutMs = 0,
     int TolerancePercent = 0,
     string? Service = null,
-    IReadOnlyList<RemoteGate>? Gates = null
+    IReadOnlyList<RemoteGate>? Gates = null,
+    [property: Description("Each step waits for a person after its bake time, except the last of several.")]
+        bool Manual = false
 )
 {
     public RolloutPlan ToPlan() =>
@@ -32,6 +34,9 @@ internal sealed record RolloutPlanBody(
                 Service ?? "",
                 [.. JsonBody.NotNull(Gates, "plan.gates").Select(static gate => gate.ToModel())]
             )
+            {
+                Manual = Manual,
+            }
         );
 }
 

@@ -23,6 +23,7 @@ internal static class RolloutMessages
             )
             {
                 Restarts = spec.Restarts,
+                Manual = spec.Manual,
             }
         );
 
@@ -33,13 +34,20 @@ internal static class RolloutMessages
                 message.Steps?.Items,
                 message.HasBakeMs ? message.BakeMs : null,
                 message.HasTimeoutMs ? message.TimeoutMs : null,
-                message.HasTolerancePercent ? message.TolerancePercent : null
+                message.HasTolerancePercent ? message.TolerancePercent : null,
+                message.HasManual ? message.Manual : null
             );
 
     public static SettingsMessage? Settings(RolloutSettings? settings) =>
         settings is null
             ? null
-            : SettingsMessage.Of(settings.Steps, settings.BakeMs, settings.TimeoutMs, settings.TolerancePercent);
+            : SettingsMessage.Of(
+                settings.Steps,
+                settings.BakeMs,
+                settings.TimeoutMs,
+                settings.TolerancePercent,
+                settings.Manual
+            );
 
     public static RolloutSpec Spec(RolloutPlan plan) =>
         new()
@@ -47,6 +55,7 @@ internal static class RolloutMessages
             Steps = { plan.Steps },
             BakeMs = plan.BakeMs,
             Restarts = plan.Restarts,
+            Manual = plan.Manual,
             TimeoutMs = plan.TimeoutMs,
             TolerancePercent = plan.TolerancePercent,
             Service = plan.Service,
@@ -84,6 +93,7 @@ internal static class RolloutMessages
             Gates = { rollout.Gates.Select(Reading) },
             RevertedBy = rollout.RevertedBy,
             RestartsPending = rollout.RestartsPending,
+            IsWaiting = rollout.IsWaiting,
         };
 
     public static GetOutcomeResponse Outcome(DeliveryOutcome outcome) =>

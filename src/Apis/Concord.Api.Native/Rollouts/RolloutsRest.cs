@@ -12,6 +12,7 @@ internal static class RolloutsRest
     [
         (RolloutCommand.Pause, "Stops a rollout at its step; a failed gate still aborts it"),
         (RolloutCommand.Resume, "Continues a paused rollout"),
+        (RolloutCommand.Continue, "Lets a step end that waits for a person; its gates must still pass"),
         (RolloutCommand.Promote, "Ends the present step without waiting for its gates"),
         (RolloutCommand.Complete, "Skips all remaining steps, and gives the release to everybody"),
         (RolloutCommand.Abort, "Takes the release back from the canaries"),

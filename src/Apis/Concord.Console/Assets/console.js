@@ -16,7 +16,20 @@
       const format = at.toDateString() === now.toDateString() ? sameDay : at.getFullYear() === now.getFullYear() ? otherDay : otherYear;
       time.textContent = format.format(at);
     });
+    each("[data-zone]", zone => zone.textContent = sameDay.resolvedOptions().timeZone);
   }
+
+  // A typed time is local too. It gets the offset of its own day, which differs after a change of daylight saving time.
+  const timeFields = "input[type=datetime-local]";
+  document.addEventListener("formdata", ({ target, formData }) =>
+    each(timeFields, field => field.value && formData.set(`${field.name}-utc`, new Date(field.value).toJSON() ?? "invalid"), target), true);
+
+  document.addEventListener("input", ({ target }) => {
+    if (!target.matches(timeFields)) return;
+    const at = new Date(target.value);
+    const isSkipped = at.getTime() - at.getTimezoneOffset() * 60000 > target.valueAsNumber;
+    target.setCustomValidity(isSkipped ? "The clocks skip this time on that day." : "");
+  });
 
   // --- The live parts of a page are fetched again. Nothing else is changed. ------------------------------------------
   const retryMs = 2000;

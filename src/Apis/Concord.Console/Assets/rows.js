@@ -87,6 +87,9 @@
     save(row, event.target, event.submitter);
   });
 
+  // The page must show what its button publishes, so a tick asks for the new preview at once.
+  document.addEventListener("change", ({ target }) => target.matches("[data-submit]") && target.form.requestSubmit());
+
   // A list is published as a whole, so its rows are ticked together.
   document.addEventListener("change", ({ target }) => {
     if (!target.matches("[data-pick]")) return;

@@ -52,8 +52,11 @@ internal static class Link
     public static string TextDiff(ConfigurationId id, long release) =>
         With(Document(id, "/diff"), ("release", release == 0 ? "" : $"{release}"));
 
-    public static string Key(EnvironmentHead head, string name, string key) =>
-        With($"{head.Place}/key", ("name", name == "application" ? "" : name), ("key", key));
+    public static string Key(EnvironmentHead head, string name, string key) => Key(head.Place, name, key);
+
+    /// <param name="environment">The address of the environment.</param>
+    public static string Key(string environment, string name, string key) =>
+        With($"{environment}/key", ("name", name == "application" ? "" : name), ("key", key));
 
     public static string Service(string name) => $"services/{Part(name)}";
 

@@ -3,7 +3,13 @@ namespace Concord.Protocol.V1;
 public sealed partial class RolloutSettings
 {
     /// <summary>Null leaves a field absent.</summary>
-    internal static RolloutSettings Of(IEnumerable<string>? steps, long? bakeMs, long? timeoutMs, int? tolerancePercent)
+    internal static RolloutSettings Of(
+        IEnumerable<string>? steps,
+        long? bakeMs,
+        long? timeoutMs,
+        int? tolerancePercent,
+        bool? manual
+    )
     {
         var message = new RolloutSettings { Steps = steps is null ? null : new() { Items = { steps } } };
         if (bakeMs is { } bake)
@@ -19,6 +25,11 @@ public sealed partial class RolloutSettings
         if (tolerancePercent is { } tolerance)
         {
             message.TolerancePercent = tolerance;
+        }
+
+        if (manual is { } isManual)
+        {
+            message.Manual = isManual;
         }
 
         return message;

@@ -6,12 +6,19 @@ namespace Concord.Protocol.V1;
 internal static class RolloutText
 {
     /// <summary>Leaves out what is not set.</summary>
-    public static string Of(IReadOnlyList<string>? steps, double? bakeMs, double? timeoutMs, int? tolerancePercent)
+    public static string Of(
+        IReadOnlyList<string>? steps,
+        double? bakeMs,
+        double? timeoutMs,
+        int? tolerancePercent,
+        bool? manual
+    )
     {
         string?[] parts =
         [
             steps is { Count: > 0 } ? $"steps {string.Join(',', steps)}" : null,
             bakeMs > 0 ? Invariant($"bake {bakeMs / 1000} s") : null,
+            manual is true ? "manual" : null,
             timeoutMs > 0 ? Invariant($"gate timeout {timeoutMs / 1000} s") : null,
             tolerancePercent > 0 ? Invariant($"tolerate {tolerancePercent}%") : null,
         ];
@@ -23,5 +30,14 @@ internal static class RolloutText
         settings.Length == 0 ? strategy : $"{strategy} ({settings})";
 
     public static string Of(string strategy, RolloutSettings? settings) =>
-        Of(strategy, Of(settings?.Steps?.Items, settings?.BakeMs, settings?.TimeoutMs, settings?.TolerancePercent));
+        Of(
+            strategy,
+            Of(
+                settings?.Steps?.Items,
+                settings?.BakeMs,
+                settings?.TimeoutMs,
+                settings?.TolerancePercent,
+                settings?.Manual
+            )
+        );
 }

@@ -10,7 +10,7 @@ internal sealed record RequiredRollout(string Strategy, RolloutSettings Settings
 
     /// <summary>
     /// A change has one rollout, so it gets the most careful strategy, the steps that begin smallest, the longest
-    /// times and the smallest tolerance. Null if no policy demands a rollout.
+    /// times and the smallest tolerance. It is manual if one is. Null if no policy demands a rollout.
     /// </summary>
     public static RequiredRollout? Of(IEnumerable<Protection> protections)
     {
@@ -44,7 +44,8 @@ internal sealed record RequiredRollout(string Strategy, RolloutSettings Settings
                 steps.SequenceEqual(named.Steps) ? null : steps,
                 Unless(named.BakeMs, plans.Max(static one => one.BakeMs)),
                 Unless(named.TimeoutMs, plans.Max(static one => one.TimeoutMs)),
-                Unless(named.TolerancePercent, plans.Min(static one => one.TolerancePercent))
+                Unless(named.TolerancePercent, plans.Min(static one => one.TolerancePercent)),
+                Unless(named.Manual, plans.Exists(static one => one.Manual))
             )
         );
     }

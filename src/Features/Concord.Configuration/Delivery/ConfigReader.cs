@@ -120,16 +120,18 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         ConfigQuery query,
         string prefix,
         SettingsPage page,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        bool withDetails = false
     )
     {
         Explanation.CheckPrefix(prefix);
-        return await ReadViewAsync(
-            query,
-            await store.TryCatchUpAsync(cancellation),
-            state => Explanation.Of(state, Inspect(state, query), prefix, page),
-            cancellation
-        );
+        return await ReadViewAsync(query, await store.TryCatchUpAsync(cancellation), Explain, cancellation);
+
+        Explanation Explain(ConfigState state)
+        {
+            var explanation = Explanation.Of(state, Inspect(state, query), prefix, page);
+            return withDetails ? explanation.WithDetails(state, new(state, query)) : explanation;
+        }
     }
 
     /// <summary>

@@ -1,8 +1,10 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Delivery;
@@ -20,12 +22,22 @@ public sealed record ValueOrigin(Layer Layer, string Value, long Release, string
 }
 
 /// <param name="Hidden">The same key in lower layers, highest first.</param>
-public sealed record ExplainedSetting(ResolvedSetting Setting, ValueOrigin Source, IReadOnlyList<ValueOrigin> Hidden);
+public sealed record ExplainedSetting(ResolvedSetting Setting, ValueOrigin Source, IReadOnlyList<ValueOrigin> Hidden)
+{
+    /// <summary>Set by <see cref="Explanation.WithDetails"/>, if the caller may read the document.</summary>
+    public KeyNote? Note { get; init; }
+}
 
 /// <summary>Where the keys of a view come from, and which values they hide.</summary>
 /// <param name="Found">The number of settings on all pages.</param>
 public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetting> Settings, int Found)
 {
+    /// <summary>The rollout that changes the view. 0 if there is none, or if nobody has asked.</summary>
+    public long Rollout { get; init; }
+
+    /// <summary>What the canaries of that rollout get instead, in the whole view.</summary>
+    public IReadOnlyList<KeyDifference> CanaryChanges { get; init; } = [];
+
     internal static void CheckPrefix(string prefix)
     {
         if (prefix.Length > ConfigLimits.KeyCharacters)
@@ -56,6 +68,37 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
         }
 
         return new(view, asked.Count == 0 ? [] : Explain(state, view, asked), found.Count);
+    }
+
+    /// <summary>Adds what people want to see beside the values.</summary>
+    internal Explanation WithDetails(ConfigState state, ViewSelection selection)
+    {
+        var settings = Settings.ToArray();
+        foreach (var same in Settings.Index().GroupBy(static one => one.Item.Source.Layer.Head))
+        {
+            // A share gives the values of a layer, but not its document.
+            if (state.Rights.MayRead(same.Key.Path) && state.Document(same.Key) is { } document)
+            {
+                var notes = new KeyNotes(document, FlatSettings.Of(state.Tree(same.Key)));
+                foreach (var (index, one) in same)
+                {
+                    state.Checkpoint();
+                    settings[index] = one with { Note = notes.Of(one.Setting.Key) };
+                }
+            }
+        }
+
+        if (selection.OfCanaries is not var (key, layers) || !layers.Access.IsGrantedTo(state.Rights))
+        {
+            return this with { Settings = settings };
+        }
+
+        return this with
+        {
+            Settings = settings,
+            Rollout = key.Staged,
+            CanaryChanges = EffectiveDiff.Of(View, ResolvedView.Of(state, key, layers)).Changes,
+        };
     }
 
     /// <summary>It reads one layer at a time, because all of them together may be too large for the memory.</summary>

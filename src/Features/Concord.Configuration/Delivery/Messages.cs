@@ -170,6 +170,8 @@ public static class Messages
             Type = TypeOf(view.TypeOf(explained.Setting)),
             Source = Source(explained.Source),
             Hidden = { explained.Hidden.Select(Source) },
+            Spelling = explained.Note?.Spelling ?? "",
+            Comment = explained.Note?.Comment ?? "",
         };
 
     public static string KindWord(LayerKind kind) =>

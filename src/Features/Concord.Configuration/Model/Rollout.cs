@@ -54,6 +54,10 @@ public sealed record Rollout(
     /// <summary>How long all gates have passed in the present step.</summary>
     public long BakedMs { get; init; }
 
+    /// <summary>The last step that a person has continued, counted from 1.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Continued { get; init; }
+
     public InstanceCounts Instances { get; init; } = new(0, 0, 0, 0, 0);
 
     public IReadOnlyList<GateReading> Gates { get; init; } = [];
@@ -72,6 +76,17 @@ public sealed record Rollout(
 
     [JsonIgnore]
     public bool IsActive => State is RolloutState.Running or RolloutState.Paused;
+
+    /// <summary>
+    /// The present step cannot end until a person continues it. The last of several has nobody left to protect, and
+    /// new processes would get the stable release while it waited.
+    /// </summary>
+    [JsonIgnore]
+    public bool NeedsPerson => Plan.Manual && Continued <= Passed && Passed < Math.Max(1, Plan.Steps.Count - 1);
+
+    /// <summary>The present step has baked, and is paused until a person continues it.</summary>
+    [JsonIgnore]
+    public bool IsWaiting => State == RolloutState.Paused && NeedsPerson && BakedMs >= Plan.BakeMs;
 
     /// <summary>Some instances may have got the release only with its completion, so no gate has seen them.</summary>
     [JsonIgnore]

@@ -20,6 +20,7 @@ public sealed record RolloutPlan(
 {
     private const string Everybody = "100%";
     private const long Minute = 60_000;
+    private const long ShortestMs = 1_000;
 
     // The record of a rollout repeats its plan, and is written often.
     private const int StepsMax = 20;
@@ -40,6 +41,10 @@ public sealed record RolloutPlan(
     /// <summary>Canaries are workloads, and count only after the restart that they need.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Restarts { get; init; }
+
+    /// <summary>After its bake time, a step waits for a person.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Manual { get; init; }
 
     /// <summary>What the request has named, so that a policy can give the rest. It is not stored.</summary>
     internal (string Strategy, RolloutSettings Settings)? Asked { get; init; }
@@ -64,7 +69,7 @@ public sealed record RolloutPlan(
         }
 
         var settings = RolloutSettings.None.Edited(
-            new(given.Steps, given.BakeMs, given.TimeoutMs, given.TolerancePercent)
+            new(given.Steps, given.BakeMs, given.TimeoutMs, given.TolerancePercent, given.Manual)
         );
         var plan = From(strategy, settings, "plan");
         return plan with
@@ -77,11 +82,14 @@ public sealed record RolloutPlan(
 
     /// <param name="field">That of the settings in the request.</param>
     /// <exception cref="ConfigException">The strategy or a setting is not valid.</exception>
-    public static RolloutPlan From(string strategy, RolloutSettings settings, string field) =>
-        Named(strategy.Length > 0 ? strategy : "canary").With(settings, field) with
-        {
-            Asked = (strategy, settings),
-        };
+    public static RolloutPlan From(string strategy, RolloutSettings settings, string field)
+    {
+        var named = Named(strategy.Length > 0 ? strategy : "canary");
+
+        // A person replaces the strategy's bake time. A policy puts its own back, from what was asked.
+        var defaults = settings.Manual is true ? named with { BakeMs = ShortestMs } : named;
+        return defaults.With(settings, field) with { Asked = (strategy, settings) };
+    }
 
     /// <exception cref="ConfigException">A setting is not valid.</exception>
     public RolloutPlan With(RolloutSettings settings, string field = "rollout")
@@ -101,6 +109,7 @@ public sealed record RolloutPlan(
             BakeMs = settings.BakeMs is { } bake ? CheckTime(bake, $"{field}.bake_ms") : BakeMs,
             TimeoutMs = settings.TimeoutMs is { } timeout ? CheckTime(timeout, $"{field}.timeout_ms") : TimeoutMs,
             TolerancePercent = settings.TolerancePercent ?? TolerancePercent,
+            Manual = settings.Manual ?? Manual,
         };
     }
 
@@ -108,11 +117,13 @@ public sealed record RolloutPlan(
     public bool Satisfies(RolloutPlan required) =>
         Steps.SequenceEqual(required.Steps)
         && (Restarts || !required.Restarts)
+        && (Manual || !required.Manual)
         && BakeMs >= required.BakeMs
         && TolerancePercent <= required.TolerancePercent;
 
     public override string ToString() =>
-        $"{string.Join(", ", Steps)} with {BakeMs / 1000} s of bake time each{(Restarts ? ", after restarts" : "")}";
+        $"{string.Join(", ", Steps)} with {BakeMs / 1000} s of bake time each{(Restarts ? ", after restarts" : "")}"
+        + (Manual ? ", continued by a person" : "");
 
     internal static ConfigException Invalid(string message, string field, string remedy) =>
         new(new ConfigError(ConfigErrorCode.InvalidRequest, message, field, remedy));
@@ -148,7 +159,7 @@ public sealed record RolloutPlan(
     }
 
     private static long CheckTime(long ms, string field) =>
-        ms is >= 1_000 and <= 24 * 60 * Minute
+        ms is >= ShortestMs and <= 24 * 60 * Minute
             ? ms
             : throw Invalid($"{ms} ms is too short or too long.", field, "Give a time from a second to a day.");
 }

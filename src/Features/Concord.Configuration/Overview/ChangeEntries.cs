@@ -41,7 +41,7 @@ internal static class ChangeEntries
         {
             Kind = "rollout",
             Number = rollout.Release,
-            State = rollout.State.ToString().ToLowerInvariant(),
+            State = rollout.IsWaiting ? "waiting" : rollout.State.ToString().ToLowerInvariant(),
             TimeUnixMs = rollout.IsActive ? rollout.StartedUnixMs : rollout.EndedUnixMs,
             Author = rollout.Author,
             Message = Asked.Cut(rollout.Message),

@@ -63,6 +63,10 @@ public sealed class ViewSelection
     /// <summary>Only then does the selection depend on the instance.</summary>
     internal bool HasRollout => _rollout is not null;
 
+    /// <summary>What the canaries among the instances of the query get. Null without a rollout.</summary>
+    internal (ViewKey Key, ViewLayers Layers)? OfCanaries =>
+        _rollout is var (_, staged) ? (staged.Key, staged.Layers) : null;
+
     /// <summary>The name that the application uses for the environment of the key.</summary>
     internal string Environment { get; }
 

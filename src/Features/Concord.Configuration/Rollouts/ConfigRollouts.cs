@@ -22,6 +22,9 @@ public enum RolloutCommand
     /// <summary>Skips all remaining steps.</summary>
     Complete = 4,
     Abort = 5,
+
+    /// <summary>Lets a step end that waits for a person. Its gates must still pass.</summary>
+    Continue = 6,
 }
 
 /// <summary>Starts, shows and controls rollouts, with the rights of one caller.</summary>
@@ -153,7 +156,7 @@ public sealed class ConfigRollouts(
             var by = $"by {actor.Author}{(reason.Length > 0 ? $": {reason}" : ".")}";
             var next = Apply(rollout, command, by, now.ToUnixTimeMilliseconds());
             var confirmation =
-                command is RolloutCommand.Resume or RolloutCommand.Promote && next.IsActive
+                command is RolloutCommand.Resume or RolloutCommand.Continue or RolloutCommand.Promote && next.IsActive
                     ? RestoredWork.Confirmation(state, release)
                     : null;
             if (next == rollout && confirmation is null)
@@ -264,6 +267,14 @@ public sealed class ConfigRollouts(
             ),
             (_, RolloutState.Aborted) => throw Ended(rollout, "aborted", "Edit the settings, and start a new rollout."),
             (RolloutCommand.Pause, _) => rollout with { State = RolloutState.Paused, Reason = $"Paused {by}" },
+            (RolloutCommand.Continue or RolloutCommand.Resume, _) when rollout.IsWaiting => RolloutController.Continue(
+                rollout
+            ) with
+            {
+                Reason = $"Continued {by}",
+            },
+            (RolloutCommand.Continue, RolloutState.Running) when rollout.Continued > rollout.Passed => rollout,
+            (RolloutCommand.Continue, _) => throw NotWaiting(rollout),
             (RolloutCommand.Resume, _) => rollout with { State = RolloutState.Running, Reason = $"Resumed {by}" },
             (RolloutCommand.Abort, _) => rollout with { State = RolloutState.Aborted, Reason = $"Aborted {by}" },
             (RolloutCommand.Complete, _) => rollout with { State = RolloutState.Completed, Reason = $"Promoted {by}" },
@@ -273,13 +284,35 @@ public sealed class ConfigRollouts(
                 Steps = rollout.Passed < rollout.Steps.Count ? rollout.Steps : [.. rollout.Steps, new(unixMs, 0, 0)],
                 Reason = $"Promoted {by}",
             },
-            _ => throw RolloutPlan.Invalid("There is no such command.", "command", "Pause, resume, promote or abort."),
+            _ => throw RolloutPlan.Invalid(
+                "There is no such command.",
+                "command",
+                "Pause, resume, continue, promote or abort."
+            ),
         };
 
     private static ConfigException Ended(Rollout rollout, string how, string remedy) =>
         new(
             new ConfigError(ConfigErrorCode.Conflict, $"Rollout {rollout.Release} is {how} already.", "release", remedy)
         );
+
+    private static ConfigException NotWaiting(Rollout rollout)
+    {
+        var remedy = rollout switch
+        {
+            { State: RolloutState.Paused } => $"It is paused. Use 'concord rollout resume {rollout.Release}'.",
+            { NeedsPerson: true } => $"Its gates must first pass for {rollout.Plan.BakeMs / 1000} s. Try again then.",
+            _ => "The step ends by itself when its gates have passed for the bake time.",
+        };
+        return new(
+            new ConfigError(
+                ConfigErrorCode.Conflict,
+                $"Rollout {rollout.Release} does not wait for a person now.",
+                "release",
+                remedy
+            )
+        );
+    }
 
     private static IEnumerable<Rollout> Before(ConfigState state, long release)
     {

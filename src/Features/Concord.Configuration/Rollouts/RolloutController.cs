@@ -70,6 +70,14 @@ internal sealed class RolloutController
             Reason = "",
         };
 
+    /// <summary>Lets a waiting step end. The controller ends it, as soon as all gates pass.</summary>
+    public static Rollout Continue(Rollout rollout) =>
+        rollout with
+        {
+            State = RolloutState.Running,
+            Continued = rollout.Passed + 1,
+        };
+
     /// <returns>Null if there is nothing to write.</returns>
     public Transition? Next(Rollout stored, Observation seen)
     {
@@ -272,8 +280,22 @@ internal sealed class RolloutController
         }
 
         _blocked = default;
-        return _bakedMs >= rollout.Plan.BakeMs ? Pass(rollout) : rollout with { BakedMs = _bakedMs, Reason = "" };
+        if (_bakedMs < rollout.Plan.BakeMs)
+        {
+            return rollout with { BakedMs = _bakedMs, Reason = "" };
+        }
+
+        return rollout.NeedsPerson ? WaitForPerson(rollout) : Pass(rollout);
     }
+
+    /// <summary>It is a pause, so the gates still guard the step, and no timeout ends it.</summary>
+    private static Rollout WaitForPerson(Rollout rollout) =>
+        rollout with
+        {
+            State = RolloutState.Paused,
+            BakedMs = rollout.Plan.BakeMs,
+            Reason = "The step has passed its gates, and waits for a person to continue.",
+        };
 
     /// <summary>Missing data says nothing about the release, so after the timeout a person decides.</summary>
     private Rollout Wait(Rollout rollout, Observation seen, string reason)

@@ -98,6 +98,12 @@ public sealed class RolloutDriver(
             return Pace;
         }
 
+        if (rollout.IsWaiting)
+        {
+            // A person may take days, however short the bake time is.
+            return Interval;
+        }
+
         return TimeSpan.FromTicks(
             Math.Clamp(rollout.Plan.BakeMs * TimeSpan.TicksPerMillisecond / 5, Pace.Ticks, Interval.Ticks)
         );

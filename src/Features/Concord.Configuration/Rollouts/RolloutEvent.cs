@@ -15,7 +15,11 @@ internal sealed record RolloutEvent(string Verb, string Type, string Text)
         {
             (_, RolloutState.Aborted) => new("abort", EventTypes.RolloutAborted, "is aborted"),
             (_, RolloutState.Completed) => new("complete", EventTypes.RolloutCompleted, Completion(next)),
-            (RolloutState.Running, RolloutState.Paused) => new("pause", EventTypes.RolloutPaused, "is paused"),
+            (RolloutState.Running, RolloutState.Paused) => new(
+                "pause",
+                EventTypes.RolloutPaused,
+                next.IsWaiting ? "waits for a person" : "is paused"
+            ),
             (RolloutState.Paused, RolloutState.Running) => new("resume", EventTypes.RolloutResumed, "continues"),
             _ when next.Steps.Count > before.Steps.Count => new(
                 "step",

@@ -90,7 +90,7 @@ internal sealed class RolloutObserver(
             && fleet.Counts is { Pending: 0 } and ({ Applied: > 0 } or { Delivered: > 0 })
         )
         {
-            _askAtMs = nowMs + Math.Clamp(rollout.Plan.BakeMs / 10, 500, 15_000);
+            _askAtMs = nowMs + Math.Clamp(rollout.Plan.BakeMs / 10, rollout.IsWaiting ? 5_000 : 500, 15_000);
             _asking = gates.MeasureAsync(rollout, fleet, cancellation);
         }
     }

@@ -39,12 +39,17 @@ internal static class RolloutRecords
             .Items.Select(ConfigKeys.NumberOf)
             .Except(state.ActiveRollouts());
 
-    /// <summary>Earlier members would not know the strategy, and would not recognize the canaries.</summary>
+    /// <summary>Earlier members would not recognize canaries that restart, and would not wait for a person.</summary>
     public static void RequireKnown(this ConfigStore store, RolloutPlan plan)
     {
         if (plan.Restarts)
         {
             store.Require(Feature.RestartRollouts);
+        }
+
+        if (plan.Manual)
+        {
+            store.Require(Feature.ManualSteps);
         }
     }
 

@@ -46,9 +46,10 @@ public sealed class RegionalDriver(
             return;
         }
 
-        if (store.View.Raw(FormatKey) is null && regions.Here is not null && store.Has(Feature.RegionalRollouts))
+        string[] known = store.Has(Feature.ManualSteps) ? [FormatKey, ManualKey] : [FormatKey];
+        if (store.View.Raw(known[^1]) is null && regions.Here is not null && store.Has(Feature.RegionalRollouts))
         {
-            await WriteAsync(new([], [], [(FormatKey, KnownValues.Text(Format))]), stopping);
+            await WriteAsync(new([], [], [.. known.Select(static key => (key, KnownValues.Text(Format)))]), stopping);
         }
 
         if (store.View.Ids(Changes) is not [_, ..] open)

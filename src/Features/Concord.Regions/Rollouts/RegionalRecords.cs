@@ -10,6 +10,7 @@ namespace Concord.Regions.Rollouts;
 /// What each region stores below <see cref="RegionKeys.Rollouts"/>. Ids have one length, and sort by their start.
 /// <code>
 /// format           exists once all members of this region can take part
+/// manual           exists once all of them let a step wait for a person
 /// states/ID        the RegionalRollout
 /// changes/ID       the RegionalChange, while this region has work to do
 /// parts/ID         this region's RegionPart
@@ -20,6 +21,7 @@ internal static class RegionalRecords
 {
     public const int Format = 1;
     public const string FormatKey = RegionKeys.Rollouts + "format";
+    public const string ManualKey = RegionKeys.Rollouts + "manual";
     public const string States = RegionKeys.Rollouts + "states/";
     public const string Changes = RegionKeys.Rollouts + "changes/";
     public const string Parts = RegionKeys.Rollouts + "parts/";

@@ -41,8 +41,9 @@ public sealed class RegionalRollouts(RegionDirectory regions, IStore store)
             );
         }
 
-        await Task.WhenAll(parts.Skip(1).Select(part => RequireReadyAsync(part, cancellation)));
-        return new RegionalStartPolicy(Guid.CreateVersion7(store.Time.GetUtcNow()).ToString("N"), parts);
+        var canWait = await Task.WhenAll(parts.Skip(1).Select(part => RequireReadyAsync(part, cancellation)));
+        var older = parts.Skip(1).Where((_, index) => !canWait[index]).Select(static part => part.Name).ToList();
+        return new RegionalStartPolicy(Guid.CreateVersion7(store.Time.GetUtcNow()).ToString("N"), parts, older);
     }
 
     /// <summary>What a rollout of this region is a part of, or null. It does not check who may see it.</summary>
@@ -145,13 +146,15 @@ public sealed class RegionalRollouts(RegionDirectory regions, IStore store)
         }
     }
 
-    private async Task RequireReadyAsync(RegionPart part, CancellationToken cancellation)
+    /// <returns>True if the region also lets a step wait for a person.</returns>
+    private async Task<bool> RequireReadyAsync(RegionPart part, CancellationToken cancellation)
     {
         for (var round = 0; round < ReadyRounds; round++)
         {
-            if ((await regions.RunAsync(part, new([], [FormatKey], []), cancellation)).Values[0] is not null)
+            var found = (await regions.RunAsync(part, new([], [FormatKey, ManualKey], []), cancellation)).Values;
+            if (found[0] is not null)
             {
-                return;
+                return found[1] is not null;
             }
 
             await Task.Delay(RegionalDriver.Interval, store.Time, cancellation);

@@ -318,9 +318,17 @@ public sealed class ConfigsService(
     public override async Task<ExplainResponse> Explain(ExplainRequest request, ServerCallContext context)
     {
         var page = SettingsPage.From(request.Contains, request.Skip, request.Limit);
-        var (view, explained, found) = await access
+        var explanation = await access
             .Reader(context.GetHttpContext())
-            .ExplainAsync(new(Requests.View(request.View, "view")), request.Key, page, context.CancellationToken);
+            .ExplainAsync(
+                new(Requests.View(request.View, "view")),
+                request.Key,
+                page,
+                context.CancellationToken,
+                request.WithDetails
+            );
+        var (view, explained, found) = explanation;
+        CountIds(context, explanation.CanaryChanges.Select(static change => change.Path));
         CountIds(
             context,
             explained.SelectMany(static one => one.Hidden.Append(one.Source)).Select(static one => one.Layer.Head.Path)
@@ -331,6 +339,8 @@ public sealed class ConfigsService(
             Layers = { view.Layers.Layers.Select(Messages.Layer) },
             Found = found,
             Total = view.Settings.Count,
+            Rollout = explanation.Rollout,
+            CanaryChanges = { explanation.CanaryChanges.Select(Messages.Change) },
         };
     }
 

@@ -13,6 +13,8 @@ public sealed record PendingRelease(
     IReadOnlyList<ConfigurationId> TextOnly
 )
 {
+    public InheritedValues Inherited => new(Plan?.Preview);
+
     /// <summary>Null if publishing is refused.</summary>
     public PublishResponse? Plan { get; init; }
 

@@ -30,15 +30,27 @@ public sealed record ValuesModel(
     /// <summary>What the drafts of this environment change, by key, as far as they are for these labels.</summary>
     public ILookup<string, KeyChange>? Drafted { get; init; }
 
+    /// <summary>The rollout that changes these values, or 0.</summary>
+    public long Rollout { get; init; }
+
+    /// <summary>What its canaries get instead, by key.</summary>
+    public ILookup<string, KeyChange>? Canaries { get; init; }
+
     /// <summary>What the schema says about the keys of this page.</summary>
     public IReadOnlyList<DescribeKeysResponse.Types.Field> Fields { get; init; } = [];
 
     /// <summary>Keys that drafts add and that have no row yet. They are shown at the top of the first page.</summary>
-    public IReadOnlyList<KeyChange> Added =>
-        Drafted is null || Page > 1 || All == 0
+    public IReadOnlyList<KeyChange> Added => field ??= All == 0 ? [] : WithoutRow(Drafted);
+
+    /// <summary>The same for the keys that only canaries have.</summary>
+    public IReadOnlyList<KeyChange> AddedForCanaries => field ??= WithoutRow(Canaries);
+
+    private List<KeyChange> WithoutRow(ILookup<string, KeyChange>? byKey) =>
+        byKey is null || Page > 1
             ? []
-            : field ??= [
-                .. Drafted
+            :
+            [
+                .. byKey
                     .SelectMany(static changes => changes)
                     .Where(one =>
                         one.Kind == KeyChange.Types.Kind.Added
@@ -122,6 +134,7 @@ internal static class ValuesPage
                 Contains = filter.Trim(),
                 Skip = (page - 1) * ValuesModel.EntriesPerPage,
                 Limit = ValuesModel.EntriesPerPage,
+                WithDetails = true,
             };
             var found = await visit.Configs.ExplainAsync(request, cancellationToken: visit.Aborted);
             model = model with
@@ -131,6 +144,8 @@ internal static class ValuesPage
                 Fields = await Shared.SchemaFields.ReadAsync(visit, found.Entries.Select(static entry => entry.Key)),
                 Total = found.Found,
                 All = found.Total,
+                Rollout = found.Rollout,
+                Canaries = found.CanaryChanges.ToLookup(static one => one.Key, StringComparer.OrdinalIgnoreCase),
                 Drafted = head.Drafts > 0 ? await DraftedAsync(visit, view) : null,
             };
         }

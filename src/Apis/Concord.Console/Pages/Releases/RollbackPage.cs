@@ -19,13 +19,19 @@ public sealed record RollbackModel(UndoRequest Request, string Application, stri
     /// <summary>The visitor has tried to publish it.</summary>
     public bool WasSent { get; init; }
 
+    /// <summary>The keys and lists that the release has changed. Empty for a rollback.</summary>
+    public IReadOnlyList<string> Keys { get; init; } = [];
+
     public bool IsRevert => Request.Revert > 0;
 
     public long Number => Math.Max(Request.Revert, Request.ToRelease);
 
     public string Title => IsRevert ? $"Undo release {Number}" : $"Roll back to release {Number}";
 
-    public string Address => IsRevert ? Link.Undo(Number) : Link.Rollback(Number, Application, Environment, Of);
+    public string Address =>
+        IsRevert
+            ? Link.With(Link.Undo(Number), [.. Request.Keys.Select(static key => ("key", key))])
+            : Link.Rollback(Number, Application, Environment, Of);
 
     /// <summary>
     /// A production environment if the rollback changes one, otherwise the environment of the request.
@@ -38,6 +44,9 @@ public sealed record RollbackModel(UndoRequest Request, string Application, stri
 /// <summary>Shows what a rollback or the undo of one release changes, then carries it out.</summary>
 internal static class RollbackPage
 {
+    /// <summary>The chosen keys are a part of the address, whose length is limited.</summary>
+    public const int KeysOffered = 100;
+
     public static void Map(PageRoutes pages)
     {
         foreach (var (page, isRevert) in ((string, bool)[])[("rollback", false), ("undo", true)])
@@ -81,6 +90,7 @@ internal static class RollbackPage
             ToRelease = isRevert ? 0 : number,
             KeepSecrets = field("keep-secrets").Length > 0,
             KeepFlags = field("keep-flags").Length > 0,
+            Keys = { isRevert ? visit.Http.Request.Query["key"].OfType<string>() : [] },
             DryRun = true,
             WithPreview = true,
         };
@@ -114,6 +124,7 @@ internal static class RollbackPage
         var model = new RollbackModel(request, visit.Query("app"), visit.Query("env"), visit.Number("of"));
         try
         {
+            model = model with { Keys = model.IsRevert ? await KeysAsync(visit, request.Revert) : [] };
             return model with { Plan = await UndoAsync(visit, request) };
         }
         catch (RpcException e)
@@ -121,6 +132,20 @@ internal static class RollbackPage
         {
             return model with { Problem = problem };
         }
+    }
+
+    private static async Task<IReadOnlyList<string>> KeysAsync(Visit visit, long release)
+    {
+        var found = await visit.Configs.GetReleaseAsync(new() { Number = release }, cancellationToken: visit.Aborted);
+        string[] keys =
+        [
+            .. found
+                .Changes.Select(static one => Configurations.ChangeRevert.UnitOf(one.Key))
+                .Distinct(StringComparer.OrdinalIgnoreCase)
+                .Take(KeysOffered + 1),
+        ];
+        visit.Server.Forget(visit.Http, found);
+        return keys;
     }
 
     private static async Task PublishAsync(Visit visit, bool isRevert)

@@ -82,7 +82,8 @@ internal static class PoliciesPage
                 policy.Rollout?.Steps?.Items ?? [],
                 policy.Rollout?.BakeMs ?? 0,
                 policy.Rollout?.TimeoutMs ?? 0,
-                policy.Rollout?.TolerancePercent ?? 0
+                policy.Rollout?.TolerancePercent ?? 0,
+                policy.Rollout?.Manual ?? false
             ),
             Freezes = new() { Items = { policy.Freezes } },
             TimeZone = policy.TimeZone,

@@ -60,8 +60,18 @@ internal static class ReviewsPage
             Rollout = RolloutForm.Read(visit),
         };
 
-        if (request.Action == "publish" && visit.Form("at") is { Length: > 0 } text)
+        if (request.Action is "canary" or "restart")
         {
+            // The main button names the strategy for a form that has none.
+            request.Strategy = request.Strategy.Length > 0 ? request.Strategy : request.Action;
+            request.Action = "publish";
+        }
+
+        if (request.Action == "publish" && visit.Form("at") is { Length: > 0 } typed)
+        {
+            // The script adds the instant of a local time. Without it, the field asks for UTC.
+            var text = visit.Form("at-utc") is { Length: > 0 } instant ? instant : typed;
+
             // The server refuses a schedule without a time.
             request.Action = "schedule";
             request.AtUnixMs = DateTimeOffset.TryParse(

@@ -7,6 +7,9 @@ namespace Concord.WebConsole.Pages.Rollouts;
 /// <summary>Reads <see cref="RolloutFields"/>.</summary>
 internal static class RolloutForm
 {
+    public const string Hosts = "canary-hosts";
+    public const string Labels = "canary-labels";
+    public const string Manual = "manual";
     public const string Steps = "steps";
     public const string Bake = "bake";
     public const string Timeout = "gate-timeout";
@@ -15,14 +18,31 @@ internal static class RolloutForm
     /// <summary>Null if all fields are empty.</summary>
     public static RolloutSettings? Read(Visit visit)
     {
-        var steps = visit
-            .Form(Steps)
-            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        const StringSplitOptions Tidy = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
+        List<string> steps = [];
+        if (visit.Form(Hosts).Split([',', ' '], Tidy) is [_, ..] hosts)
+        {
+            steps.Add($"instance:{string.Join('+', hosts)}");
+        }
+
+        if (visit.Form(Labels).Split(',', Tidy) is [_, ..] labels)
+        {
+            // The gray label of an Apollo client has this name.
+            steps.Add(
+                string.Join(
+                    '&',
+                    labels.Select(static one => one.Contains('=', StringComparison.Ordinal) ? one : $"label={one}")
+                )
+            );
+        }
+
+        steps.AddRange(visit.Form(Steps).Split(',', Tidy));
         var settings = RolloutSettings.Of(
-            steps.Length > 0 ? steps : null,
+            steps.Count > 0 ? steps : null,
             Number(visit, Bake, 1000),
             Number(visit, Timeout, 1000),
-            Number(visit, Tolerance, 1) is { } percent ? int.CreateSaturating(percent) : null
+            Number(visit, Tolerance, 1) is { } percent ? int.CreateSaturating(percent) : null,
+            visit.Form(Manual).Length > 0 ? true : null
         );
         return settings.Equals(new RolloutSettings()) ? null : settings;
     }

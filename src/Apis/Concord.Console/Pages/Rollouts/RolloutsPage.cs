@@ -2,6 +2,7 @@ using System.Globalization;
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
 using Concord.WebConsole.Shared;
+using Grpc.Core;
 using Command = Concord.Protocol.V1.ControlRolloutRequest.Types.Command;
 using RolloutsClient = Concord.Protocol.V1.Rollouts.RolloutsClient;
 
@@ -49,6 +50,7 @@ internal static class RolloutsPage
                 Strategy = strategy,
                 Steps = { settings?.Steps?.Items ?? [] },
                 BakeMs = settings?.BakeMs ?? 0,
+                Manual = settings?.Manual ?? false,
                 TimeoutMs = settings?.TimeoutMs ?? 0,
                 TolerancePercent = settings?.TolerancePercent ?? 0,
             },
@@ -101,8 +103,23 @@ internal static class RolloutsPage
             Command = Enum.TryParse<Command>(visit.Form("command"), out var command) ? command : Command.Unspecified,
             Author = Authors.Of(visit),
         };
+        if (request.Command == Command.Continue)
+        {
+            await RequireShownStepAsync(visit);
+        }
+
         await Api(visit).ControlRolloutAsync(request, cancellationToken: visit.Aborted);
         await visit.GoTo(Address(request.Release));
+    }
+
+    /// <summary>A page that is out of date must not continue a step that its reader has not seen.</summary>
+    private static async Task RequireShownStepAsync(Visit visit)
+    {
+        var now = await Api(visit).GetRolloutAsync(new() { Release = Number(visit) }, cancellationToken: visit.Aborted);
+        if (visit.Form("passed") != now.Passed.ToString(CultureInfo.InvariantCulture))
+        {
+            throw new RpcException(new(StatusCode.Aborted, "That step has ended already. Look at the rollout again."));
+        }
     }
 
     private static long Number(Visit visit) => long.Parse(visit.Route("number"), CultureInfo.InvariantCulture);

@@ -187,7 +187,7 @@ internal static class ImpactText
         var reason =
             impact.Silent.Count > 0
                 ? $"the instances at {string.Join(", ", impact.Silent)} are not counted: no answer"
-                : "some views could not be examined";
+                : "some settings could not be examined";
         return impact.Incomplete ? [new("incomplete", true, $"The impact is incomplete, because {reason}.")] : [];
     }
 
