@@ -137,7 +137,7 @@ public sealed class SafeChangeTests : IAsyncLifetime
                 .First(one => one.Month == month)
                 .ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
             await sam.Locator("#at").FillAsync($"{day}T06:00");
-            await ClickAsync(sam, "Schedule");
+            await sam.Locator("#release button").ClickAsync();
             await Expect(sam.Locator(".note time")).ToHaveAttributeAsync("datetime", $"{day}T{utc}:00Z");
             await Expect(sam.Locator(".timeline p time").Last).ToContainTextAsync("06:00");
         }

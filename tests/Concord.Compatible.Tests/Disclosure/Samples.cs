@@ -54,6 +54,8 @@ internal static partial class Samples
         RPC Configs/GetEffective {"view":{{Shop}},"secrets":"SECRET_ACCESS_MASK","render":"FORMAT_JSON"}
         RPC Configs/GetEffective {"view":{{Shop}},"secrets":"SECRET_ACCESS_REVEAL"}
         RPC Configs/GetEffective {"view":{"application":"shop","environment":"prod","release":1} }
+        RPC Configs/Explain {"view":{{Shop}},"withDetails":true}
+        RPC Configs/Explain {"view":{{Billing}},"withDetails":true}
         RPC Configs/Retry {{Shop}}
         RPC Configs/Search {"text":"xx"}
         RPC ConfigEnvironments/CompareEnvironments {"columns":[{{Other}},{{Shop}},{{Test}}]}

@@ -109,7 +109,10 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
         Assert.Contains("is waiting", (await RunAsync("rollout status 2")).Out, StringComparison.Ordinal);
 
         Assert.Equal(0, (await RunAsync("rollout continue 2")).ExitCode);
-        Assert.Equal(0, (await RunAsync("rollout status 2 --wait")).ExitCode);
+        await Wait.UntilAsync(
+            async () => (await RunAsync("rollout status 2")).Out.Contains("is completed", StringComparison.Ordinal),
+            "the last step ends by itself"
+        );
         await RunAsync("config put shop/prod mode=newer");
         await RunAsync("rollout start shop/prod -m m --bake 1h,manual");
         Assert.Contains(
