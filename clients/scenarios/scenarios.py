@@ -24,6 +24,7 @@ from random_flags import GROUPS, USERS, random_flags
 
 # The source of each driver, and the command that runs it after clients/install.
 DRIVERS = {
+    "go": ("driver.go", ["./driver-go"]),
     "java": ("Driver.java", ["java", "-XX:TieredStopAtLevel=1", "-cp", "classes:lib/*", "Driver"]),
     "node": ("driver.mjs", ["node", "driver.mjs"]),
     "python": ("driver.py", [sys.executable, "driver.py"]),
