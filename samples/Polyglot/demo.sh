@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Starts a server and a fleet of .NET, Node, Python and nginx. All get one release, and each stops a rollout.
-# It needs npm, nginx, curl, and a Python with pip, setuptools and pydantic 2. It fails if something ends unexpectedly.
-#   PYTHON=…        that Python; the default is python3
+# Starts a server and a fleet of .NET, Go, Java, Node, Python and nginx. All get one release, and each stops a rollout.
+# It needs nginx and curl, and leaves out a language whose tools are missing (see clients/languages).
+# Python needs pydantic 2. The script fails if something ends unexpectedly.
+#   PYTHON=…        the Python to use; the default is python3
 #   BUILD=release   use what is built already
 set -euo pipefail
 sample=$(cd "$(dirname "$0")" && pwd)
@@ -46,44 +47,54 @@ for project in src/Concord.Server src/Concord.Cli samples/Canary; do
     PATH=$repository/artifacts/bin/${project#*/}/${BUILD:-release}:$PATH
 done
 
-echo "Installing the clients, and starting a server and four services …"
-"$repository/clients/install" "$work"
-cp "$sample"/{web.mjs,worker.py,nginx.template} "$work"
+LANGUAGES=$("$repository/clients/languages")
+export LANGUAGES
+has() { [[ " $LANGUAGES " == *" $1 "* ]]; }
+count=$(($(wc -w <<<"$LANGUAGES") + 2))
+
+echo "Installing the clients, and starting a server and $count services …"
+"$repository/clients/install" "$work" "$sample"/{gateway.go,Billing.java,web.mjs,worker.py,nginx.template}
 cd "$work"
 concord-server --data-dir data --listen-client-urls http://127.0.0.1:0 >server.log 2>&1 &
 await 'Serving clients on' cat server.log
 CONCORD_ENDPOINTS=$(grep 'Serving clients on' server.log | grep -o 'http://127.0.0.1:[0-9]*' | sed -n 1p)
 export CONCORD_ENDPOINTS
 page=$CONCORD_ENDPOINTS/console/apps/shop/prod/instances
-concord config put shop/prod Pool:Size=10 theme=light batch=50 upload=1m >/dev/null
+concord config put shop/prod Pool:Size=10 retries=1 timeout=10s theme=light batch=50 upload=1m >/dev/null
 concord config publish shop/prod -m 'First settings' >/dev/null
 
 await shop curl -s "$CONCORD_ENDPOINTS/v1/apps"
 
 Canary --name dotnet --urls http://127.0.0.1:0 --Concord:Cache:Directory "$work/dotnet" >dotnet.log 2>&1 &
-node web.mjs >node.log 2>&1 &
-"${PYTHON:-python3}" worker.py >python.log 2>&1 &
+if has go; then ./gateway-go >go.log 2>&1 & fi
+if has java; then java -cp 'classes:lib/*' Billing >java.log 2>&1 & fi
+if has node; then node web.mjs >node.log 2>&1 & fi
+if has python; then "${PYTHON:-python3}" worker.py >python.log 2>&1 & fi
 render=(concord render shop/prod --template nginx.template --to nginx.conf --cache-dir render)
 "${render[@]}" --once >render.log 2>&1
 nginx -p . -e stderr -c "$work/nginx.conf" -g 'daemon off;' >nginx.log 2>&1 &
 await 'up to 1m' curl -s --unix-socket nginx.sock localhost
 # shellcheck disable=SC2016 # the check expands it
 "${render[@]}" --check 'nginx -p . -e stderr -t -c "$CONCORD_FILE"' --reload "kill -HUP $!" >render.log 2>&1 &
-await 'all 4 instances up to date' curl -s "$page"
+await "all $count instances up to date" curl -s "$page"
 echo "Watch it live at $page"
 
-roll 'One release reaches all four' 'is completed' Pool:Size=20 theme=dark batch=100 upload=8m
-await 'is dark' cat node.log
-await 'of 100' cat python.log
+roll 'One release reaches all' 'is completed' Pool:Size=20 retries=3 timeout=20s theme=dark batch=100 upload=8m
+if has go; then await 'get 3 retries' cat go.log; fi
+if has java; then await 'take 20 s' cat java.log; fi
+if has node; then await 'is dark' cat node.log; fi
+if has python; then await 'of 100' cat python.log; fi
 await 'up to 8m' curl -s --unix-socket nginx.sock localhost
 
 roll '.NET rejects a release' 'must be from 1 to 500' Pool:Size=0
-roll 'Node rejects a release' 'theme: Invalid option' theme=pink
-roll 'Python rejects a release' 'batch: Input should be' batch=0
+if has go; then roll 'Go rejects a release' 'retries: must be from 0 to 5' retries=99; fi
+if has java; then roll 'Java rejects a release' 'timeout must be at most a minute' timeout=5m; fi
+if has node; then roll 'Node rejects a release' 'theme: Invalid option' theme=pink; fi
+if has python; then roll 'Python rejects a release' 'batch: Input should be' batch=0; fi
 roll 'nginx rejects a release' 'client_max_body_size' upload=huge
 
-printf '\n== All four have the good release\n'
-await 'all 4 instances up to date' curl -s "$page"
+printf '\n== All have the good release\n'
+await "all $count instances up to date" curl -s "$page"
 concord config get shop/prod
 concord config instances shop/prod
 if [ -t 0 ]; then read -rp "The fleet is at $page. Press Enter to stop everything. "; fi

@@ -3,7 +3,7 @@ using Concord.Tests.Rules;
 
 namespace Concord.IntegrationTests;
 
-/// <summary>The Python and Node clients, installed from their packages outside the checkout.</summary>
+/// <summary>The clients of other languages, installed from their packages outside the checkout.</summary>
 [SystemTest]
 [LinuxOnly("its shell scripts")]
 public sealed class OtherLanguagesTests
@@ -11,29 +11,42 @@ public sealed class OtherLanguagesTests
     private static readonly string Python = Environment.GetEnvironmentVariable("PYTHON") ?? "python3";
 
     [Fact]
-    public Task Both_clients_pass_the_same_scenarios() => RunAsync(Python, "clients/scenarios/scenarios.py");
+    public Task All_clients_pass_the_same_scenarios()
+    {
+        Programs.Require(Python, "python3");
+        return RunAsync(Python, "clients/scenarios/scenarios.py");
+    }
 
     [Fact]
-    public Task A_fleet_of_four_kinds_gets_one_release_and_each_can_stop_a_rollout()
+    public Task A_fleet_of_all_kinds_gets_one_release_and_each_can_stop_a_rollout()
     {
         Programs.Require("nginx", "nginx");
         return RunAsync("bash", "samples/Polyglot/demo.sh");
     }
 
+    /// <summary>Runs the languages that are installed, and then counts as skipped if one is not.</summary>
     private static async Task RunAsync(string interpreter, string script)
     {
-        Programs.Require("npm", "npm");
-        Programs.Require(Python, "python3");
-        var (missing, _) = await TestProcess.RunAsync(Python, ["-c", "import pip, setuptools, pydantic_core"]);
-        Assert.SkipUnless(missing == 0, "PYTHON must name a Python with pip, setuptools and pydantic 2.");
+        var (exitCode, output) = await TestProcess.RunAsync("bash", [Repository.PathOf("clients/languages")]);
+        Assert.True(exitCode == 0, output);
+        var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var missing = lines.Where(static line => line.StartsWith("skipped", StringComparison.Ordinal)).ToArray();
+        var languages = string.Join(' ', lines.Except(missing));
+        Assert.SkipWhen(languages.Length == 0, output);
+        if (languages.Contains("python", StringComparison.Ordinal))
+        {
+            var (failure, _) = await TestProcess.RunAsync(Python, ["-c", "import pydantic_core"]);
+            Assert.SkipUnless(failure == 0, "PYTHON must name a Python with pydantic 2.");
+        }
 
         await using var process = TestProcess.Start(
             interpreter,
             [Repository.PathOf(script)],
             new Dictionary<string, string> { ["BUILD"] = Built.Configuration }
         );
-        await process.WaitForExitAsync(TimeSpan.FromMinutes(12));
+        await process.WaitForExitAsync(TimeSpan.FromMinutes(15));
 
         Assert.True(process.ExitCode == 0, process.Output);
+        Assert.SkipWhen(missing.Length > 0, $"passed for {languages}; {string.Join("; ", missing)}");
     }
 }
