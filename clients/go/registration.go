@@ -67,7 +67,7 @@ func (c *Client) Register(ctx context.Context, service string, instance Instance
 		return nil, err
 	}
 	log := c.log.With("service", service, "instance", id)
-	if err := r.step(ctx); errors.Is(err, ErrUnavailable) {
+	if err := r.send(ctx); errors.Is(err, ErrUnavailable) {
 		log.Warn("concord: starting without the registration", "error", err)
 	} else if err != nil {
 		return nil, err
@@ -85,6 +85,14 @@ func (r *Registration) step(ctx context.Context) error {
 	if !sleep(ctx, time.Until(r.due)) {
 		return ctx.Err()
 	}
+	if r.generation == 0 { // Close needs the answer, or the instance would stay until it expires.
+		ctx = context.WithoutCancel(ctx)
+	}
+	return r.send(ctx)
+}
+
+// send registers the instance, or renews it.
+func (r *Registration) send(ctx context.Context) error {
 	request := call{method: http.MethodPut, path: r.path, body: r.body}
 	if r.generation != 0 {
 		// After a frozen member, there must be time left for another one.
