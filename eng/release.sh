@@ -20,6 +20,9 @@ need() { command -v "$1" >/dev/null || fail "The release needs $1. On Debian: ap
 need dpkg-deb dpkg
 need python3 python3
 need npm npm
+need javac "default-jdk-headless libjackson2-databind-java"
+export LANGUAGES="go java node python"
+clients/languages pack >/dev/null
 for runtime in $runtimes; do
     case $runtime in
         linux-x64) machine=x86_64 ;;

@@ -33,7 +33,7 @@ jobs:
           git config --system --add safe.directory '*'
           apt-get update -qq
           apt-get install -y -qq --no-install-recommends clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross \
-            python3-pip python3-setuptools python3-wheel
+            python3-pip python3-setuptools python3-wheel default-jdk-headless libjackson2-databind-java
       - run: eng/release.sh
       - name: Put all files into one folder, because a release has no folders
         working-directory: artifacts/release
