@@ -1,7 +1,6 @@
 using System.Net;
 using AngleSharp.Html.Dom;
 using Concord.Tests.Cli;
-using Concord.Tests.Configs;
 using Concord.Tests.Configs.Rest;
 
 namespace Concord.Tests.WebConsole;
