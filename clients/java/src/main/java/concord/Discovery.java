@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,14 +44,15 @@ public final class Discovery implements AutoCloseable {
     private void read(Duration wait) {
         JsonNode answer = client.transport().poll("GET", next, null, wait);
         var found = new ArrayList<Instance>();
+        var current = new ArrayList<String>();
         for (JsonNode entry : answer.required("instances")) {
-            if (!entry.path("endpoints").isEmpty()) {
-                found.add(instance(entry));
+            List<URI> endpoints = endpoints(entry, current);
+            if (!endpoints.isEmpty()) {
+                found.add(instance(entry, endpoints));
             }
         }
         instances = List.copyOf(found);
         next = target.with("since", answer.path("revision").asText()).with("view", answer.path("view").asText());
-        var current = new ArrayList<String>();
         for (JsonNode service : answer.path("services")) {
             if (service.hasNonNull("warning")) {
                 current.add(service.get("warning").asText());
@@ -60,20 +62,29 @@ public final class Discovery implements AutoCloseable {
         warnings = current;
     }
 
-    private static Instance instance(JsonNode entry) {
+    /** The registry takes schemes that no URI can have, such as my_rpc. They must not cost the whole list. */
+    private static List<URI> endpoints(JsonNode entry, List<String> warnings) {
         var endpoints = new ArrayList<URI>();
-        for (JsonNode endpoint : entry.get("endpoints")) {
+        for (JsonNode endpoint : entry.path("endpoints")) {
             String host = endpoint.path("host").asText();
             host = host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
-            endpoints.add(URI.create(endpoint.path("scheme").asText() + "://" + host + ":" + endpoint.path("port")));
+            try {
+                endpoints.add(new URI(endpoint.path("scheme").asText() + "://" + host + ":" + endpoint.path("port")));
+            } catch (URISyntaxException e) {
+                warnings.add("Ignoring an endpoint of " + entry.path("id").asText() + ": " + e.getMessage());
+            }
         }
+        return List.copyOf(endpoints);
+    }
+
+    private static Instance instance(JsonNode entry, List<URI> endpoints) {
         var tags = new ArrayList<String>();
         entry.path("tags").forEach(tag -> tags.add(tag.asText()));
         var metadata = new HashMap<String, String>();
         entry.path("metadata").fields().forEachRemaining(one -> metadata.put(one.getKey(), one.getValue().asText()));
         return new Instance(
                 entry.path("id").asText(),
-                List.copyOf(endpoints),
+                endpoints,
                 entry.path("zone").textValue(),
                 entry.path("version").textValue(),
                 entry.path("weight").asInt(),

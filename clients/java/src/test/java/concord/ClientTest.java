@@ -177,6 +177,22 @@ class ClientTest {
     }
 
     @Test
+    void endpointThatIsNoUriLeavesTheOthers() {
+        String list = "{'instances': [{'endpoints': [{'scheme': 'my_rpc', 'host': 'a', 'port': 1}]},"
+                + "{'endpoints': [{'scheme': 'http', 'host': '::1', 'port': 2}]}]}";
+        server.createContext("/v1/services", exchange -> {
+            if (!exchange.getRequestURI().getQuery().contains("since")) {
+                answer(exchange, 200, list);
+            }
+        });
+        try (var client = builder.build()) {
+            List<Instance> found = client.discover("stock", options -> { }).instances();
+
+            assertEquals(List.of("http://[::1]:2"), found.stream().map(one -> one.uri().toString()).toList());
+        }
+    }
+
+    @Test
     void pageOfAProxyIsAnOutage() {
         server.createContext("/v1/apps/proxy", exchange -> answer(exchange, 200, "<html>"));
         try (var client = builder.build()) {
