@@ -48,6 +48,7 @@ internal sealed class RedisSession(
 
     /// <summary>The client was allowed to read before.</summary>
     private ITimer? _expiry;
+    private ITimer? _revocation;
     private bool _wasWelcome;
 
     /// <summary>The large hash that the present answer is written from.</summary>
@@ -454,13 +455,18 @@ internal sealed class RedisSession(
 
     public void End() => IsOver = true;
 
-    /// <summary>The connection is closed, so its JWT need not be watched any more.</summary>
-    public void Close() => _expiry?.Dispose();
+    /// <summary>The connection is closed, so its JWT or session need not be watched any more.</summary>
+    public void Close()
+    {
+        _expiry?.Dispose();
+        _revocation?.Dispose();
+    }
 
     private void WatchExpiry()
     {
-        _expiry?.Dispose();
+        Close();
         _expiry = JwtExpiry.Watch(Caller, redisPort.Time, outbox.End);
+        _revocation = redisPort.Callers.WatchSession(Caller, outbox.End);
     }
 
     /// <summary>

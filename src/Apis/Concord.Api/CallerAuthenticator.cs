@@ -131,6 +131,9 @@ public sealed class CallerAuthenticator(
         return (state, isGood);
     }
 
+    /// <inheritdoc cref="LoginSessions.Watch"/>
+    public ITimer? WatchSession(Caller? caller, Action end) => logins.Watch(caller, end);
+
     /// <summary>Identifies the user of a web console session.</summary>
     public async ValueTask<(Caller? Caller, AuthRefusal Refusal)> BySessionAsync(
         string session,
@@ -166,9 +169,9 @@ public sealed class CallerAuthenticator(
     {
         var result = await ByLongTokenAsync(token, ForwardedClient.AddressOf(http), http.RequestAborted)
             .ConfigureAwait(false);
-        if (result.Caller is not null && LoginSessions.HasShape(token))
+        if (WatchSession(result.Caller, http.Abort) is { } revocation)
         {
-            http.Response.RegisterForDisposeAsync(logins.Watch(token, http.Abort));
+            http.Response.RegisterForDisposeAsync(revocation);
         }
 
         if (result.Caller is { } caller && machines.BeginCall(caller) is { } call)

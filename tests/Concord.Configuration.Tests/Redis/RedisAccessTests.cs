@@ -46,6 +46,31 @@ public sealed class RedisAccessTests
     }
 
     [Fact]
+    public async Task A_connection_ends_when_its_session_is_revoked()
+    {
+        await using var server = await StartAsync();
+        var identities = new Protocol.V1.Identities.IdentitiesClient(await server.AsAsync("root"));
+        var login = await identities.LoginAsync(
+            new()
+            {
+                User = "root",
+                Password = "root",
+                Machine = "desk",
+            },
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+        using var client = await ConnectAsync(server);
+        Assert.Equal("+OK\r\n", await client.AskAsync($"AUTH {login.Token}"));
+
+        await identities.RevokeSessionAsync(
+            new() { Id = login.Session.Id },
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+
+        await client.WaitForEndAsync();
+    }
+
+    [Fact]
     public async Task A_client_is_listed_with_its_user_once_it_may_read()
     {
         await using var server = await StartAsync();

@@ -18,6 +18,7 @@ internal sealed class NacosConnection(
     RequestContext stream,
     NacosPushes writer,
     AdmissionControl admission,
+    CallerAuthenticator callers,
     TimeProvider time
 ) : IAsyncDisposable
 {
@@ -114,12 +115,13 @@ internal sealed class NacosConnection(
 
         _ = RunAsync();
 
+        void RefuseToken() => _failure.TrySetException(new AdapterException(ApiError.Of(AuthRefusal.InvalidToken)));
+
         async Task RunAsync()
         {
             using var context = Extend(call);
-            using var expiry = JwtExpiry.Watch(call.Caller, time, () =>
-                _failure.TrySetException(new AdapterException(ApiError.Of(AuthRefusal.InvalidToken)))
-            );
+            using var expiry = JwtExpiry.Watch(call.Caller, time, RefuseToken);
+            using var revocation = callers.WatchSession(call.Caller, RefuseToken);
             try
             {
                 await follow(context, ending.Token);

@@ -21,6 +21,7 @@ internal sealed class NacosStreams(
     AdapterRegistry registry,
     StreamServices services,
     AdmissionControl admission,
+    CallerAuthenticator authenticator,
     AnonymousStreams anonymousStreams,
     LeaderMonitor leader,
     MovableStreams movable,
@@ -67,7 +68,13 @@ internal sealed class NacosStreams(
 
             ending.CancelAfter(Timeout.InfiniteTimeSpan);
             var setup = SetupOf(opening);
-            await using var connection = new NacosConnection(http.Context(), pushes, admission, services.Time)
+            await using var connection = new NacosConnection(
+                http.Context(),
+                pushes,
+                admission,
+                authenticator,
+                services.Time
+            )
             {
                 Instance = IdentityOf(http, opening.Head, setup),
                 Labels = LabelsOf(setup),

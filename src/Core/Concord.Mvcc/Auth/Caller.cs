@@ -31,4 +31,7 @@ public sealed record Caller(string User, long AuthRevision)
 
     /// <summary>When the JWT of the caller expires. 0 without one. It is not in the log.</summary>
     public long ExpiresUnixMs { get; init; }
+
+    /// <summary>The id of the caller's session of the command line, if it has sent one. It is not in the log.</summary>
+    public string? Session { get; init; }
 }

@@ -67,22 +67,22 @@ public sealed class LoginSessions(IStore store, TokenKeyRotation keys, TimeProvi
     }
 
     /// <summary>Ends a call when its session is revoked. Dispose of the timer when the call has ended.</summary>
-    public ITimer Watch(string token, Action end) =>
-        time.CreateTimer(
-            _ =>
-            {
-                if (
-                    store.View is { Auth.IsEnabled: true } view
-                    && Find(view, Login.IdOf(token)) is not { ExpiresUnixMs: > 0 }
-                )
+    /// <returns>Null if the caller has no session.</returns>
+    public ITimer? Watch(Caller? caller, Action end) =>
+        caller?.Session is not { } id
+            ? null
+            : time.CreateTimer(
+                _ =>
                 {
-                    end();
-                }
-            },
-            null,
-            RevocationInterval,
-            RevocationInterval
-        );
+                    if (store.View is { Auth.IsEnabled: true } view && Find(view, id) is not { ExpiresUnixMs: > 0 })
+                    {
+                        end();
+                    }
+                },
+                null,
+                RevocationInterval,
+                RevocationInterval
+            );
 
     /// <summary>The caller's sessions. Root gets those of all users.</summary>
     public async Task<IReadOnlyList<LoginSession>> ListAsync(RequestContext request)
@@ -218,7 +218,7 @@ public sealed class LoginSessions(IStore store, TokenKeyRotation keys, TimeProvi
         view.Auth.Identify(caller, out var rights) == StoreError.None && (rights!.IsRoot || caller!.User == login.User);
 
     private static Caller CallerOf(Login login) =>
-        new(login.User, login.AuthRevision) { ExpiresUnixMs = login.ExpiresUnixMs };
+        new(login.User, login.AuthRevision) { ExpiresUnixMs = login.ExpiresUnixMs, Session = login.Id };
 
     private static AuditEvent Audit(string action, Login login) =>
         new(action, login.User) { Detail = $"{login.Id} of {login.Machine} at {login.Address}" };
