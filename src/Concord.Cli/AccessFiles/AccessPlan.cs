@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Concord.Cli.Config;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.AccessFiles;
@@ -12,7 +13,7 @@ internal enum Stage
     /// <summary>The share of an application that the settings create.</summary>
     AfterSettings,
 
-    /// <summary>Removals and weaker policies wait until the settings are published.</summary>
+    /// <summary>Removals and weaker policies wait until the settings are published and rolled out.</summary>
     AfterRelease,
 
     /// <summary>It may take away the caller's right to go on.</summary>
@@ -29,6 +30,10 @@ internal sealed record AccessChange(ChangeKind Kind, string Subject, IReadOnlyLi
 
     [JsonIgnore]
     public Stage Stage { get; init; }
+
+    /// <summary>Connected instances depend on what it removes.</summary>
+    [JsonIgnore]
+    public bool LocksOut { get; init; }
 
     [JsonIgnore]
     public Func<CancellationToken, Task> WriteAsync { get; init; } = static _ => Task.CompletedTask;
@@ -60,6 +65,26 @@ internal sealed class AccessPlan
                 ExitCode.NotPermitted,
                 $"You may not manage {NotPermitted.Count} of the entries in the access files. The first is {first}.",
                 "Sign in as root, or leave the access files out with --only settings."
+            );
+        }
+    }
+
+    /// <exception cref="CommandException">A person does not want the lock-outs.</exception>
+    public async Task ConfirmAsync(Invocation call, CancellationToken stop)
+    {
+        var warnings = Changes.Where(static one => one.LocksOut).Select(static one => one.Warning!).ToList();
+        if (warnings.Count == 0 || !Question.CanAsk(call))
+        {
+            return;
+        }
+
+        PublishReport.Warn(call, warnings);
+        if (!await Question.AskAsync(call, "Lock them out?", stop))
+        {
+            throw new CommandException(
+                ExitCode.Conflict,
+                "Nothing is applied.",
+                "Keep the share in the files, or apply without --prune-access until nothing depends on it."
             );
         }
     }

@@ -231,6 +231,7 @@ internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAcc
                     Warning =
                         $"Importers that match '{share.With}' lose the share of {share.Application}."
                         + (count > 0 ? $" Connected instances that depend on it now: {count}." : ""),
+                    LocksOut = count > 0,
                     Stage = Stage.AfterRelease,
                     WriteAsync = token => SendAsync(dryRun: false, token),
                 }
@@ -311,11 +312,28 @@ internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAcc
         _plan.Changes.Add(
             change with
             {
-                Warning = warning.Length > 0 ? warning.TrimEnd() : null,
+                Warning = warning.Length > 0 ? warning.TrimEnd() : Shadowing(old, rule),
                 Stage = warning.Length > 0 ? LateStageOf(rule.Name) : Stage.BeforeSettings,
                 WriteAsync = stop => _client.Identities.AddTrustRuleAsync(rule, replace: old is not null, stop),
             }
         );
+    }
+
+    /// <summary>Only the narrowest rule applies to a JWT, so a new one can take roles from running clients.</summary>
+    private string? Shadowing(TrustRule? old, TrustRule rule)
+    {
+        var warnings =
+            from wider in old is null ? cluster.Set.Trust ?? [] : []
+            where wider.Value.Issuer == rule.Issuer && wider.Value.Audience == rule.Audience
+            where
+                wider.Value.Claims.All(claim =>
+                    rule.Claims.TryGetValue(claim.Key, out var value)
+                    && Protocol.V1.NamePattern.Matches(claim.Value, value)
+                )
+            let lost = string.Join(", ", wider.Value.Roles.Except(rule.Roles))
+            where lost.Length > 0
+            select $"The trust rule {rule.Name} overlaps {wider.Key}. Only one applies, so clients may lose {lost}.";
+        return warnings.FirstOrDefault();
     }
 
     private Stage LateStageOf(string rule) => cluster.Caller.User == $"jwt:{rule}" ? Stage.Last : Stage.AfterRelease;

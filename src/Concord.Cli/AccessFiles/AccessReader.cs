@@ -265,6 +265,7 @@ internal sealed class AccessReader
                 Bake = Time("bake"),
                 GateTimeout = Time("gate-timeout"),
                 TolerancePercent = Number("tolerate"),
+                Manual = IsTrue("manual"),
             },
         };
         try

@@ -54,6 +54,7 @@ internal static partial class AccessWriter
             policy.Strategy.Length > 0 ? $"strategy: {Quoted(policy.Strategy)}" : null,
             policy.Rollout?.Steps is { Count: > 0 } steps ? $"steps: {List(steps)}" : null,
             policy.Rollout?.Bake is { } bake ? $"bake: {Time(bake)}" : null,
+            policy.Rollout?.Manual is true ? "manual: true" : null,
             policy.Rollout?.GateTimeout is { } timeout ? $"gate-timeout: {Time(timeout)}" : null,
             policy.Rollout?.TolerancePercent is { } percent ? Invariant($"tolerate: {percent}") : null,
             policy.Freezes.Count > 0 ? $"freezes: {List(policy.Freezes)}" : null,

@@ -14,6 +14,7 @@ internal static class PolicyRules
         "strategy",
         "steps",
         "bake",
+        "manual",
         "gate-timeout",
         "tolerate",
         "freezes",
@@ -45,6 +46,7 @@ internal static class PolicyRules
                 Bake = stored.Rollout?.BakeMs is null ? null : policy.Rollout!.Bake,
                 GateTimeout = stored.Rollout?.TimeoutMs is null ? null : policy.Rollout!.GateTimeout,
                 TolerancePercent = stored.Rollout?.TolerancePercent,
+                Manual = stored.Rollout?.Manual,
             },
         };
     }
@@ -66,6 +68,7 @@ internal static class PolicyRules
                 Bake = policy.Rollout?.Bake ?? TimeSpan.Zero,
                 GateTimeout = policy.Rollout?.GateTimeout ?? TimeSpan.Zero,
                 TolerancePercent = policy.Rollout?.TolerancePercent ?? 0,
+                Manual = policy.Rollout?.Manual ?? false,
             },
         };
 
@@ -115,6 +118,7 @@ internal static class PolicyRules
             policy.Rollout?.Steps,
             (long?)policy.Rollout?.Bake?.TotalMilliseconds,
             (long?)policy.Rollout?.GateTimeout?.TotalMilliseconds,
-            policy.Rollout?.TolerancePercent
+            policy.Rollout?.TolerancePercent,
+            policy.Rollout?.Manual
         );
 }

@@ -9,6 +9,8 @@ namespace Concord.Cli.Files;
 
 internal sealed class ApplyCommand : CliCommand
 {
+    private const int RolloutsPerPage = 200;
+
     private readonly Argument<string> _directory = ConfigDirectory.Argument();
     private readonly Option<string> _message = new("--message", "-m")
     {
@@ -69,23 +71,69 @@ internal sealed class ApplyCommand : CliCommand
         }
 
         await CheckAsync(call, directory, options, access, stop);
+        await access.ConfirmAsync(call, stop);
         var (result, isComplete) = (PlanCommand.NoSettings, false);
+        string? awaited = null;
         try
         {
             await access.WriteAsync(call, Stage.BeforeSettings, stop);
             result = await PublishAsync(call, directory, options, access, stop);
-            await access.WriteAsync(call, result.Review is null ? Stage.Last : Stage.AfterSettings, stop);
+            await access.WriteAsync(call, Stage.AfterSettings, stop);
+            if (access.Changes.Exists(static one => !one.Applied))
+            {
+                awaited = await AwaitedAsync(call, directory, result, stop);
+                if (awaited is null)
+                {
+                    await access.WriteAsync(call, Stage.Last, stop);
+                }
+            }
+
             isComplete = true;
             return ExitCode.Ok;
         }
         finally
         {
-            var note =
-                !isComplete ? "The apply has stopped. What it has applied stays; repeat it to apply the rest."
-                : access.Changes.TrueForAll(static one => one.Applied) ? null
-                : $"Removals and weaker policies wait for review {result.Review}. Apply again when it is published.";
-            PlanReport.Write(call, result, access, note);
+            const string Stopped = "The apply has stopped. What it has applied stays; repeat it to apply the rest.";
+            PlanReport.Write(call, result, access, isComplete ? awaited : Stopped);
         }
+    }
+
+    /// <summary>Says why instances may still run old settings, which need the old access. Else null.</summary>
+    private static async Task<string?> AwaitedAsync(
+        Invocation call,
+        ConfigDirectory directory,
+        ApplyResult result,
+        CancellationToken stop
+    )
+    {
+        if (result.Review is { } review)
+        {
+            return $"Removals and weaker policies wait for review {review}. Apply again when it is published.";
+        }
+
+        var applications = directory.Applications.Select(static one => one.Name).ToHashSet();
+        var (before, hasMore) = (0L, applications.Count > 0);
+        while (hasMore)
+        {
+            var page = await call.PatientClient.Rollouts.ListAsync(null, null, RolloutsPerPage, before, stop);
+            foreach (var rollout in page.Rollouts)
+            {
+                if (
+                    rollout.State is RolloutPhase.Running or RolloutPhase.Paused
+                    && rollout.Configurations.Any(path => applications.Contains(path.Application))
+                )
+                {
+                    return $"Removals and weaker policies wait for rollout {rollout.Release}. "
+                        + "Apply again when it has ended, or at once with --only access.";
+                }
+
+                before = rollout.Release;
+            }
+
+            hasMore = page.More;
+        }
+
+        return null;
     }
 
     /// <summary>Finds what would refuse the settings, before any access is changed.</summary>

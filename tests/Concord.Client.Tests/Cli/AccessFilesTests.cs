@@ -62,7 +62,7 @@ public sealed class AccessFilesTests : TeamTest
         );
         await RunAsync(
             $"policy set */prod --approvals {random.Next(1, 3)} --approvers ann,role:plain --strategy canary "
-                + $"--steps 5,zone:eu --bake {random.Next(1000, 99_000)}ms --gate-timeout 15m --tolerate 7 "
+                + $"--steps 5,zone:eu --bake {random.Next(1000, 99_000)}ms,manual --gate-timeout 15m --tolerate 7 "
                 + "--freeze 2020-01-01..2020-01-02 --time-zone Europe/Berlin --allow-flag-off --refuse-lock-outs"
         );
         await RunAsync("policy set idle/dev --approvals 0");
@@ -212,6 +212,44 @@ public sealed class AccessFilesTests : TeamTest
         Assert.Matches("(?s)not applied.*wait for review.*fewer approvals", await RunAsync(Apply));
         Assert.Matches("\"approvals\": 1", await RunAsync("policy list -o json"));
         Assert.Equal("1", await ValueAsync("shop/prod", "a"));
+    }
+
+    [Fact]
+    public async Task Removals_wait_for_a_rollout_of_the_applied_applications()
+    {
+        foreach (var target in (string[])["shop/prod", "other/prod"])
+        {
+            await ReleaseAsync(target, "a=1");
+            await RunAsync($"config put {target} a=2");
+            await RunAsync($"rollout start {target} -m x --bake manual");
+        }
+
+        await RunAsync("config share other --with shop");
+        Write(Prod, "a=2\n");
+        WriteAccess("shares:");
+
+        Assert.Matches("(?s)not applied.*wait for rollout 2", await RunAsync($"{Apply} --prune-access"));
+        Assert.Matches("shop", await RunAsync("config shares"));
+        await RunAsync("rollout promote 2 --full");
+        Assert.Matches("Applied: 1", await RunAsync($"{Apply} --prune-access"));
+    }
+
+    [Theory]
+    [InlineData("shop:cart", "b", true)]
+    [InlineData("shop:cart", "a, b", false)]
+    [InlineData("bank:cart", "b", false)]
+    public async Task A_new_trust_rule_that_takes_roles_from_clients_gets_a_warning(
+        string sub,
+        string roles,
+        bool warns
+    )
+    {
+        var issuer = $"issuer: i, jwks: '{Jwks().Trim()}'";
+        WriteAccess($"roles: {{a: , b: }}\ntrust: {{all: {{{issuer}, claims: {{sub: 'shop:*'}}, roles: [a]}}}}");
+        await RunAsync(Apply);
+        WriteAccess($"trust: {{cart: {{{issuer}, claims: {{sub: '{sub}'}}, roles: [{roles}]}}}}");
+
+        Assert.Equal(warns, (await RunAsync("plan DIR")).Contains("may lose a", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -102,6 +102,20 @@ public sealed class LockOutTests : ImpactFleet
         Assert.Matches("(?i)(release|rollout) 2", accepted.Out);
     }
 
+    [Fact]
+    public async Task Apply_asks_before_it_ends_a_share_that_instances_need()
+    {
+        const string Apply = "apply ~ --only access --prune-access -m why";
+        await ArrangeAsync(Secret, "config share platform --with shop", Publish);
+        Files.Write("concord-access.yaml", "version: 1\nshares:\n");
+
+        var (declined, accepted) = (await AsAsync("root", Apply, "n\n"), await AsAsync("root", Apply, "y\n"));
+
+        Assert.Equal((3, 0), (declined.ExitCode, accepted.ExitCode));
+        Assert.Matches("(?s)lose the share.*Lock them out", declined.Error);
+        Assert.Contains("Applied: 1", accepted.Out, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("apps/platform/prod/changes", "Publish 1 change")]
     [InlineData("reviews/1", "Publish")]
