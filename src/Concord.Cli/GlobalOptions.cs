@@ -216,6 +216,10 @@ internal sealed class GlobalOptions
         }
     }
 
+    /// <summary>A malformed token counts too. A session in its place could have far more rights.</summary>
+    public bool NamesCaller(ParseResult parsed, CliHost host) =>
+        CredentialsOf(parsed, host) is not null || Set(host.Variable(ConcordCredentials.TokenVariable)) is not null;
+
     public string AuthorOf(ParseResult parsed, CliHost host) =>
         Set(parsed.GetValue(Author)) ?? Set(host.Variable("CONCORD_AUTHOR")) ?? host.DefaultAuthor;
 

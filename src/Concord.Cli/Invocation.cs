@@ -40,7 +40,7 @@ internal sealed class Invocation : IAsyncDisposable
     public SavedContext? Context => _context.Value;
 
     /// <summary>The session that the calls use. Null if they have other credentials, or none.</summary>
-    public SavedSession? Session => Global.CredentialsOf(Parsed, Host) is null ? Context?.Session : null;
+    public SavedSession? Session => Global.NamesCaller(Parsed, Host) ? null : Context?.Session;
 
     /// <summary>The warnings that are printed already.</summary>
     public HashSet<string> Told { get; } = [];
@@ -93,6 +93,9 @@ internal sealed class Invocation : IAsyncDisposable
 
     public T? GetOptional<T>(Argument<T> argument) => Parsed.GetValue(argument);
 
+    /// <summary>A session goes only to its context's endpoints, not to addresses that a server names.</summary>
+    public bool WithholdsSession(IEnumerable<Uri> endpoints) => Session is not null && !Context!.Covers(endpoints);
+
     public ConcordClient Connect(
         IReadOnlyList<Uri> endpoints,
         TimeSpan? callTimeout = null,
@@ -100,10 +103,11 @@ internal sealed class Invocation : IAsyncDisposable
     )
     {
         var tls = Global.TlsOf(Parsed, Host);
+        var session = Session is null || WithholdsSession(endpoints) ? null : CredentialsOf(Context);
         return new(
             OptionsFor(endpoints, Context?.Complete(tls) ?? tls) with
             {
-                Credentials = credentials ?? Global.CredentialsOf(Parsed, Host) ?? CredentialsOf(Context),
+                Credentials = credentials ?? Global.CredentialsOf(Parsed, Host) ?? session,
                 CallTimeout = callTimeout ?? Timeout,
                 WriteCheck = _writeCheck,
             }

@@ -48,6 +48,8 @@ internal sealed record ClusterHealth
 /// <summary>If a member does not answer, its unknown fields are left out.</summary>
 internal sealed record MemberHealth
 {
+    public const string Unknown = "unknown";
+
     public required string Id { get; init; }
 
     public string? Name { get; init; }
@@ -56,7 +58,8 @@ internal sealed record MemberHealth
     public required string Role { get; init; }
 
     /// <summary>
-    /// healthy, unhealthy (it answers, but has no leader or reports errors), unreachable or new (never started).
+    /// healthy, unhealthy (it answers, but has no leader or reports errors), unreachable, new (never started) or
+    /// unknown (it did not get the session).
     /// </summary>
     public required string State { get; init; }
 
@@ -90,6 +93,7 @@ internal sealed record MemberHealth
             IsLeader = shown.IsLeader,
             State =
                 asked is null ? "new"
+                : asked.LacksSession ? Unknown
                 : status is null ? "unreachable"
                 : status is { LeaderId: not 0, Errors.Count: 0 } && !isOther ? "healthy"
                 : "unhealthy",

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Concord.Cli.Contexts;
 using Concord.Cli.Output;
 using Concord.Cli.Status;
 using Concord.Client;
@@ -22,6 +23,17 @@ internal sealed class ClusterStatusCommand : CliCommand
     {
         var members = await MembersAsync(call, stop);
         var asked = await Task.WhenAll(members.Select(member => AskAsync(call, member, stop)));
+        if (asked.Any(static one => one.Status is { LacksSession: true }))
+        {
+            var own = await EndpointStatus.AskContextAsync(call, stop);
+            asked =
+            [
+                .. asked.Select(one =>
+                    (one.Member, Array.Find(own, answer => answer.Status?.MemberId == one.Member.Id) ?? one.Status)
+                ),
+            ];
+        }
+
         var health = ClusterHealth.Of(asked);
         if (call.WantsJson)
         {
@@ -30,6 +42,16 @@ internal sealed class ClusterStatusCommand : CliCommand
         else
         {
             Write(call.Screen, health);
+        }
+
+        if (health.Members.Any(static member => member.State == MemberHealth.Unknown))
+        {
+            await call.Host.Out.FlushAsync(stop);
+            call.ErrorScreen.Line("remedy: ", Visible.Of(ContextChoice.MembersRemedy(call.Context!)));
+            if (health.Members.All(static member => member.State is "healthy" or MemberHealth.Unknown))
+            {
+                return ExitCode.NotPermitted;
+            }
         }
 
         return health.Healthy ? ExitCode.Ok : ExitCode.Unavailable;
@@ -111,9 +133,14 @@ internal sealed class ClusterStatusCommand : CliCommand
             }
         }
 
+        var unknown = health.Members.Count(static member => member is { Role: "voter", State: MemberHealth.Unknown });
         screen.Line(
             health.MoreMayFail switch
             {
+                _ when unknown > 0 => new Ink(
+                    $"{health.HealthyVoters} of {health.Voters} voters are healthy; {unknown} could not be asked",
+                    Palette.Warning
+                ),
                 < 0 => new Ink(
                     $"{health.HealthyVoters} of {health.Voters} voters are healthy, {health.Majority} are needed: "
                         + $"nothing can be written",

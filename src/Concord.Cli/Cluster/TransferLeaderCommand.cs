@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Concord.Cli.Contexts;
 using Concord.Cli.Output;
+using Concord.Cli.Status;
 using Concord.Client.Cluster;
 
 namespace Concord.Cli.Cluster;
@@ -60,8 +62,28 @@ internal sealed class TransferLeaderCommand : CliCommand
     private static async Task MoveAsync(Invocation call, Member leader, Member? target, CancellationToken stop)
     {
         // Only the leader can transfer its leadership, so the request goes to it directly.
-        await using var client = call.Connect([.. leader.ClientUrls.Select(url => new Uri(url))]);
+        await using var client = call.Connect(await EndpointsOfAsync(call, leader, stop));
         await client.Cluster.MoveLeaderAsync(target?.Id ?? 0, stop);
+    }
+
+    private static async Task<Uri[]> EndpointsOfAsync(Invocation call, Member leader, CancellationToken stop)
+    {
+        Uri[] named = [.. leader.ClientUrls.Select(static url => new Uri(url))];
+        if (!call.WithholdsSession(named))
+        {
+            return named;
+        }
+
+        var own = await EndpointStatus.AskContextAsync(call, stop);
+        return Array.Find(own, one => one.Status?.MemberId == leader.Id) is { } found
+            ? [found.Endpoint]
+            : throw new CommandException(
+                ExitCode.NotPermitted,
+                $"The leader {MemberArguments.NameOf(leader)} was not asked, because your session goes only to the "
+                    + $"endpoints of the context '{call.Context!.Name}'. "
+                    + $"The leader is at {string.Join(", ", leader.ClientUrls)}.",
+                ContextChoice.MembersRemedy(call.Context)
+            );
     }
 
     private static async Task<Member> LeaderAfterAsync(Invocation call, Member before, CancellationToken stop)

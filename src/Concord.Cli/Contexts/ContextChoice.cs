@@ -24,10 +24,7 @@ internal static class ContextChoice
         }
 
         // A script's password must not go to the cluster that somebody has signed in to meanwhile.
-        if (
-            global.CredentialsOf(parsed, host) is not null
-            || Current(host, isNeeded: endpoints is null) is not { } current
-        )
+        if (global.NamesCaller(parsed, host) || Current(host, isNeeded: endpoints is null) is not { } current)
         {
             return null;
         }
@@ -44,6 +41,11 @@ internal static class ContextChoice
             $"--endpoints or CONCORD_ENDPOINTS names other servers than the context '{name}'.",
             "Leave out one of them."
         );
+
+    /// <summary>For a command that must reach members whose addresses the context lacks.</summary>
+    public static string MembersRemedy(SavedContext context) =>
+        $"Add the members' addresses with 'concord login --context {context.Name} --endpoints URL,URL', "
+        + $"or use --context {context.Name} --user NAME:PASSWORD.";
 
     private static SavedContext? Current(CliHost host, bool isNeeded)
     {

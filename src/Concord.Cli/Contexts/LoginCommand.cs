@@ -42,7 +42,13 @@ internal sealed class LoginCommand : CliCommand
         context = context with { Session = await SignInAsync(call, context, stop) };
 
         // Another command may have changed the file while this one waited.
-        (ContextFile.Read(call.Host).With(context) with { Current = context.Name }).Write(call.Host);
+        var file = ContextFile.Read(call.Host);
+        (file.With(context) with { Current = context.Name }).Write(call.Host);
+        if (file.Find(context.Name) is { Session: not null } replaced)
+        {
+            await RevokeAsync(call, replaced, stop);
+        }
+
         string[] winners =
         [
             ConcordCredentials.TokenVariable,
@@ -58,6 +64,25 @@ internal sealed class LoginCommand : CliCommand
             ? $"Signed in as {session.User} until {Moment.Local(session.Expires, call.Host.Time)}."
             : "Access control is off, so no sign-in is needed.";
         return ContextCommands.Report(call, context, $"{who} The current context is {context.Name}.");
+    }
+
+    /// <summary>The old servers may be gone, which must not fail the new sign-in.</summary>
+    private static async Task RevokeAsync(Invocation call, SavedContext replaced, CancellationToken stop)
+    {
+        try
+        {
+            await LogoutCommand.RevokeAsync(call, replaced, stop);
+        }
+        catch (Exception error) when (error is not OperationCanceledException)
+        {
+            call.ErrorScreen.Line(
+                Visible.Of(
+                    $"warning: The previous session is not revoked. {error.Message} "
+                        + $"End it at {replaced.Endpoints[0].Authority} with "
+                        + $"'concord session revoke {replaced.Session!.Id}'."
+                )
+            );
+        }
     }
 
     /// <summary>The context to sign in to. A new one is named after its first endpoint by default.</summary>

@@ -16,7 +16,7 @@ internal sealed class LogoutCommand : CliCommand
     public override IReadOnlyList<string> Examples { get; } = ["concord logout"];
 
     /// <summary>It fails if no server answers. The session then stays saved for another attempt.</summary>
-    private static async Task RevokeAsync(Invocation call, SavedContext context, CancellationToken stop)
+    internal static async Task RevokeAsync(Invocation call, SavedContext context, CancellationToken stop)
     {
         if (context.Session is not { } session || session.Expires <= call.Host.Time.GetUtcNow())
         {
@@ -37,19 +37,43 @@ internal sealed class LogoutCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var file = ContextFile.Read(call.Host);
-        var context = file.Get(
-            call.Global.ContextOf(call.Parsed, call.Host)
-                ?? file.Current
-                ?? throw new CommandException(
-                    ExitCode.NotFound,
-                    "There is no current context.",
-                    "See 'concord context list'."
-                )
-        );
+        var context = Target(call);
+        if (context.Session is null)
+        {
+            return ContextCommands.Report(call, context, $"You are not signed in to {context.Name}.");
+        }
+
         await RevokeAsync(call, context, stop);
         context = context with { Session = null };
         ContextFile.Read(call.Host).With(context).Write(call.Host);
         return ContextCommands.Report(call, context, $"Signed out of {context.Name}.");
+    }
+
+    private static SavedContext Target(Invocation call)
+    {
+        const string Remedy = "See 'concord context list', and name one with --context.";
+        var (file, endpoints) = (ContextFile.Read(call.Host), call.Global.NamedEndpointsOf(call.Parsed, call.Host));
+        if (call.Global.ContextOf(call.Parsed, call.Host) is { } name)
+        {
+            var named = file.Get(name);
+            return named.Covers(endpoints ?? []) ? named : throw ContextChoice.Mismatch(name);
+        }
+
+        if (file.Find(file.Current) is { } current && current.Covers(endpoints ?? []))
+        {
+            return current;
+        }
+
+        if (endpoints is null)
+        {
+            throw new CommandException(ExitCode.NotFound, "There is no current context.", Remedy);
+        }
+
+        return file.Contexts.Where(one => one.Covers(endpoints)).ToList() switch
+        {
+            [var only] => only,
+            [] => throw new CommandException(ExitCode.NotFound, "No context has these endpoints.", Remedy),
+            _ => throw new CommandException(ExitCode.Usage, "Several contexts have these endpoints.", Remedy),
+        };
     }
 }

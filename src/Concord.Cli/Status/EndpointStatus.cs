@@ -23,6 +23,13 @@ internal sealed record EndpointStatus(
     /// <summary>Null if the endpoint cannot tell.</summary>
     public ClusterVersions? Versions { get; init; }
 
+    /// <summary>The endpoint wants a user, and is not in the context, so it did not get the session.</summary>
+    public bool LacksSession { get; init; }
+
+    /// <summary>The answers at the context's endpoints, which may be other names of the members.</summary>
+    public static Task<EndpointStatus[]> AskContextAsync(Invocation call, CancellationToken stop) =>
+        Task.WhenAll(call.Context!.Endpoints.Select(endpoint => AskAsync(call, endpoint, stop)));
+
     public static async Task<EndpointStatus> AskAsync(
         Invocation call,
         Uri endpoint,
@@ -43,6 +50,12 @@ internal sealed record EndpointStatus(
                 Warnings = withWarnings && status.LeaderId != 0 ? await WarningsAsync(client, stop) : null,
                 Versions = withWarnings && status.LeaderId != 0 ? await ClusterVersions.AskAsync(client, stop) : null,
             };
+        }
+        catch (ConcordServerException refused)
+            when (ServerErrors.LacksUser(refused) && call.WithholdsSession([endpoint]))
+        {
+            var problem = $"it did not get your session, because the context '{call.Context!.Name}' lacks its address";
+            return new(endpoint, null, [], TimeSpan.Zero, problem) { LacksSession = true };
         }
         catch (ConcordException exception)
         {

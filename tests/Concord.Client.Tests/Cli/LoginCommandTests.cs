@@ -31,6 +31,8 @@ public sealed class LoginCommandTests : TeamTest
         Assert.DoesNotContain(token, Read(Saved), StringComparison.Ordinal);
         await FailsAsync(Desk, "whoami", "error: You are not signed in.\n  remedy: Run 'concord login'.");
 
+        Assert.Equal("You are not signed in to prod.\n", await OkAsync(Desk, "logout"));
+
         Write(Saved, copy);
         await FailsAsync(Desk, "whoami", "Your session in the context 'prod' has ended.");
         await OkAsync(Desk, "logout");
@@ -66,6 +68,10 @@ public sealed class LoginCommandTests : TeamTest
         await FailsAsync(Desk with { Endpoint = other }, "whoami --context prod", "other servers than the context");
         await FailsAsync(Desk with { Endpoint = other }, "login --context prod", "other servers than the context");
 
+        var truncated = With("CONCORD_TOKEN", "conc") with { Endpoint = Server.Url };
+        await FailsAsync(truncated, "whoami", "not signed in");
+        await FailsAsync(truncated, "whoami --context prod", "not signed in");
+
         var script = With("CONCORD_USER", "root:root") with { Endpoint = Server.Url };
         Assert.Equal("root, roles: root\n", await OkAsync(script, "whoami"));
         Assert.StartsWith(
@@ -98,6 +104,56 @@ public sealed class LoginCommandTests : TeamTest
         Assert.Equal("Access control is off.\n", await OkAsync(Desk, "whoami --context dev"));
         await OkAsync(Desk, "context delete dev");
         await FailsAsync(Desk, "whoami --context dev", "There is no context 'dev'.");
+    }
+
+    [Fact]
+    public async Task The_address_that_a_member_advertises_never_gets_the_session()
+    {
+        // This server would refuse the session as unknown, which the commands would report.
+        await using var other = await AuthServer.EnabledAsync();
+        await using var member = await AuthServer.EnabledAsync(options =>
+            options with
+            {
+                AdvertiseClientUrls = [new(other.Url)],
+            }
+        );
+        await OkAsync(Desk, $"login --endpoints {member.Url} --user root:root");
+
+        Assert.Contains("1 of 1 voters are healthy", await OkAsync(Desk, "cluster status"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_second_login_revokes_the_first_session_or_warns()
+    {
+        await LoginAsync();
+        var first = Read(Saved);
+        await LoginAsync();
+        await OkAsync(Desk, "whoami");
+        Write(Saved, first);
+        await FailsAsync(Desk, "whoami", "has ended");
+
+        var file = JsonNode.Parse(first)!;
+        file["contexts"]![0]!["endpoints"] = new JsonArray(
+            Server.Url.Replace("http", "https", StringComparison.Ordinal)
+        );
+        file["contexts"]![0]!["caFile"] = PathOf("gone.pem");
+        Write(Saved, file.ToJsonString());
+        var run = await Desk.RunAsync("login", "--endpoints", Server.Url, "--context", "prod", "--user", "root:root");
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains("previous session is not revoked", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Logout_ends_the_session_at_the_named_endpoints()
+    {
+        await using var dev = await AuthServer.EnabledAsync();
+        await LoginAsync();
+        await FailsAsync(Desk, $"logout --endpoints {dev.Url}", "No context has these endpoints");
+        await OkAsync(Desk, $"login --endpoints {dev.Url} --context dev --user root:root");
+        await FailsAsync(Desk, $"logout --endpoints {dev.Url} --context prod", "other servers than the context");
+
+        Assert.Equal("Signed out of prod.\n", await OkAsync(Desk with { Endpoint = Server.Url }, "logout"));
+        await OkAsync(Desk, "whoami");
     }
 
     [Theory]
