@@ -129,7 +129,8 @@ public sealed class LoginTests : IdentityTestBase
         );
         var alices = await ConfirmedAsync();
         var ended = 0;
-        using var watch = Sessions.Watch(alices.Token, () => ended++);
+        var (caller, _) = await Sessions.IdentifyAsync(alices.Token, Cancellation);
+        using var watch = Sessions.Watch(caller, () => ended++);
 
         Assert.Equal(["alice"], await UsersAsync("alice"));
         Assert.Equal(["alice", "root"], (await UsersAsync("root")).Order(StringComparer.Ordinal));
