@@ -237,6 +237,9 @@ var otherDurations = []*regexp.Regexp{
 	regexp.MustCompile(`^(?i)P(?:(\d{1,6})D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$`),
 }
 
+// Go has no unit for days.
+var leadingDays = regexp.MustCompile(`^(-?)(\d+(?:\.\d+)?)d(.*)$`)
+
 func parseDuration(text string) (time.Duration, error) {
 	for _, pattern := range otherDurations {
 		if parts := pattern.FindStringSubmatch(text); parts != nil && strings.Join(parts[1:], "") != "" {
@@ -246,6 +249,13 @@ func parseDuration(text string) (time.Duration, error) {
 			}
 			return time.ParseDuration(fmt.Sprintf("%dh0%sh0%sm0%ss", 24*days, parts[2], parts[3], parts[4]))
 		}
+	}
+	if parts := leadingDays.FindStringSubmatch(text); parts != nil {
+		days, err := strconv.ParseFloat(parts[2], 64)
+		if err != nil {
+			return 0, err
+		}
+		text = fmt.Sprintf("%s%.12fh%s", parts[1], 24*days, parts[3])
 	}
 	return time.ParseDuration(text)
 }

@@ -93,7 +93,8 @@ func TestBindFindsRequiredKeysOfAnAbsentGroup(t *testing.T) {
 }
 
 func TestDurationsOfGoDotnetAndJava(t *testing.T) {
-	for _, text := range []string{"26h3m4.5s", "1.02:03:04.5", "P1DT2H3M4.5S", "pt1563m4.5s"} {
+	texts := []string{"26h3m4.5s", "1.02:03:04.5", "P1DT2H3M4.5S", "pt1563m4.5s", "1d2h3m4.5s", "0.5d843m4.5s"}
+	for _, text := range texts {
 		got, err := parseDuration(text)
 		equal(t, err, nil)
 		equal(t, got, 26*time.Hour+3*time.Minute+4500*time.Millisecond)

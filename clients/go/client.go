@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"sync"
 	"time"
@@ -18,15 +19,14 @@ import (
 
 // Client is a connection to a Concord cluster. A process needs only one.
 type Client struct {
-	transport *transport
-	host      string
-	log       *slog.Logger
+	transport     *transport
+	host          string
+	log           *slog.Logger
+	callbackLimit time.Duration // how long Close waits for a callback
 
 	mu      sync.Mutex
-	workers map[*worker]struct{} // nil after Close
-
-	closeOnce sync.Once
-	closeErr  error
+	workers map[*worker]struct{}
+	closed  bool
 }
 
 // An Option configures a [Client].
@@ -49,7 +49,8 @@ func WithToken(token string) Option {
 	return WithTokenSource(func(context.Context) (string, error) { return token, nil })
 }
 
-// WithTokenSource sets a function that returns the current token. It is called for each request.
+// WithTokenSource sets a function that returns the current token. It is called for each request. It must return
+// when its context ends, which is after the timeout at the latest, and must not call Close.
 func WithTokenSource(source func(context.Context) (string, error)) Option {
 	return func(c *config) { c.token = source }
 }
@@ -80,35 +81,43 @@ func NewClient(options ...Option) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("concord: %w", err)
 	}
-	log := cmp.Or(c.log, slog.Default())
-	return &Client{transport: transport, host: c.host, log: log, workers: map[*worker]struct{}{}}, nil
+	return &Client{
+		transport:     transport,
+		host:          c.host,
+		log:           cmp.Or(c.log, slog.Default()),
+		callbackLimit: 10 * time.Second,
+		workers:       map[*worker]struct{}{},
+	}, nil
 }
 
-// Close closes all subscriptions, registrations and discoveries of the client, and then its connections.
+// Close closes all subscriptions, registrations and discoveries of the client, and then its connections. It waits for
+// callbacks as [Subscription.Close] does.
 func (c *Client) Close() error {
-	c.closeOnce.Do(func() {
-		c.mu.Lock()
-		workers := c.workers
-		c.workers = nil
-		c.mu.Unlock()
+	c.mu.Lock()
+	c.closed = true
+	workers := maps.Clone(c.workers)
+	c.mu.Unlock()
 
-		// In an outage, each of them waits for a timeout.
-		results := make(chan error)
-		for w := range workers {
-			go func() { results <- w.close() }()
-		}
-		for range workers {
-			c.closeErr = errors.Join(c.closeErr, <-results)
-		}
-		c.transport.http.CloseIdleConnections()
-	})
-	return c.closeErr
+	// In an outage, each of them waits for a timeout.
+	results := make(chan error)
+	for w := range workers {
+		go func() { results <- w.stop() }()
+	}
+	var err error
+	for range workers {
+		err = errors.Join(err, <-results)
+	}
+	for w := range workers {
+		err = errors.Join(err, w.wait())
+	}
+	c.transport.http.CloseIdleConnections()
+	return err
 }
 
 func (c *Client) checkOpen() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.workers == nil {
+	if c.closed {
 		return ErrClosed
 	}
 	return nil

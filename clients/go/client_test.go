@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -210,6 +212,95 @@ func TestNoGoroutineOutlivesClose(t *testing.T) {
 	for start := time.Now(); has("persistConn") || has("created by concord.(*Client)"); runtime.Gosched() {
 		equal(t, time.Since(start) < 25*time.Second, true)
 	}
+}
+
+func TestACallbackMayCloseItsSubscription(t *testing.T) {
+	m := newMember(t, release(1))
+	client := connect(t, m.url)
+	own, closed := make(chan io.Closer, 1), make(chan error)
+	settings, err := Subscribe[shop](ctx, client, "shop/prod", OnChange(func(shop) error {
+		closed <- (<-own).Close()
+		return nil
+	}))
+	equal(t, err, nil)
+	own <- settings
+
+	m.answers <- release(2)
+
+	equal(t, <-closed, nil)
+	m.await("/goodbye")
+	equal(t, client.Close(), nil)
+	equal(t, settings.Value(), shop{2}) // The second Close has waited for the goroutine.
+}
+
+func TestTwoCallbacksMayCloseTheClientAtOnce(t *testing.T) {
+	m := newMember(t, `{"generation": 1, "ttlSeconds": 900}`)
+	client := connect(t, m.url)
+	_, err := client.Register(ctx, "stock", Instance{URL: "http://a"})
+	equal(t, err, nil)
+	var entered sync.WaitGroup
+	entered.Add(2)
+	closed := make(chan error)
+	for range 2 {
+		m.answers <- release(1)
+		m.answers <- release(2)
+		running := make(chan struct{})
+		_, err = Subscribe[shop](ctx, client, "shop/prod", OnChange(func(shop) error {
+			close(running)
+			entered.Done()
+			entered.Wait()
+			closed <- client.Close()
+			return nil
+		}))
+		equal(t, err, nil)
+		<-running
+	}
+
+	equal(t, errors.Join(<-closed, <-closed), nil)
+	m.await("DELETE ")
+}
+
+func TestCloseGivesUpOnACallbackThatWaitsForItsCaller(t *testing.T) {
+	client := connect(t, newMember(t, release(1), release(2)).url)
+	client.callbackLimit = time.Millisecond
+	turn := make(chan struct{})
+	settings, err := Subscribe[shop](ctx, client, "shop/prod", OnChange(func(shop) error {
+		turn <- struct{}{}
+		<-turn
+		return nil
+	}))
+	equal(t, err, nil)
+	<-turn
+
+	err = settings.Close()
+
+	close(turn)
+	<-settings.worker.done
+	equal(t, fmt.Sprint(err), "concord: closed, but a callback is still running")
+}
+
+func TestATokenSourceThatHangsStallsNeitherPollsNorClose(t *testing.T) {
+	m := newMember(t, release(1))
+	var calls atomic.Int64
+	hanging := make(chan struct{}, 100)
+	client := connect(t, m.url, WithTokenSource(func(ctx context.Context) (string, error) {
+		if _, ok := ctx.Deadline(); !ok {
+			return "", errors.New("no deadline")
+		}
+		if calls.Add(1) == 1 {
+			return "test", nil
+		}
+		hanging <- struct{}{}
+		<-ctx.Done()
+		return "", ctx.Err()
+	}), WithTimeout(time.Second))
+	settings, err := Subscribe[shop](ctx, client, "shop/prod")
+	equal(t, err, nil)
+
+	<-hanging
+	<-hanging
+
+	equal(t, settings.Close(), nil)
 }
 
 func subscribed(t testing.TB) *Subscription[shop] {

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -43,7 +44,7 @@ type instanceEntry struct {
 type Registration struct {
 	worker *worker
 
-	// After the start, only the worker uses these.
+	mu         sync.Mutex // lets deregister wait for the last step
 	transport  *transport
 	path       string
 	body       json.RawMessage
@@ -82,6 +83,8 @@ func (c *Client) Register(ctx context.Context, service string, instance Instance
 func (r *Registration) Close() error { return r.worker.close() }
 
 func (r *Registration) step(ctx context.Context) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if !sleep(ctx, time.Until(r.due)) {
 		return ctx.Err()
 	}
@@ -116,6 +119,8 @@ func (r *Registration) send(ctx context.Context) error {
 }
 
 func (r *Registration) deregister() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if r.generation == 0 {
 		return nil
 	}

@@ -28,7 +28,7 @@ func WithLabel(name, value string) SettingsOption {
 func WithCacheFile(path string) SettingsOption { return func(v *view) { v.cacheFile = path } }
 
 // OnChange makes [Subscribe] call apply with each value after the first, before it becomes current. An error or a
-// panic rejects the release. Calls do not overlap. They should end within 10 s, and must not call Close.
+// panic rejects the release. Calls do not overlap. They should end within 10 s, and may call Close.
 func OnChange[T any](apply func(T) error) SettingsOption { return func(v *view) { v.onChange = apply } }
 
 type view struct {

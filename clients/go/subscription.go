@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -22,6 +23,7 @@ type Subscription[T any] struct {
 	current atomic.Pointer[T]
 	release atomic.Int64
 	worker  *worker
+	sending sync.Mutex // No poll may follow the goodbye.
 
 	// After the start, only the worker uses these.
 	transport *transport
@@ -93,14 +95,19 @@ func (s *Subscription[T]) Value() T { return *s.current.Load() }
 // Release returns the number of the release that is in use.
 func (s *Subscription[T]) Release() int64 { return s.release.Load() }
 
-// Close waits for a running callback, and tells the servers, which would otherwise list the instance as lost.
-// Value still works afterwards.
+// Close tells the servers, which would otherwise list the instance as lost. It waits up to 10 s for a running
+// callback, unless a callback is the caller. Value still works afterwards.
 func (s *Subscription[T]) Close() error { return s.worker.close() }
 
 func (s *Subscription[T]) sayGoodbye(v view) {
+	s.sending.Lock()
+	defer s.sending.Unlock()
+	// The token source gets as much time as an endpoint.
+	ctx, cancel := context.WithTimeout(context.Background(), goodbyeTimeout*time.Duration(s.transport.attempts()+1))
+	defer cancel()
 	goodbye := s.request
 	goodbye.path, goodbye.timeout = v.path+"goodbye", goodbyeTimeout
-	if err := s.transport.do(context.Background(), goodbye, nil); err != nil {
+	if err := s.transport.do(ctx, goodbye, nil); err != nil {
 		s.log.Info("concord: no server has taken the goodbye", "error", err)
 	}
 }
@@ -159,6 +166,8 @@ func (s *Subscription[T]) step(ctx context.Context) error {
 
 // poll sends the whole report each time, because it may reach another member.
 func (s *Subscription[T]) poll(ctx context.Context, wait time.Duration) (*answer, error) {
+	s.sending.Lock()
+	defer s.sending.Unlock()
 	body := &report{Rejected: s.rejected, Changed: s.changed}
 	if s.applied != nil {
 		body.Applied = &verdict{Version: s.applied.Version, Release: s.applied.Release}

@@ -92,7 +92,7 @@ func (t *transport) do(ctx context.Context, c call, result any) error {
 	}
 	var failures []error
 	count, first := int64(len(t.endpoints)), t.preferred.Load()
-	for offset := range max(count, 2) { // A single endpoint may be a load balancer, which has other members.
+	for offset := range t.attempts() {
 		index := (first + offset) % count
 		answer, err := t.send(ctx, t.endpoints[index], c, authorization, body)
 		if err == nil && result != nil {
@@ -114,6 +114,9 @@ func (t *transport) do(ctx context.Context, c call, result any) error {
 	}
 	return fmt.Errorf("%w: %w", ErrUnavailable, errors.Join(failures...))
 }
+
+// attempts is at least 2: a single endpoint may be a load balancer, which has other members.
+func (t *transport) attempts() int64 { return max(int64(len(t.endpoints)), 2) }
 
 func (t *transport) send(ctx context.Context, endpoint string, c call, auth string, body []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.timeout, t.timeout)+c.wait)
@@ -170,6 +173,8 @@ func (t *transport) authorization(ctx context.Context) (string, error) {
 	if source == nil {
 		source = tokenFromEnvironment
 	}
+	ctx, cancel := context.WithTimeout(ctx, t.timeout)
+	defer cancel()
 	token, err := source(ctx)
 	if err != nil {
 		return "", err

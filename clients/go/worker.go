@@ -5,6 +5,8 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"reflect"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -14,38 +16,67 @@ const pollWait = 10 * time.Second
 
 // worker repeats a step in a goroutine until it is closed, with a backoff after failures.
 type worker struct {
-	close func() error
+	stop  func() error // cancels the step, and tells the servers
+	done  chan struct{}
+	limit time.Duration
 }
 
-// start runs step until the worker or the client is closed, and then finish.
+// start runs step until the worker or the client is closed, and then finish. A cancelled step may still be running
+// then, because its callback may be the caller of Close.
 func (c *Client) start(log *slog.Logger, step func(context.Context) error, finish func() error) (*worker, error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
-	w := &worker{}
-	w.close = sync.OnceValue(func() error {
+	w := &worker{done: make(chan struct{}), limit: c.callbackLimit}
+	w.stop = sync.OnceValue(func() error {
 		cancel()
-		<-done
-		err := finish()
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		delete(c.workers, w)
-		return err
+		return finish()
 	})
 
 	c.mu.Lock()
-	if c.workers == nil {
+	if c.closed {
 		c.mu.Unlock()
-		close(done)
 		defer c.transport.http.CloseIdleConnections()
-		return nil, errors.Join(ErrClosed, w.close())
+		return nil, errors.Join(ErrClosed, w.stop())
 	}
 	defer c.mu.Unlock()
 	c.workers[w] = struct{}{}
 	go func() {
-		defer close(done)
+		defer close(w.done)
 		repeat(ctx, log, step)
+		_ = w.stop() // Close reports the error. Until finish has ended, Client.Close must find the worker.
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.workers, w)
 	}()
 	return w, nil
+}
+
+func (w *worker) close() error { return errors.Join(w.stop(), w.wait()) }
+
+// wait returns when the goroutine has ended. A callback does not wait: it would wait for itself, or for another
+// callback that waits for it. The limit is for a callback that waits for the caller, for example for its lock.
+func (w *worker) wait() error {
+	if inWorker() {
+		return nil
+	}
+	timer := time.NewTimer(w.limit)
+	defer timer.Stop()
+	select {
+	case <-w.done:
+		return nil
+	case <-timer.C:
+		return errors.New("concord: closed, but a callback is still running")
+	}
+}
+
+// inWorker reports whether repeat is among the callers. Goroutines have no identity that could tell.
+func inWorker() bool {
+	name := runtime.FuncForPC(reflect.ValueOf(repeat).Pointer()).Name()
+	for depth := 0; ; depth++ {
+		pc, _, _, ok := runtime.Caller(depth)
+		if !ok || runtime.FuncForPC(pc).Name() == name {
+			return ok
+		}
+	}
 }
 
 func repeat(ctx context.Context, log *slog.Logger, step func(context.Context) error) {
