@@ -38,7 +38,7 @@ final class CacheFile {
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (IOException e) {
-            Worker.LOG.log(WARNING, "Ignoring {0}: {1}", path, e);
+            Worker.LOG.log(WARNING, "Ignoring {0}: {1}", path, e.toString());
         }
         return Optional.empty();
     }
@@ -58,7 +58,7 @@ final class CacheFile {
                     .set("settings", snapshot.settings()));
             saved = snapshot;
         } catch (IOException e) {
-            Worker.LOG.log(WARNING, "Cannot write {0}: {1}", path, e);
+            Worker.LOG.log(WARNING, "Cannot write {0}: {1}", path, e.toString());
         }
     }
 

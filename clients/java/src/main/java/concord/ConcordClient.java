@@ -23,7 +23,7 @@ import javax.net.ssl.SSLContext;
  * settings.value().batch();
  * }</pre>
  *
- * <p>Settings bind to a record, a bean, a {@link Map}, or flat {@link java.util.Properties} with Spring's keys. Keys
+ * <p>Settings bind to a record, a class, a {@link Map}, or flat {@link java.util.Properties} with Spring's keys. Keys
  * match in any letter case. Strings also bind to numbers, booleans and durations. A value of another type rejects the
  * release, and so does an exception from a constructor or a setter.
  *

@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -41,12 +40,12 @@ final class Credentials {
             try {
                 token = Files.readString(Path.of(variables.get("CONCORD_TOKEN_FILE"))).replace("\uFEFF", "");
             } catch (IOException e) {
-                throw new UncheckedIOException("Cannot read the file in CONCORD_TOKEN_FILE: " + e, e);
+                throw new ConcordException("no_token", "Cannot read the file in CONCORD_TOKEN_FILE: " + e, e);
             }
         }
         if (token != null && !token.isBlank()) {
             if (!token.strip().chars().allMatch(c -> c >= ' ' && c <= '~')) { // HttpRequest's error would quote it.
-                throw new IllegalArgumentException("The token has a line break, or another character outside ASCII.");
+                throw new ConcordException("no_token", "The token has a line break or a non-ASCII character.", null);
             }
             return "Bearer " + token.strip();
         }

@@ -1,14 +1,17 @@
 package concord;
 
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import java.io.IOException;
+import java.lang.reflect.Array;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
@@ -55,6 +58,11 @@ final class Scalars {
             SimpleModule module, Class<T> primitive, Class<T> boxed, String expected, Function<String, T> parse) {
         module.addDeserializer(primitive, new Reader<>(expected, true, parse));
         module.addDeserializer(boxed, new Reader<>(expected, false, parse));
+        addArray(module, primitive.arrayType());
+    }
+
+    private static <A> void addArray(SimpleModule module, Class<A> type) {
+        module.addDeserializer(type, new ArrayReader<>(type));
     }
 
     private static boolean bool(String text) {
@@ -92,6 +100,38 @@ final class Scalars {
             total = total.plusNanos(new BigDecimal(amount.group(1)).multiply(unit).longValueExact());
         }
         return "0".equals(text) || end > 0 && end == text.length() ? total : Duration.parse(text);
+    }
+
+    /** Jackson's readers of primitive arrays do not ask the reader of the element. */
+    private static final class ArrayReader<A> extends JsonDeserializer<A> {
+        private final Class<A> type;
+
+        ArrayReader(Class<A> type) {
+            this.type = type;
+        }
+
+        @Override
+        public A deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+            if (type == byte[].class && parser.hasToken(JsonToken.VALUE_STRING)) {
+                return type.cast(parser.getBinaryValue()); // Base64
+            }
+            if (!parser.isExpectedStartArrayToken()) {
+                throw new Mismatch("must be a list");
+            }
+            var elements = new ArrayList<Object>();
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                try {
+                    elements.add(context.readValue(parser, type.componentType()));
+                } catch (Mismatch e) {
+                    throw JsonMappingException.wrapWithPath(e, type, elements.size());
+                }
+            }
+            Object array = Array.newInstance(type.componentType(), elements.size());
+            for (int i = 0; i < elements.size(); i++) {
+                Array.set(array, i, elements.get(i));
+            }
+            return type.cast(array);
+        }
     }
 
     private static final class Reader<T> extends JsonDeserializer<T> {

@@ -86,7 +86,8 @@ public final class Subscription<T> implements AutoCloseable {
             if (rejected == null) {
                 position = applied.revision() + "-" + applied.version();
             }
-            Worker.LOG.log(WARNING, "{0}: starting with the last known good {1}: {2}", options.scope(), applied, e);
+            Worker.LOG.log(WARNING, "{0}: starting with the last known good {1}: {2}",
+                    options.scope(), applied, Worker.redact(e));
         }
     }
 

@@ -35,6 +35,14 @@ final class Worker {
         thread.setDaemon(true);
     }
 
+    /**
+     * What a log may say of a failure. The application's exceptions may quote secrets. Never pass an exception as a
+     * parameter: Log4j prints the last one with its causes.
+     */
+    static String redact(Throwable failure) {
+        return failure instanceof ConcordException ? failure.getMessage() : failure.getClass().getName();
+    }
+
     void start() {
         thread.start();
     }
@@ -69,8 +77,8 @@ final class Worker {
         } catch (InterruptedException e) {
             thread.interrupt();
             interrupted = true;
-        } catch (RuntimeException e) { // The token may be gone too, and a service must still end cleanly.
-            LOG.log(WARNING, "{0}: no server knows of its end: {1}", name, e);
+        } catch (Exception | Error e) { // The token may be gone too, and a service must still end cleanly.
+            LOG.log(WARNING, "{0}: no server knows of its end: {1}", name, redact(e));
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -90,10 +98,10 @@ final class Worker {
                     LOG.log(INFO, "{0}: connected again", name);
                 }
                 backoff = 0;
-            } catch (InterruptedException | RuntimeException e) {
+            } catch (Exception | Error e) { // A token supplier may throw anything, in Kotlin even checked exceptions.
                 Thread.interrupted(); // Only stop() ends the work, not a callback that has left the flag set.
                 if (backoff == 0 && !stopped.get()) {
-                    LOG.log(WARNING, "{0}: retrying in the background: {1}", name, e);
+                    LOG.log(WARNING, "{0}: retrying in the background: {1}", name, redact(e));
                 }
                 backoff = Math.min(Math.max(2 * backoff, 200), 5000);
             }

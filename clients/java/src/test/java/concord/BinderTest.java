@@ -1,6 +1,7 @@
 package concord;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -36,7 +37,22 @@ class BinderTest {
 
     record Wide(
             Integer count, Byte small, Float share, Boolean on, Duration pause, String name, DayOfWeek day, URI uri,
-            UUID id, Instant since, Pool pool, List<Pool> pools, Map<Integer, Long> limits, int[] ports) { }
+            UUID id, Instant since, Pool pool, List<Pool> pools, Map<Integer, Long> limits, int[] ports,
+            byte[] bytes, boolean[] switches, float[] shares) { }
+
+    static class Base {
+        private int batch;
+
+        int batch() {
+            return batch;
+        }
+    }
+
+    static final class Fields extends Base {
+        private final Object lock = new Object();
+        private transient int uses;
+        private Pool pool;
+    }
 
     static final class Bean {
         private int size = 7;
@@ -121,7 +137,12 @@ class BinderTest {
         "{'name': ['a']}           | name: must be a valid String",
         "{'day': 1}                | day: must be a valid DayOfWeek",
         "{'pools': 'a'}            | pools: must be a list",
-        "{'ports': [2.5]}          | ports:0: must be a valid int",
+        "{'ports': [2.5]}          | ports:0: must be a 32-bit integer",
+        "{'ports': [1, null]}      | ports:1: must be a 32-bit integer",
+        "{'ports': 1}              | ports: must be a list",
+        "{'bytes': [1, 200]}       | bytes:1: must be an 8-bit integer",
+        "{'switches': [7]}         | switches:0: must be true or false",
+        "{'shares': [1e300]}       | shares:0: must be a number",
         "{'since': 'now'}          | since: cannot be bound to java.time.Instant",
         "{'pool': {}}              | pool:size: has no value, and must be a 32-bit integer",
         "{'pools': [{'size': null}]} | pools:0:size: has no value, and must be a 32-bit integer",
@@ -149,6 +170,26 @@ class BinderTest {
     void beanKeepsItsDefaultAndMayRefuse() {
         assertEquals(7, bind("{}", Bean.class).size);
         assertEquals("size: -1 is negative", reason("{'size': -1}", Bean.class));
+    }
+
+    @Test
+    void fieldsOfAnyVisibilityAreBound() {
+        Fields fields = bind("{'Batch': '5', 'uses': 1, 'pool': {'size': 2}}", Fields.class);
+
+        assertEquals(5, fields.batch());
+        assertEquals(new Pool(2), fields.pool);
+        assertEquals(0, fields.uses);
+        assertEquals("batch: must be a 32-bit integer", reason("{'batch': 'a'}", Fields.class));
+    }
+
+    @Test
+    void primitiveArraysAreBound() {
+        Wide wide = bind("{'ports': [1, '2'], 'bytes': [-128], 'switches': []}", Wide.class);
+
+        assertArrayEquals(new int[] {1, 2}, wide.ports());
+        assertArrayEquals(new byte[] {-128}, wide.bytes());
+        assertArrayEquals(new boolean[0], wide.switches());
+        assertArrayEquals(new byte[] {1, 2}, bind("{'bytes': 'AQI='}", Wide.class).bytes());
     }
 
     @Test

@@ -14,27 +14,35 @@ import concord.BinderTest.Pool;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What the scenarios cannot see or cause with a real server. */
 @Timeout(120)
 class ClientTest {
     private final BlockingQueue<HttpExchange> polls = new LinkedBlockingQueue<>();
     private final AtomicInteger goodbyes = new AtomicInteger();
+    private final Queue<LogRecord> log = new ConcurrentLinkedQueue<>();
+    private final Logger logger = Logger.getLogger("concord");
     private HttpServer server;
     private ConcordClient.Builder builder;
 
@@ -55,8 +63,24 @@ class ClientTest {
         return Json.parse(poll.getRequestBody().readAllBytes());
     }
 
+    /** Log4j prints an exception among the parameters with its causes. */
+    private void assertLoggedWithoutSecret(String expected) {
+        String text = log.stream().map(new SimpleFormatter()::format).toList().toString();
+        assertTrue(text.contains(expected), text);
+        assertFalse(text.contains("hunter"), text);
+        assertFalse(log.stream().map(LogRecord::getParameters).filter(Objects::nonNull).flatMap(Arrays::stream)
+                .anyMatch(Throwable.class::isInstance));
+    }
+
+    /** Throws a checked exception as Kotlin does. */
+    @SuppressWarnings("unchecked")
+    private static <E extends Throwable> void raise(Throwable failure) throws E {
+        throw (E) failure;
+    }
+
     @BeforeEach
     void start() throws IOException {
+        logger.setFilter(log::add);
         server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         server.createContext("/v1/apps/a/b/effective/poll", poll -> {
             if (poll.getRequestURI().getQuery().contains("from=0&")) {
@@ -77,6 +101,7 @@ class ClientTest {
     @AfterEach
     void stop() {
         server.stop(0);
+        logger.setFilter(null);
     }
 
     @Test
@@ -111,9 +136,6 @@ class ClientTest {
 
     @Test
     void errorOfACallbackIsReportedButNotLogged() throws Exception {
-        Queue<String> log = new ConcurrentLinkedQueue<>();
-        var logger = Logger.getLogger("concord");
-        logger.setFilter(entry -> log.add(new SimpleFormatter().format(entry)));
         try (var client = builder.build()) {
             var pool = client.subscribe("a/b", Pool.class, options -> options.onChange(next -> {
                 throw new AssertionError("hunter");
@@ -123,11 +145,46 @@ class ClientTest {
 
             assertEquals("hunter", report(polls.take()).at("/rejected/reason").asText());
             assertEquals(1, pool.value().size());
-            assertTrue(log.toString().contains("Release 2 of a/b was rejected"));
-            assertFalse(log.toString().contains("hunter"));
-        } finally {
-            logger.setFilter(null);
+            assertLoggedWithoutSecret("Release 2 of a/b was rejected");
         }
+    }
+
+    @Test
+    void startFromTheFileDoesNotLogTheCauseOfTheRejection(@TempDir Path folder) throws Exception {
+        Path file = Files.writeString(folder.resolve("cache"), BinderTest.json("{'format': 1, 'view': 'a/b/@',"
+                + "'version': 'v0', 'release': 0, 'revision': 0, 'settings': {'size': 0}}").toString());
+        try (var client = builder.build()) {
+            client.subscribe("a/b", Pool.class, options -> options.cacheFile(file).validate(next -> {
+                if (next.size() == 1) {
+                    throw new NumberFormatException("hunter");
+                }
+            }));
+
+            assertLoggedWithoutSecret("starting with the last known good");
+        }
+    }
+
+    @Test
+    void workerAndCloseOutlastAnyFailureOfTheTokenSupplier() throws Exception {
+        Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+        builder.token(() -> {
+            if (!failures.isEmpty()) {
+                raise(failures.remove());
+            }
+            return "token";
+        });
+        try (var client = builder.build()) {
+            client.subscribe("a/b", Pool.class);
+            HttpExchange poll = polls.take();
+            failures.addAll(List.of(new IOException("hunter"), new NoClassDefFoundError("hunter")));
+
+            answer(poll, 200, release(2));
+
+            assertEquals(2, report(polls.take()).at("/applied/release").asInt());
+            failures.add(new AssertionError("hunter"));
+        }
+        assertLoggedWithoutSecret("retrying in the background: java.io.IOException");
+        assertLoggedWithoutSecret("no server knows of its end: java.lang.AssertionError");
     }
 
     @Test

@@ -53,7 +53,7 @@ class CredentialsTest {
 
         assertFalse(assertThrows(IllegalArgumentException.class, builder::build).toString().contains("hunter"));
         var variables = Map.of("CONCORD_TOKEN", "hunter\n2");
-        var error = assertThrows(IllegalArgumentException.class, () -> Credentials.authorization(null, variables));
+        var error = assertThrows(ConcordException.class, () -> Credentials.authorization(null, variables));
         assertFalse(error.toString().contains("hunter"));
     }
 
