@@ -110,14 +110,19 @@ public sealed class PollTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(2, "from (secret) to (secret)")]
-    [InlineData(9, SentSecrets.HiddenReason)]
-    public async Task A_rejection_does_not_show_the_secret_that_the_poller_still_uses(long applied, string shown)
+    [InlineData(2, "battery-staple", "from (secret) to (secret)")]
+    [InlineData(2, "correct-9^Xw", "from (secret) to (secret)")]
+    [InlineData(9, "battery-staple", SentSecrets.HiddenReason)]
+    public async Task A_rejection_does_not_show_the_secret_that_the_poller_still_uses(
+        long applied,
+        string next,
+        string shown
+    )
     {
-        var (old, rotated) = (await RotateAsync("correct-horse"), await RotateAsync("battery-staple"));
+        var (old, rotated) = (await RotateAsync("correct-horse"), await RotateAsync(next));
         var report = new InstanceReport(
             new(old.TextVersion, applied, true, "", 1),
-            new(rotated.TextVersion, rotated.Release, false, "from correct-horse to battery-staple", 1)
+            new(rotated.TextVersion, rotated.Release, false, $"from correct-horse to {next}", 1)
         );
 
         await _centre.Reader.PollAsync(Query, First with { Report = report }, default);

@@ -192,6 +192,7 @@ public sealed class SecretDraftTests : SecretFixture
     [InlineData("bad: HUNTER22", "Host=db;Pwd=hunter22", "bad: (secret)")]
     [InlineData("bad: first\\nsecond li...", "first\nsecond line", "bad: (secret)\\n(secret)...")]
     [InlineData("Limit is 0", "", "Limit is 0")]
+    [InlineData("bad: (secret)", "TOP-SECRET-1", "bad: (secret)")]
     public void A_reason_loses_what_it_shares_with_a_secret(string reason, string secret, string expected) =>
         Assert.Equal(expected, SecretRedaction.Of(reason, [secret]));
 

@@ -13,6 +13,16 @@ public static class SecretRedaction
     {
         var runs = Runs(text);
         var isHidden = new bool[text.Length];
+
+        // The masks of an earlier pass stay whole, because a hole in one would show letters of a secret.
+        for (var at = 0; at < text.Length; at++)
+        {
+            if (text.AsSpan(at).StartsWith(SecretMask.Hidden, StringComparison.Ordinal))
+            {
+                Array.Fill(isHidden, true, at, SecretMask.Hidden.Length);
+            }
+        }
+
         foreach (var secret in secrets.Select(static one => one.Trim()))
         {
             var length = Math.Min(RunCharacters, secret.Length);

@@ -22,27 +22,48 @@ internal sealed class AppliedSecrets(ConfigStore store, ViewResolver resolver, C
                 {
                     Reason = await store.RunAsync(
                         WorkClass.ConfigRead,
-                        state => Redact(state, applied, rejected.Reason),
+                        state => Redact(state, applied, rejected),
                         cancellation
                     ),
                 },
             }
             : report;
 
-    private string Redact(ConfigState state, ApplyReport applied, string reason) =>
-        !ViewSecrets.MayBeIn(state, ViewLayers.Of(state, query.Key).Scopes) ? reason
-        : Find(state, applied) is { } view ? SecretRedaction.Of(reason, view.Secrets)
-        : SentSecrets.HiddenReason;
+    /// <summary>
+    /// Old and new secrets go in one pass. If they share a part, a later pass would not recognise the short rest.
+    /// </summary>
+    private string Redact(ConfigState state, ApplyReport applied, ApplyReport rejected)
+    {
+        var reason = rejected.Reason;
+        if (!ViewSecrets.MayBeIn(state, ViewLayers.Of(state, query.Key).Scopes))
+        {
+            return reason;
+        }
+
+        if (Find(state, applied) is not { } used)
+        {
+            return SentSecrets.HiddenReason;
+        }
+
+        if (SecretRedaction.Of(reason, used.Secrets) == reason)
+        {
+            return reason;
+        }
+
+        return Find(state, rejected) is { } offered
+            ? SecretRedaction.Of(reason, used.Secrets.Concat(offered.Secrets))
+            : SentSecrets.HiddenReason;
+    }
 
     /// <summary>Null if the release is pruned or rewritten, or if the poller may no longer read it.</summary>
-    private ResolvedView? Find(ConfigState state, ApplyReport applied)
+    private ResolvedView? Find(ConfigState state, ApplyReport report)
     {
         var key = query.Key;
         try
         {
-            var then = new ViewKey(key.Application, key.Environment, key.Names, key.Labels, applied.Release);
+            var then = new ViewKey(key.Application, key.Environment, key.Names, key.Labels, report.Release);
             var view = resolver.Get(state, new(then), "applied").Delivered;
-            return ResolvedView.TextOf(query.VersionOf(view)) == ResolvedView.TextOf(applied.Version) ? view : null;
+            return ResolvedView.TextOf(query.VersionOf(view)) == ResolvedView.TextOf(report.Version) ? view : null;
         }
         catch (ConfigException)
         {
