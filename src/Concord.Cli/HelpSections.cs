@@ -6,11 +6,11 @@ namespace Concord.Cli;
 internal static class HelpSections
 {
     /// <summary>For commands that no section names. A test demands that there are none.</summary>
-    public const string Other = "Other commands:";
+    public const string Other = "Other";
 
-    private const string Everyday = "Everyday commands:";
-    private const string Operating = "Operating commands:";
-    private const string Advanced = "Advanced commands:";
+    private const string Everyday = "Everyday";
+    private const string Operating = "Operating";
+    private const string Advanced = "Advanced";
 
     private static readonly Section[] OfRoot =
     [

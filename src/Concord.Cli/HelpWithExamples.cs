@@ -86,7 +86,10 @@ internal sealed class HelpWithExamples(int? terminalWidth) : SynchronousCommandL
     {
         var sections = text.TrimEnd().Split(EmptyLine);
         var grouped = HelpSections.Of(parseResult.CommandResult.Command).Select(one => ListOf(one, parseResult));
-        string[] ordered = [.. sections[..^2], .. grouped.DefaultIfEmpty(sections[^1]), sections[^2]];
+
+        // Scripts find the commands below this heading, so the groups stay inside it.
+        var commands = grouped.ToList() is [_, ..] lists ? lists.Prepend("Commands:") : [sections[^1]];
+        string[] ordered = [.. sections[..^2], .. commands, sections[^2]];
         return string.Join(EmptyLine, ordered) + EmptyLine;
     }
 

@@ -87,11 +87,12 @@ public sealed class HelpTests
         [
             "Description:",
             "Usage:",
-            "Everyday commands:",
+            "\nCommands:\n",
+            "\nEveryday\n",
             "\n  config ",
-            "Operating commands:",
+            "\nOperating\n",
             "\n  cluster ",
-            "Advanced commands:",
+            "\nAdvanced\n",
             "\n  kv ",
             "Options:",
             "--insecure-skip-tls-verify",
@@ -114,7 +115,7 @@ public sealed class HelpTests
 
         var without = HelpSections.Of(parent).Where(static one => one.Key == HelpSections.Other);
         Assert.Empty(without.SelectMany(static one => one).Select(static one => one.Name));
-        var lists = run.Out[run.Out.IndexOf("Everyday commands:", StringComparison.Ordinal)..];
+        var lists = run.Out[run.Out.IndexOf("\nEveryday\n", StringComparison.Ordinal)..];
         Assert.All(parent.Subcommands, one => Assert.Equal(1, lists.AsSpan().Count($"\n  {one.Name} ")));
     }
 

@@ -35,7 +35,7 @@ internal static class HelpReader
         {
             if (line.Length > 0 && line[0] != ' ')
             {
-                section = line.Trim();
+                section = line.TrimEnd().EndsWith(':') ? line.Trim() : section;
             }
             else if (line.Length > 2 && line[2] != ' ')
             {
@@ -45,7 +45,7 @@ internal static class HelpReader
                 {
                     lines.AddRange(words.Where(word => word[0] == '-').Select(option => $"{path} {option}"));
                 }
-                else if (section.EndsWith("commands:", StringComparison.OrdinalIgnoreCase) && IsName(words[0]))
+                else if (section == "Commands:" && IsName(words[0]))
                 {
                     await ReadAsync(program, [.. command, words[0]], lines);
                 }
