@@ -32,7 +32,8 @@ internal sealed record NamespaceContent(
         return kept.Concat(asked).ToLookup(static claim => claim.Key, static claim => claim.Value);
     }
 
-    public IEnumerable<Pod> PodsOf(Workload workload) => Pods[$"{workload.Kind.Name}/{workload.Name}"];
+    public IEnumerable<Pod> PodsOf(Workload workload) =>
+        Pods[workload.Uid].Concat(Pods[$"{workload.Kind.Name}/{workload.Name}"]);
 
     public Workload? OwnerOfSecret(Workload workload) =>
         workload.Options?.Secret is { } name ? Claims[name].FirstOrDefault() : null;

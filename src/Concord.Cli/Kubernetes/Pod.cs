@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Concord.Cli.Kubernetes;
 
 /// <summary>What the sync keeps of a pod.</summary>
-/// <param name="Owner">The kind and the name of its workload, such as <c>Deployment/web</c>.</param>
+/// <param name="Owner">The uid of its workload. Behind a ReplicaSet only the name is known: <c>Deployment/web</c>.</param>
 /// <param name="Reason">
 /// Why it is not ready. It has codes but no messages, which could quote secrets that Concord cannot recognise.
 /// </param>
@@ -59,7 +59,7 @@ internal sealed record Pod(
     {
         var owner = metadata.Items("ownerReferences").FirstOrDefault(static one => (bool?)one["controller"] == true);
         var (kind, name) = (owner.Text("kind"), owner.Text("name"));
-        return kind == "ReplicaSet" ? $"Deployment/{name[..Math.Max(0, name.LastIndexOf('-'))]}" : $"{kind}/{name}";
+        return kind == "ReplicaSet" ? $"Deployment/{name[..Math.Max(0, name.LastIndexOf('-'))]}" : owner.Text("uid");
     }
 
     /// <summary>One failed start is tolerated, since a sidecar or the network may not have been ready.</summary>

@@ -108,18 +108,22 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
 
     /// <summary>Whether exactly the chosen containers have all of <see cref="Pinned"/>.</summary>
     /// <param name="keys">Those of its Secret.</param>
-    public bool IsComplete(string[] keys, WorkloadOptions options)
+    public bool IsComplete(string[] keys, WorkloadOptions options) =>
+        Fingerprint == FingerprintOf(SpecWith(Pinned, keys, options.Containers)) || KeepsEnvFrom(options);
+
+    /// <summary>
+    /// The entry of 0.4 stays as long as no manifest wants its list. Pins would make Kubernetes refuse manifests that
+    /// it took before: those that add an <c>env</c> entry with the name of a setting.
+    /// </summary>
+    public bool KeepsEnvFrom(WorkloadOptions options)
     {
-        if (Fingerprint == FingerprintOf(SpecWith(Pinned, keys, options.Containers)))
+        if (options.Secret is not null || Pinned is not { File: null, Secret: not "" })
         {
-            return true;
+            return false;
         }
 
-        // The entry of 0.4 needs no restart of its own, as long as no manifest wants its list.
         var former = SpecWith(Pinned, null, options.Containers);
-        return options.Secret is null
-            && Fingerprint == FingerprintOf(former)
-            && ContainersOf(former).All(static one => !SharesEnvFrom(one));
+        return Fingerprint == FingerprintOf(former) && ContainersOf(former).All(static one => !SharesEnvFrom(one));
 
         static bool SharesEnvFrom(JsonNode container) =>
             container.Items("envFrom").Skip(1).Any(static one => SecretOf("envFrom", one) is not null);

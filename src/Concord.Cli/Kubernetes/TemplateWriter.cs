@@ -100,7 +100,8 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
             var template = workload.Kind.TemplatePath!.Aggregate<string, JsonNode>(patch, static (node, field) =>
                 node[field] = new JsonObject()
             );
-            template["spec"] = workload.Template!.SpecWith(pins, keys, workload.Options!.Containers);
+            var (present, options) = (workload.Template!, workload.Options!);
+            template["spec"] = present.SpecWith(pins, present.KeepsEnvFrom(options) ? null : keys, options.Containers);
         }
 
         var annotations = new JsonObject { [SyncState.Annotation] = state.ToJson() };

@@ -171,7 +171,11 @@ public sealed class SyncInputTests
         var workload = With("concord/containers", container);
         var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), keys: null, [container]);
 
-        Assert.Equal(stays, PodTemplate.Of(new JsonObject { ["spec"] = spec }).IsComplete(["A"], workload.Options!));
+        var template = PodTemplate.Of(new JsonObject { ["spec"] = spec });
+        Assert.Equal(stays, template.IsComplete(["A"], workload.Options!));
+        Assert.Equal(stays, template.KeepsEnvFrom(workload.Options!));
+        Assert.False(template.KeepsEnvFrom(workload.Options! with { Secret = "web-settings" }));
+        Assert.False(workload.Template.KeepsEnvFrom(workload.Options!));
     }
 
     [Theory]
