@@ -139,10 +139,10 @@ public sealed class ProcessLimitTests
         await using var process = TestProcess.Start(
             Built.Server,
             ["--data-dir", folder["data"], "--listen-client-urls", "http://127.0.0.1:0", "--quota-backend-bytes", "-1"],
-            new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x8000000" }
+            new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x10000000" }
         );
         var url = await AddressAsync(process);
-        for (var i = 0; i < 77; i++)
+        for (var i = 0; i < 172; i++)
         {
             await PutMegabyteAsync(url, i);
         }
