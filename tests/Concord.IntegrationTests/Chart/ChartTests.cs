@@ -221,7 +221,7 @@ public sealed class ChartTests
         }
 
         private async Task AssertProtectedAsync(int member) =>
-            Has("--user", (await pods.ConcordAsync(member, user: "", "kv get key")).Output);
+            Has("not signed in", (await pods.ConcordAsync(member, user: "", "kv get key")).Output);
 
         private Task ShownAsync(string command, string text) =>
             Wait.UntilAsync(
