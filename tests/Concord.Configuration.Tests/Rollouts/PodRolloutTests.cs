@@ -23,10 +23,7 @@ public sealed class PodRolloutTests
         // Pods are no verdict, and those beyond the list are still counted.
         workloads[0].ReportPods(workloads[0].Current!, 3, Pods(3, ready: 2));
         workloads[1].ReportPods(workloads[1].Current!, 5_000, Pods(5_000, ready: 4_999));
-        await cluster.UntilAsync(
-            "(?s)delivered 1.* 4999 of 5000 pods.*delivered 1.* 2 of 3 pods",
-            "config instances"
-        );
+        await cluster.UntilAsync("(?s)delivered 1.* 4999 of 5000 pods.*delivered 1.* 2 of 3 pods", "config instances");
 
         Array.ForEach(workloads, static one => one.ReportOnBehalf(one.Current!, null));
         await cluster.UntilAsync("(?s)applied 1.*applied 1", "config instances");
