@@ -180,7 +180,7 @@ public sealed class LockOutTests : ImpactFleet
 
         Assert.Contains("review publish 1 --strategy restart", requested.Out, StringComparison.Ordinal);
         Assert.Equal("restart", page.QuerySelector("#strategy option:first-child[selected]")?.GetAttribute("value"));
-        Assert.Equal("restart", page.QuerySelector(".headline [name=strategy]")?.GetAttribute("value"));
+        Assert.Equal("restart", page.QuerySelector(".headline .primary[form=release]")?.GetAttribute("value"));
         Assert.Contains("Roll it out with the strategy 'restart'?", started.Error, StringComparison.Ordinal);
         Assert.Contains(
             "\"restarts\":true",
