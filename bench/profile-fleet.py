@@ -30,7 +30,7 @@ PROGRAM = {
 OTHER = "other"
 
 
-def part_of(sample):
+def part_of(sample: str) -> str:
     if part := next((part for part, pattern in NATIVE.items() if re.search(pattern, sample)), None):
         return part
     for frame in sample.splitlines()[1:]:
@@ -41,9 +41,9 @@ def part_of(sample):
     return OTHER
 
 
-def main(folder):
+def main(folder: pathlib.Path) -> None:
     stages = re.findall(r"(\w+) ended at ([\d.]+): ([\d.]+) s", (folder / "stages").read_text())
-    counts = collections.defaultdict(collections.Counter)
+    counts: dict[str | None, collections.Counter[str]] = collections.defaultdict(collections.Counter)
     for sample in (folder / "stacks").read_text().strip().split("\n\n"):
         time = float(re.findall(r"([\d.]+):", sample)[0])
         stage = next((name for name, end, _ in stages if time <= float(end)), None)

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Concord.Cli.Kubernetes;
 
 /// <summary>What the sync keeps of a pod.</summary>
-/// <param name="Owner">The uid of its workload. Behind a ReplicaSet only the name is known: <c>Deployment/web</c>.</param>
+/// <param name="Owner">The uid of its workload, or behind a ReplicaSet its name: <c>Deployment/web</c>.</param>
 /// <param name="Reason">
 /// Why it is not ready. It has codes but no messages, which could quote secrets that Concord cannot recognise.
 /// </param>

@@ -77,7 +77,7 @@ class Pod:
         return self.sources[path]
 
     def run(self, command: list[str]) -> subprocess.Popen[bytes]:
-        return subprocess.Popen(command, env={"PATH": os.environ["PATH"]} | self.variables, cwd=self.folder)
+        return subprocess.Popen(command, env={"PATH": os.environ["PATH"], **self.variables}, cwd=self.folder)
 
     def stop(self) -> None:
         if self.process:

@@ -39,7 +39,7 @@ internal static class Processes
         return numbers;
     }
 
-    /// <summary>The subscribers of a process get the first of their ids, so an impact counts and names it once.</summary>
+    /// <summary>The subscribers of a process share their first id, so an impact counts and names it once.</summary>
     public static IEnumerable<CountedInstance> Counted(IEnumerable<ConnectedInstance> all) =>
         from pair in Number(all)
         group pair.Key by pair.Value into process

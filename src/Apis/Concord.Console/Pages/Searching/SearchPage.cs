@@ -111,17 +111,28 @@ internal static class SearchPage
             $"flag of {one.Application}"
         ));
 
-    private static async Task<IEnumerable<Hit>> HostsAsync(Visit visit, string text) => (
-            await visit.Overview.ListFleetAsync(
-                new()
-                {
-                    Text = text,
-                    ByProcess = true,
-                    Limit = Most(visit),
-                },
-                cancellationToken: visit.Aborted
-            )
-        ).Instances.Select(static one => new Hit(one.Subscriber.Instance.Host, Link.With("instances", ("q", one.Subscriber.Instance.Host)), $"host of {one.Subscriber.View.Application}/{one.Subscriber.View.Environment}, {one.State}")).Distinct();
+    private static async Task<IEnumerable<Hit>> HostsAsync(Visit visit, string text)
+    {
+        var fleet = await visit.Overview.ListFleetAsync(
+            new()
+            {
+                Text = text,
+                ByProcess = true,
+                Limit = Most(visit),
+            },
+            cancellationToken: visit.Aborted
+        );
+        var hits =
+            from one in fleet.Instances
+            let host = one.Subscriber.Instance.Host
+            let view = one.Subscriber.View
+            select new Hit(
+                host,
+                Link.With("instances", ("q", host)),
+                $"host of {view.Application}/{view.Environment}, {one.State}"
+            );
+        return hits.Distinct();
+    }
 
     private static async Task<IEnumerable<Hit>> ReleasesAsync(Visit visit, string text) =>
         (
