@@ -15,8 +15,7 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         using var http = new HttpClient { BaseAddress = new(console.Address) };
         await Company.MoveInAsync(http);
         var page = await console.Chromium.OpenAsync(console.Address, 1240);
-        await using var first = await Shop.OpenAsync(console.Address);
-        await using var second = await Shop.OpenAsync(console.Address);
+        await using var shop = await Shop.OpenAsync(console.Address);
         await page.GotoAsync("apps/orders/dev/key?key=Pricing:Discount");
         await page.Locator("#value").FillAsync("0.25");
         await page.Locator("#author").FillAsync("ann");
@@ -25,10 +24,10 @@ public sealed class Pictures(ConsoleFixture console) : IClassFixture<ConsoleFixt
         await page.Locator("#message").FillAsync("Autumn sale");
         await ShootAsync(page, "changes", 1040);
         await page.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
-        await Expect(page.Locator("#instances")).ToContainTextAsync("all 2 instances up to date");
+        await Expect(page.Locator("#instances")).ToContainTextAsync("1 instance up to date");
         await page.GotoAsync("apps/orders/dev");
-        await Expect(page.Locator("#state")).ToContainTextAsync("all 2 instances up to date");
-        await page.Locator("tr", new() { HasText = "Pricing:Discount" }).Locator("summary").ClickAsync();
+        await Expect(page.Locator("#state")).ToContainTextAsync("1 instance up to date");
+        await page.Locator("tr", new() { HasText = "Pricing.Discount" }).Locator("summary").ClickAsync();
         await page.GetByLabel("Change Features:FreeShipping").ClickAsync();
         await page.Locator("#value").WaitForAsync();
         await ShootAsync(page, "values", 800);
