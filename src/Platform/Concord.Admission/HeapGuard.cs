@@ -42,6 +42,12 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
     /// </summary>
     private const double BytesPerSecondMax = 500e6;
 
+    /// <summary>The young generation alone can commit half of this between two collections.</summary>
+    private const long UncommittedBytesMin = 64 << 20;
+
+    /// <summary>Returning less than this share is not worth stopping all threads.</summary>
+    private const double FreeShare = 0.25;
+
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
 
     private readonly long _full = (long)(FullShare * heap.Most);
@@ -98,6 +104,7 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
             }
         }
 
+        ReturnFreeRegions();
         _closedAt = Math.Min(_closedAt, used);
         var pause = TimeSpan.FromSeconds((Mark - used) / BytesPerSecondMax);
         return TimeSpan.FromTicks(Math.Clamp(pause.Ticks, PauseMin.Ticks, PauseMax.Ticks));
@@ -146,6 +153,19 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
         _wake.Set();
     }
 
+    /// <summary>
+    /// Free regions count towards the limit. The collector returns them slowly, and does not use those of large objects
+    /// for small ones. So after much large garbage, an allocation can fail in a heap that is nearly empty.
+    /// </summary>
+    private void ReturnFreeRegions()
+    {
+        var (committed, free) = heap.Regions;
+        if (committed > heap.Most - UncommittedBytesMin && free > FreeShare * heap.Most)
+        {
+            heap.Shrink();
+        }
+    }
+
     private long CollectAll()
     {
         var start = _time.GetTimestamp();
@@ -176,6 +196,17 @@ public sealed class HeapGuard(IHeap heap, Action<long> makeRoom, TimeProvider? t
 
         public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
 
+        public (long Committed, long Free) Regions
+        {
+            get
+            {
+                var last = GC.GetGCMemoryInfo();
+                return (last.TotalCommittedBytes, last.TotalCommittedBytes - last.HeapSizeBytes);
+            }
+        }
+
+        public void Shrink() => new ShrinkingHeap().Shrink();
+
         public void DropPooled()
         {
             PooledArrays.DropLarge();
@@ -197,6 +228,12 @@ public interface IHeap
 
     /// <summary>Includes garbage.</summary>
     long UsedBytes { get; }
+
+    /// <summary>The committed bytes after the last collection, and those of them in regions without objects.</summary>
+    (long Committed, long Free) Regions => default;
+
+    /// <summary>Returns the free <see cref="Regions"/> to the system.</summary>
+    void Shrink() { }
 
     /// <summary>Makes garbage of the large arrays that are only kept for later use.</summary>
     void DropPooled();

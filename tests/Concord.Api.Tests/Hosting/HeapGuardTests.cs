@@ -35,6 +35,20 @@ public sealed class HeapGuardTests : IDisposable
         Assert.Empty(_closedAt);
     }
 
+    [Theory]
+    [InlineData(20, 78, 0)]
+    [InlineData(20, 60, 60)]
+    [InlineData(74, 24, 24)]
+    public void Many_free_regions_are_returned_when_little_else_can_be_committed(int alive, int free, int freeAfter)
+    {
+        _heap.Free = free;
+
+        Check(alive);
+
+        Assert.Equal(freeAfter, _heap.Free);
+        Assert.Empty(_closedAt);
+    }
+
     [Fact]
     public void Pools_keep_their_arrays_only_while_the_heap_has_much_room()
     {
@@ -153,6 +167,8 @@ public sealed class HeapGuardTests : IDisposable
 
         public int Pooled { get; set; }
 
+        public int Free { get; set; }
+
         public int YoungCollections { get; private set; }
 
         public int FullCollections { get; private set; }
@@ -160,6 +176,10 @@ public sealed class HeapGuardTests : IDisposable
         public long Most => 100 * Percent;
 
         public long UsedBytes => (Alive + Pooled + YoungGarbage + OldGarbage) * Percent;
+
+        public (long Committed, long Free) Regions => (UsedBytes + (Free * Percent), Free * Percent);
+
+        public void Shrink() => Free = 0;
 
         public void DropPooled() => (OldGarbage, Pooled) = (OldGarbage + Pooled, 0);
 
