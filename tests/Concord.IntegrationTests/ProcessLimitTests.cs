@@ -178,12 +178,11 @@ public sealed class ProcessLimitTests
         );
     }
 
-    /// <summary>
-    /// A very large request fails or is refused without affecting others. A JSON answer exists several times in memory.
-    /// </summary>
+    /// <summary>Each request is refused or gets its whole response. Large values make much garbage as JSON.</summary>
     [Fact]
     public async Task Many_large_answers_in_json_do_not_end_it()
     {
+        var stop = TestContext.Current.CancellationToken;
         using var folder = new TemporaryFolder();
         await using var process = TestProcess.Start(
             Built.Server,
@@ -199,18 +198,29 @@ public sealed class ProcessLimitTests
         }
 
         using var http = new HttpClient { BaseAddress = new(url) };
+        var complete = 0;
         await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => ReadAllAsync()));
         Assert.Equal(1, (await kv.RangeAsync(new() { Key = ByteString.CopyFromUtf8("1") })).Count);
 
         async Task ReadAllAsync()
         {
-            // The range from "\0" to "\0" contains all keys.
-            using var answer = await http.PostAsync(
-                new Uri("/v3/kv/range", UriKind.Relative),
-                new StringContent("""{"key":"AA==","range_end":"AA=="}"""),
-                TestContext.Current.CancellationToken
-            );
-            await answer.Content.CopyToAsync(Stream.Null, TestContext.Current.CancellationToken);
+            using var retries = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+            while (Volatile.Read(ref complete) < 30)
+            {
+                // The range from "\0" to "\0" contains all keys.
+                using var request = new HttpRequestMessage(HttpMethod.Post, "/v3/kv/range");
+                request.Content = new StringContent("""{"key":"AA==","range_end":"AA=="}""");
+                using var response = await http.SendAsync(request, stop);
+                var body = await response.Content.ReadAsByteArrayAsync(stop);
+                if (response.StatusCode == HttpStatusCode.TooManyRequests)
+                {
+                    await retries.WaitForNextTickAsync(stop);
+                    continue;
+                }
+
+                Assert.EndsWith("\"count\": \"20\" }", Encoding.UTF8.GetString(body[^50..]), StringComparison.Ordinal);
+                Interlocked.Increment(ref complete);
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Concord.Api.Errors;
 using Concord.Api.Etcd.Json;
 using Concord.Http.Calls;
@@ -219,9 +220,12 @@ public sealed class KvService(EtcdStore store, KvResponseMemory? responses = nul
             }
 
             // The JSON gateway writes the header first, as in all its answers.
-            await context
-                .WriteResponseHeadersAsync(new Metadata { { GatewayRange.HeaderName, header.ToByteArray() } })
-                .ConfigureAwait(false);
+            var headers = new Metadata
+            {
+                { GatewayRange.HeaderName, header.ToByteArray() },
+                { GatewayRange.LargestName, largest.ToString(CultureInfo.InvariantCulture) },
+            };
+            await context.WriteResponseHeadersAsync(headers).ConfigureAwait(false);
         }
 
         foreach (

@@ -29,7 +29,7 @@ public sealed class WebSocketAnswerTests
 
         await (
             isText
-                ? exchange.AnswerAsync(json, isLast: true, _cancellation)
+                ? exchange.AnswerAsync(text => text.Write(json), isLast: true, _cancellation)
                 : exchange.SendAsync(answer, isOfStream: false, _cancellation)
         );
 

@@ -1,5 +1,6 @@
-using System.Text;
+using System.Globalization;
 using Concord.Admission;
+using Concord.Api.Errors;
 using Concord.Protocol.Etcd;
 using Google.Protobuf;
 using Grpc.Core;
@@ -23,6 +24,9 @@ internal sealed class GatewayRange(GatewayChannel channel)
     /// </summary>
     public const string HeaderName = "concord-range-header-bin";
 
+    /// <summary>The header with the length of the largest value in the range.</summary>
+    public const string LargestName = "concord-range-largest";
+
     /// <summary>Small enough for the youngest generation of the garbage collector, also as JSON text.</summary>
     public const int ChunkBytes = 16 << 10;
 
@@ -31,6 +35,9 @@ internal sealed class GatewayRange(GatewayChannel channel)
 
     /// <summary>How many times a large value is in memory on its way to the gateway.</summary>
     public const int Copies = 4;
+
+    /// <summary>Base64 adds a third. The rest is for the small pairs in the same chunk.</summary>
+    private const int TextBytesPerByte = 2;
 
     /// <summary>A call whose client reads slowly keeps its turn for at most this time.</summary>
     private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(5);
@@ -47,58 +54,43 @@ internal sealed class GatewayRange(GatewayChannel channel)
         CancellationToken cancellation
     )
     {
-        var any = false;
+        var hasPairs = false;
         for (var isFirst = true; await call.ResponseStream.MoveNext(cancellation); isFirst = false)
         {
             var chunk = ((RangeStreamResponse)call.ResponseStream.Current).RangeResponse;
-            var start = isFirst
-                ? "{ \"header\": "
-                    + JsonAnswers.Formatter.Format(
-                        ResponseHeader.Parser.ParseFrom((await call.ResponseHeadersAsync).GetValueBytes(HeaderName))
-                    )
-                : "";
-            var writing =
+            var part = new Part(isFirst ? Begin(exchange, await call.ResponseHeadersAsync) : null, chunk, hasPairs);
+            hasPairs |= chunk.Kvs.Count > 0;
+            await (
                 chunk.CalculateSize() < LargeBytes
-                    ? exchange.AnswerAsync(Text(start, chunk, any), chunk.Header is not null, cancellation)
-                    : WriteLargeAsync(exchange, address, start, chunk, any, cancellation);
-            any |= chunk.Kvs.Count > 0;
-            await writing;
+                    ? exchange.AnswerAsync(part.Write, part.IsLast, cancellation)
+                    : WriteLargeAsync(exchange, address, part, cancellation)
+            );
         }
     }
 
-    private static string Text(string start, RangeResponse chunk, bool any)
+    /// <summary>
+    /// Reserves memory for the text of the largest value while the call can still be refused with a status. Otherwise
+    /// later calls of the same client could take that memory, and the response would be cut off.
+    /// </summary>
+    private static ResponseHeader Begin(IGatewayExchange exchange, Metadata headers)
     {
-        var json = new StringBuilder(start);
-        foreach (var pair in chunk.Kvs)
-        {
-            json.Append(any ? ", " : ", \"kvs\": [ ").Append(JsonAnswers.Formatter.Format(pair));
-            any = true;
-        }
-
-        if (chunk.Header is not null)
-        {
-            json.Append(any ? " ]" : "")
-                .Append(chunk.More ? ", \"more\": true" : "")
-                .Append(chunk.Count != 0 ? $", \"count\": \"{chunk.Count}\"" : "")
-                .Append(" }");
-        }
-
-        return json.ToString();
+        var largest = long.Parse(headers.GetValue(LargestName)!, CultureInfo.InvariantCulture);
+        return largest <= LargeBytes || exchange.TryReserve(TextBytesPerByte * largest)
+            ? ResponseHeader.Parser.ParseFrom(headers.GetValueBytes(HeaderName))
+            : throw EtcdErrors.TooManyRequests();
     }
 
     private async Task WriteLargeAsync(
         IGatewayExchange exchange,
         string address,
-        string start,
-        RangeResponse chunk,
-        bool any,
+        Part part,
         CancellationToken cancellation
     )
     {
         Task writing;
         using (await _scheduler.AcquireAsync(address, cancellation))
         {
-            writing = exchange.AnswerAsync(Text(start, chunk, any), chunk.Header is not null, cancellation);
+            writing = exchange.AnswerAsync(part.Write, part.IsLast, cancellation);
             var waited = TimeSpan.Zero;
             do
             {
@@ -110,5 +102,37 @@ internal sealed class GatewayRange(GatewayChannel channel)
         }
 
         await writing;
+    }
+
+    /// <summary>The JSON text of one chunk.</summary>
+    /// <param name="Header">Only the first part has it.</param>
+    private sealed record Part(ResponseHeader? Header, RangeResponse Chunk, bool FollowsPairs)
+    {
+        public bool IsLast => Chunk.Header is not null;
+
+        public void Write(TextWriter json)
+        {
+            if (Header is not null)
+            {
+                json.Write("{ \"header\": ");
+                JsonAnswers.Formatter.Format(Header, json);
+            }
+
+            var hasPairs = FollowsPairs;
+            foreach (var pair in Chunk.Kvs)
+            {
+                json.Write(hasPairs ? ", " : ", \"kvs\": [ ");
+                JsonAnswers.Formatter.Format(pair, json);
+                hasPairs = true;
+            }
+
+            if (IsLast)
+            {
+                json.Write(hasPairs ? " ]" : "");
+                json.Write(Chunk.More ? ", \"more\": true" : "");
+                json.Write(Chunk.Count != 0 ? $", \"count\": \"{Chunk.Count}\"" : "");
+                json.Write(" }");
+            }
+        }
     }
 }

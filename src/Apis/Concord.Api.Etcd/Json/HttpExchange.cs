@@ -32,10 +32,14 @@ internal sealed class HttpExchange(HttpContext http, bool hasRequestStream = fal
         }
     }
 
-    public Task AnswerAsync(string json, bool isLast, CancellationToken cancellation)
+    public bool TryReserve(long bytes) => http.Features.Get<RequestMemory>()?.TryReserveAnswer(bytes) != false;
+
+    public async Task AnswerAsync(Action<TextWriter> write, bool isLast, CancellationToken cancellation)
     {
         SetHeaders(isOfStream: false);
-        return http.Response.WriteAsync(json, cancellation);
+        await http.Response.StartAsync(cancellation);
+        JsonAnswers.Write(write, http.Response.BodyWriter);
+        await http.Response.BodyWriter.FlushAsync(cancellation);
     }
 
     public async Task SendAsync(IMessage answer, bool isOfStream, CancellationToken cancellation)

@@ -11,8 +11,11 @@ internal interface IGatewayExchange
     /// <exception cref="JsonException">The text is not JSON.</exception>
     IAsyncEnumerable<JsonElement> RequestsAsync(CancellationToken cancellation);
 
+    /// <summary>Reserves memory for the longest part of the response. False if it does not fit.</summary>
+    bool TryReserve(long bytes);
+
     /// <summary>Writes the next part of the only answer of a call.</summary>
-    Task AnswerAsync(string json, bool isLast, CancellationToken cancellation);
+    Task AnswerAsync(Action<TextWriter> write, bool isLast, CancellationToken cancellation);
 
     /// <summary>Writes a whole message: the only answer of a call, or the next one of a stream.</summary>
     Task SendAsync(IMessage answer, bool isOfStream, CancellationToken cancellation);

@@ -50,6 +50,14 @@ internal static class JsonAnswers
         }
     }
 
+    /// <summary>Writes a part of a response.</summary>
+    public static void Write(Action<TextWriter> write, IBufferWriter<byte> output)
+    {
+        using var text = new Utf8Writer(output);
+        write(text);
+        text.Flush();
+    }
+
     /// <summary>Collects some characters, because the formatter writes names one character at a time.</summary>
     private sealed class Utf8Writer(IBufferWriter<byte> output) : TextWriter(CultureInfo.InvariantCulture)
     {

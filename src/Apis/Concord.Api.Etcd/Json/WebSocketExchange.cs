@@ -1,6 +1,5 @@
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using Concord.Api.Errors;
 using Concord.Http.Calls;
@@ -88,8 +87,14 @@ internal sealed class WebSocketExchange(WebSocket socket, RequestMemory? share) 
         }
     }
 
-    public Task AnswerAsync(string json, bool isLast, CancellationToken cancellation) =>
-        SendTextAsync(json, cancellation, isLast);
+    public bool TryReserve(long bytes) => share?.TryReserveAnswer(bytes) != false;
+
+    public Task AnswerAsync(Action<TextWriter> write, bool isLast, CancellationToken cancellation)
+    {
+        var text = new LongAnswer();
+        JsonAnswers.Write(write, text);
+        return SendBytesAsync(text.TakeParts(FrameBytesMax), isLast, cancellation);
+    }
 
     public Task SendAsync(IMessage answer, bool isOfStream, CancellationToken cancellation)
     {
@@ -107,7 +112,8 @@ internal sealed class WebSocketExchange(WebSocket socket, RequestMemory? share) 
 
         try
         {
-            await SendTextAsync($"{{\"error\":{GatewayErrors.ToJson(status)}}}", CancellationToken.None);
+            var json = $"{{\"error\":{GatewayErrors.ToJson(status)}}}";
+            await AnswerAsync(text => text.Write(json), isLast: true, CancellationToken.None);
             await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None);
         }
         catch (Exception error) when (error is WebSocketException or OperationCanceledException)
@@ -128,13 +134,6 @@ internal sealed class WebSocketExchange(WebSocket socket, RequestMemory? share) 
             TaskScheduler.Default
         );
         return await receiving.WaitAsync(cancellation);
-    }
-
-    private Task SendTextAsync(string json, CancellationToken cancellation, bool isLast = true)
-    {
-        var text = new LongAnswer();
-        Encoding.UTF8.GetBytes(json, text);
-        return SendBytesAsync(text.TakeParts(FrameBytesMax), isLast, cancellation);
     }
 
     private async Task SendBytesAsync(Queue<ReadOnlyMemory<byte>> frames, bool isLast, CancellationToken cancellation)
