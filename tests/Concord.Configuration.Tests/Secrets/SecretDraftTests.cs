@@ -197,6 +197,19 @@ public sealed class SecretDraftTests : SecretFixture
         Assert.Equal(expected, SecretRedaction.Of(reason, [secret]));
 
     [Theory]
+    [InlineData("....hunt", "....")]
+    [InlineData(".......h", "....")]
+    [InlineData("..hunter", "..(secret)")]
+    [InlineData("...😀hun", "...")]
+    public void A_reason_that_was_cut_within_a_secret_keeps_nothing_of_it(string end, string expected)
+    {
+        var start = new string('.', ConfigLimits.ReasonCharacters - end.Length);
+
+        Assert.Equal(start + expected, SecretRedaction.Of(start + end, ["hunter22"]));
+        Assert.Equal(start + end, SecretRedaction.Of(start + end, []));
+    }
+
+    [Theory]
     [InlineData(true, "bad: (secret)")]
     [InlineData(false, "(hidden: it may quote a secret of an earlier release)")]
     public async Task The_server_redacts_the_reason_of_a_client_that_does_not(bool isCurrent, string expected)

@@ -9,8 +9,12 @@ public static class SecretRedaction
     /// length that it shares with a secret is removed.</summary>
     private const int RunCharacters = 5;
 
+    /// <summary>Clients and servers cut the reason of a rejection at this length.</summary>
+    private const int CutCharacters = 2_000;
+
     public static string Of(string text, IEnumerable<string> secrets)
     {
+        var trimmed = secrets.Select(static one => one.Trim()).ToList();
         var runs = Runs(text);
         var isHidden = new bool[text.Length];
 
@@ -23,7 +27,7 @@ public static class SecretRedaction
             }
         }
 
-        foreach (var secret in secrets.Select(static one => one.Trim()))
+        foreach (var secret in trimmed)
         {
             var length = Math.Min(RunCharacters, secret.Length);
             for (var at = 0; at + length <= secret.Length; at++)
@@ -43,7 +47,8 @@ public static class SecretRedaction
         }
 
         var output = new StringBuilder();
-        for (var at = 0; at < text.Length; at++)
+        var end = trimmed.Count > 0 ? SafeLength(text) : text.Length;
+        for (var at = 0; at < end; at++)
         {
             if (!isHidden[at])
             {
@@ -56,6 +61,18 @@ public static class SecretRedaction
         }
 
         return output.ToString();
+    }
+
+    /// <summary>A cut may leave less than a run of a secret at the end, which cannot be recognised.</summary>
+    private static int SafeLength(string text)
+    {
+        if (text.Length != CutCharacters)
+        {
+            return text.Length;
+        }
+
+        var length = text.Length - (RunCharacters - 1);
+        return char.IsLowSurrogate(text[length]) ? length - 1 : length;
     }
 
     /// <summary>Where each run begins. Shorter ones are listed for shorter secrets.</summary>
