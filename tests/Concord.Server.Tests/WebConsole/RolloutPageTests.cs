@@ -89,6 +89,34 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
         Task<CliRun> RunAsync(string command) => new CliStart { Endpoint = $"{own.Url}" }.RunAsync(command.Split(' '));
     }
 
+    [Theory]
+    [InlineData("Resume")]
+    [InlineData("Skip this step")]
+    public async Task An_old_page_does_not_end_a_step_that_has_begun_to_wait(string button)
+    {
+        await using var own = new RestServer();
+        await own.InitializeAsync();
+        using var visitor = new Visitor(own.Url);
+        await own.ReleaseAsync("shop/prod", "yaml", "mode: old\n");
+        await RunAsync("config put shop/prod mode=new");
+        await RunAsync("rollout start shop/prod -m m --bake manual");
+        await RunAsync("rollout pause 2");
+        var paused = await visitor.OpenAsync("rollouts/2");
+        await using var fleet = new SampleFleet("shop", _ => TestClients.Options(own.Url));
+        await fleet.AddAsync(4);
+        await RunAsync("rollout resume 2");
+        await Wait.UntilAsync(IsWaitingAsync, "the first step waits");
+
+        await visitor.SubmitAsync(paused.Form("rollouts/2"), button, HttpStatusCode.UnprocessableEntity);
+
+        Assert.True(await IsWaitingAsync());
+
+        async Task<bool> IsWaitingAsync() =>
+            (await RunAsync("rollout status 2")).Out.Contains("is waiting", StringComparison.Ordinal);
+
+        Task<CliRun> RunAsync(string command) => new CliStart { Endpoint = $"{own.Url}" }.RunAsync(command.Split(' '));
+    }
+
     [Fact]
     public async Task Each_step_is_continued_once()
     {
@@ -127,7 +155,7 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
         {
             await Wait.UntilAsync(
                 async () =>
-                    (await visitor.OpenAsync("rollouts/2")).QuerySelector($"[name=passed][value='{passed}']")
+                    (await visitor.OpenAsync("rollouts/2")).QuerySelector($"[name=step][value='{passed} waiting']")
                         is not null,
                 $"step {passed + 1} waits"
             );

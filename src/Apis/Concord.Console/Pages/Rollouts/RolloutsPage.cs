@@ -103,7 +103,7 @@ internal static class RolloutsPage
             Command = Enum.TryParse<Command>(visit.Form("command"), out var command) ? command : Command.Unspecified,
             Author = Authors.Of(visit),
         };
-        if (request.Command == Command.Continue)
+        if (request.Command is Command.Continue or Command.Resume or Command.Promote)
         {
             await RequireShownStepAsync(visit);
         }
@@ -112,13 +112,17 @@ internal static class RolloutsPage
         await visit.GoTo(Address(request.Release));
     }
 
-    /// <summary>A page that is out of date must not continue a step that its reader has not seen.</summary>
+    /// <summary>Tells a step that waits for a person from the same step before, because Resume would end it.</summary>
+    public static string StepOf(RolloutStatus rollout) =>
+        string.Create(CultureInfo.InvariantCulture, $"{rollout.Passed}{(rollout.IsWaiting ? " waiting" : "")}");
+
+    /// <summary>A page that is out of date must not end a step that its reader has not seen.</summary>
     private static async Task RequireShownStepAsync(Visit visit)
     {
         var now = await Api(visit).GetRolloutAsync(new() { Release = Number(visit) }, cancellationToken: visit.Aborted);
-        if (visit.Form("passed") != now.Passed.ToString(CultureInfo.InvariantCulture))
+        if (visit.Form("step") is { Length: > 0 } shown && shown != StepOf(now))
         {
-            throw new RpcException(new(StatusCode.Aborted, "That step has ended already. Look at the rollout again."));
+            throw new RpcException(new(StatusCode.Aborted, "The rollout has moved on. Look at it again."));
         }
     }
 
