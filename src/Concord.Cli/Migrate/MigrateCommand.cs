@@ -3,6 +3,7 @@ using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Cli.Snapshot;
 using Concord.Client.Configs;
+using Concord.Documents.Foreign;
 using Concord.Migration.Comparing;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
@@ -124,6 +125,13 @@ internal sealed class MigrateCommand : CliCommand
         var (export, options) = (Open(call), OptionsOf(call));
         var source = Read(call, export, options, stop);
         var present = await PresentSettings.ReadAsync(call, stop);
+        options = options with { Earlier = present.ToState().AsEarlierParts(isReplaced: call.Get(_force)) };
+        if (source.System is ForeignSystems.Apollo or ForeignSystems.Consul && options.Earlier.Names.All.Count > 0)
+        {
+            // The first reading reports a malformed export without a server.
+            source = Read(call, export, options, stop);
+        }
+
         var old = await _compare.AskAsync(call, source, export, options, stop);
         var clear = call.Get(_secrets) ? old?.Decrypted() : null;
         if (clear is { Count: > 0 })

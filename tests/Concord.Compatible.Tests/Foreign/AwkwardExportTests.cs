@@ -1,4 +1,7 @@
+using System.Text;
+using System.Text.Json;
 using Concord.Documents.Model;
+using Concord.Migration.Model;
 
 namespace Concord.Tests.Compatible;
 
@@ -41,6 +44,92 @@ public sealed class AwkwardExportTests
                 Assert.Equal(file.Text, store.Nacos("prod", file.Path.Split('/')[1], file.Path.Split('/')[0]))
             );
         }
+    }
+
+    [Theory]
+    [InlineData("spring", "*.yml")]
+    [InlineData("spring", "orders-*.yml")]
+    [InlineData("nacos", "*/DEFAULT_GROUP/orders.yaml")]
+    [InlineData("nacos", "public/*/orders.yaml")]
+    [InlineData("nacos", "public/DEFAULT_GROUP/*.yaml")]
+    [InlineData("nacos", "public/tools/*")]
+    [InlineData("apollo", "*/PRO/default/application")]
+    [InlineData("apollo", "orders/*/default/application")]
+    [InlineData("apollo", "orders/PRO/*/application")]
+    [InlineData("apollo", "orders/PRO/default/*")]
+    [InlineData("consul", "config/*/n")]
+    [InlineData("consul", "config/*,consul/n")]
+    [InlineData("consul", "config/orders,*/n")]
+    [InlineData("consul", "config/orders/*")]
+    public async Task No_name_stops_a_migration(string system, string place)
+    {
+        string[][] groups =
+        [
+            ["dev", "development"],
+            ["PRO", "PROD", "PRODUCTION"],
+            ["a:b", "a-b", "a b"],
+            ["gateway", "gateway-app", "routing"],
+            ["flags", "flags-settings", "imports"],
+            ["foreign-names", "concord"],
+            ["shared", "application"],
+            ["default", "no-profile"],
+            [new string('x', 120) + "1", new string('x', 120) + "2"],
+            ["订单", "库存"],
+            place is "*/PRO/default/application" or "orders/*/default/application" ? ["a", "_a"] : ["_", "-", "@"],
+            system == "apollo" ? ["Orders"] : ["Orders", "orders"],
+        ];
+        var failures = new List<string>();
+        foreach (var names in groups)
+        {
+            await using var store = new MigratedStore { Forces = false };
+            var paths = Array.ConvertAll(names, name => place.Replace("*", name, StringComparison.Ordinal));
+            var options = new MigrationOptions { Profiles = place == "orders-*.yml" ? names : [] };
+            var error = await Record.ExceptionAsync(async () =>
+            {
+                await store.MigrateAsync(system, options, ExportOf(system, paths));
+                await store.MigrateAsync(system, options, ExportOf(system, paths));
+                foreach (var (index, name) in names.Index())
+                {
+                    var answer = (system, paths[index].Split('/')) switch
+                    {
+                        ("spring", _) when place == "*.yml" => store.Spring(name, "default")[0].ToString(),
+                        ("spring", _) => store.Spring("orders", name)[0].ToString(),
+                        ("nacos", [var space, var group, var id]) => store.Nacos(space, id, group),
+                        ("apollo", [var app, var environment, var cluster, var space]) => store
+                            .Apollo(AddressOf(environment), app, space, cluster)
+                            .ToString(),
+                        _ => store.Consul(paths[index]).Find(one => one.Key == paths[index]).Value,
+                    };
+                    Assert.Contains($"value{index}", answer, StringComparison.Ordinal);
+                }
+            });
+            failures.AddRange(error is null ? [] : [$"{names[0]}: {error.Message.ReplaceLineEndings(" ")}"]);
+        }
+
+        Assert.True(failures.Count == 0, string.Join('\n', failures));
+
+        // The address of a client can only have a valid name.
+        static string AddressOf(string environment) =>
+            environment is "a:b" or "a b" or "_a"
+                ? ForeignNames.WithHash($"{environment}-profile")
+                : ForeignNames.Fit(environment);
+    }
+
+    [Fact]
+    public async Task An_environment_that_is_kept_apart_stays_so_in_later_parts()
+    {
+        await using var store = new MigratedStore { Forces = false };
+        await store.MigrateAsync(
+            "apollo",
+            new(),
+            ExportOf("apollo", ["a/DEV/default/x", "a/DEVELOPMENT/default/x", "b/DEV/default/x"])
+        );
+
+        await store.MigrateAsync("apollo", new(), ExportOf("apollo", ["c/DEVELOPMENT/default/x"]));
+
+        Assert.Equal("""{"n":"value0"}""", store.Apollo("development", "c", "x").ToString());
+        Assert.Null(store.Apollo("dev", "c", "x"));
+        Assert.Null(store.Apollo("development", "b", "x"));
     }
 
     [Fact]
@@ -161,4 +250,24 @@ public sealed class AwkwardExportTests
         Assert.Equal("a: 1\n---\nb: 1\n", store.Nacos("public", "shop-prod.yaml", "G_GROUP"));
         Assert.Equal("c: 1\n", store.Nacos("public", "shop.yaml", "G_GROUP"));
     }
+
+    /// <summary>Each name has the value <c>valueN</c>, with its index as N.</summary>
+    private static IEnumerable<(string Path, string Text)> ExportOf(string system, string[] names) =>
+        names.Select(
+            (name, i) =>
+                (system, name.Split('/')) switch
+                {
+                    ("apollo", [var app, var environment, var cluster, var space]) => (
+                        $"ann/{app}/{environment}/{app}+{cluster}+{space}.properties",
+                        $"n=value{i}"
+                    ),
+                    ("consul", _) => (
+                        $"{i}.json",
+                        JsonSerializer.Serialize(
+                            new[] { new { key = name, value = Encoding.UTF8.GetBytes($"value{i}") } }
+                        )
+                    ),
+                    _ => (name, $"n: value{i}\n"),
+                }
+        );
 }

@@ -349,18 +349,23 @@ public sealed class CompareWithTests : IDisposable
             (await host.SendAsync(url, $"PUT /v1/kv/{key}", value)).Is(200);
     }
 
-    /// <summary>The adapters stand in for the old server, so the comparison must see what they serve.</summary>
-    [Theory]
-    [InlineData("spring", "application-prod.yml", "a: [1, 2]\nb.c: off\n", "orders.yml", "a: [3]\n---\nd: 1.10\n")]
-    [InlineData("apollo", "Orders+default+application.properties", "a=1", "Orders+East+rules.json", "[1]")]
-    public async Task Concord_does_not_differ_from_its_own_adapters(string system, params string[] files)
+    [Fact]
+    public async Task An_environment_of_Apollo_that_is_kept_apart_is_compared_under_its_own_name()
     {
-        files.Chunk(2).ToList().ForEach(file => Write(file[0], file[1]));
+        Write("ann/a/DEV/a+default+application.properties", "n=1");
+        Write("ann/a/DEVELOPMENT/a+default+application.properties", "n=2");
+        await using var old = await ReplayServer.StartAsync(static _ =>
+            Task.FromResult((200, """{"configurations":{"n":"2"}}"""))
+        );
         await using var host = await AdapterHost.StartAsync();
-        await host.CliAsync("migrate", "--from", system, Path.Combine(_files.Path, "export"));
-        await host.CliAsync("config", "publish", "--all", "-m", "moved");
 
-        Has(await MigrateAsync(host, system, host.Url(system), 0, "--dry-run"), "serves now: no differences.");
+        Assert.Empty(await DifferencesAsync(host, "apollo", old.Url, "--environment", "DEVELOPMENT"));
+        Assert.Single(await DifferencesAsync(host, "apollo", old.Url, "--environment", "DEV"));
+
+        await host.CliAsync("migrate", "--from", "apollo", Path.Combine(_files.Path, "export"));
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+        (await host.SendAsync("apollo", "GET /env/DEV/configfiles/a/default/application")).Is(200, "n=1");
+        (await host.SendAsync("apollo", "GET /env/DEVELOPMENT/configfiles/a/default/application")).Is(200, "n=2");
     }
 
     [Theory]

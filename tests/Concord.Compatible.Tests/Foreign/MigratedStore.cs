@@ -58,6 +58,7 @@ internal sealed class MigratedStore : IAsyncDisposable
             "export",
             [.. files.Select(static file => new ExportFile(file.Path, () => Encoding.UTF8.GetBytes(file.Text)))]
         );
+        options = options with { Earlier = _state.AsEarlierParts(isReplaced: Forces) };
         var plan = Planner.Plan(SourceSystems.Read(system, export, options), _state);
         var drafts = await new BulkDrafts(Centre.Store).PutAsync(
             [.. plan.Documents.Select(static one => new NewDraft(one.Path, one.Document, new(one.Credentials, [])))],

@@ -42,6 +42,12 @@ internal sealed record ApolloNamespace(string AppId, string?[] Clusters, string 
 
     public ApolloContent? Read(Reading reading)
     {
+        if (ApolloNames.Apart(reading.Names, Key.Environment) is { } apart)
+        {
+            var moved = new ViewKey(Key.Application, apart, Key.Names, Key.Labels);
+            return (this with { Key = moved, Asker = Asker with { Environment = apart } }).Read(reading);
+        }
+
         reading.Importers = [new(Key.Application, Key.Environment)];
         var (own, shared) = ApolloNames.Find(reading.Names, Key.Environment, AppId, Clusters, Name);
         var named = ((ForeignDocument?[])[shared, own]).OfType<ForeignDocument>().ToList();

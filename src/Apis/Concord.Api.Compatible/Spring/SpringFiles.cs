@@ -46,11 +46,7 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
             );
         string[] environments =
         [
-            .. request
-                .Profiles.Reverse()
-                .Append(request.Fallback)
-                .Where(static one => one != ConfigNames.DefaultEnvironment)
-                .Select(Migration.Model.Names.Environment),
+            .. SpringSources.SpacesOf(request.Profiles.Prepend(request.Fallback)),
             .. isBranch ? (string[])[branch] : [],
             ConfigNames.DefaultEnvironment,
         ];

@@ -42,17 +42,9 @@ public sealed class BulkDrafts(ConfigStore store)
         Update<List<BulkDraft>> Plan(ConfigState state)
         {
             using var batch = new DraftBatch(store, state, author);
-            var results = drafts.Select(one => Put(batch, state.Spelled(one.Path), one)).ToList();
+            var folders = new Lazy<HashSet<ConfigPath>>(() => ConsulFolders(state, drafts));
+            var results = drafts.Select(one => Put(batch, state.Spelled(one.Path), one, folders)).ToList();
             DraftBatch.RequireDistinct(state, results.Select(static one => one.Path));
-            results =
-            [
-                .. results.Zip(drafts, (one, draft) =>
-                    one with
-                    {
-                        OnlyAdds = one.Effect == DraftEffect.Changed && OnlyAdds(state, one.Path, draft.Document),
-                    }
-                ),
-            ];
             var changed = results
                 .Where(static one => one is { Effect: DraftEffect.Changed, OnlyAdds: false })
                 .Select(static one => one.Path)
@@ -86,8 +78,38 @@ public sealed class BulkDrafts(ConfigStore store)
             cancellation
         );
 
-    /// <summary>The parts of an export share their lists. A list that keeps all its entries replaces nothing.</summary>
-    private static bool OnlyAdds(ConfigState state, ConfigPath path, ConfigDocument document)
+    /// <summary>The documents that hold the single keys of a folder, according to the names among the drafts.</summary>
+    private static HashSet<ConfigPath> ConsulFolders(ConfigState state, IEnumerable<NewDraft> drafts) =>
+        [
+            .. from draft in drafts
+            where NameList.IsList(draft.Path) && draft.Path.Environment == ForeignSystems.Consul
+            from name in NameList.Parse(draft.Path, draft.Document.Parse(draft.Path.Name))
+            where name.Name.EndsWith('/')
+            from part in name.Parts
+            from path in (ConfigPath[])[part.Path, Sections.CopiesOf(part.Path.Main)]
+            select state.Spelled(path),
+        ];
+
+    /// <summary>Lines have the comments and the types. Only the settings show that no line has a new parent.</summary>
+    private static bool KeepsAll(ConfigDocument present, ConfigDocument document) =>
+        (present.Format, present.KeepsReferences) == (document.Format, document.KeepsReferences)
+        && !present.Content.Split('\n').Except(document.Content.Split('\n')).Any()
+        && !SettingsOf(present).Except(SettingsOf(document)).Any();
+
+    /// <summary>A folder whose values are documents is YAML too, but is stored as a text.</summary>
+    private static IEnumerable<(string Key, string Text)> SettingsOf(ConfigDocument folder) =>
+        FlatSettings
+            .Of((folder with { Format = ConfigFormat.Yaml }).Parse(""))
+            .Select(static one => (one.Key, one.Value.Text));
+
+    /// <summary>The parts of an export share lists and folders. One that keeps all entries replaces nothing.</summary>
+    /// <param name="document">With masks for its secrets, so that equal secrets are equal texts.</param>
+    private static bool OnlyAdds(
+        ConfigState state,
+        ConfigPath path,
+        ConfigDocument document,
+        Lazy<HashSet<ConfigPath>> folders
+    )
     {
         if (state.PresentDocument(path) is not { } present)
         {
@@ -100,14 +122,15 @@ public sealed class BulkDrafts(ConfigStore store)
             return Imports.Parse(document, path.Application).Take(imports.Count).SequenceEqual(imports);
         }
 
-        if (!NameList.IsList(path))
-        {
-            // A migration leaves such a document where an import or an environment must exist.
-            return present is { Format: ConfigFormat.Yaml, Content: "", KeepsReferences: true };
-        }
-
         try
         {
+            if (!NameList.IsList(path))
+            {
+                // A migration leaves an empty document where an import or an environment must exist.
+                return present is { Format: ConfigFormat.Yaml, Content: "", KeepsReferences: true }
+                    || (folders.Value.Contains(path) && KeepsAll(present, document));
+            }
+
             var names = new ForeignIndex(NameList.Parse(path, document.Parse(path.Name)));
             return NameList
                 .Parse(path, present.Parse(path.Name))
@@ -126,7 +149,7 @@ public sealed class BulkDrafts(ConfigStore store)
         }
     }
 
-    private static BulkDraft Put(DraftBatch batch, ConfigPath path, NewDraft draft)
+    private static BulkDraft Put(DraftBatch batch, ConfigPath path, NewDraft draft, Lazy<HashSet<ConfigPath>> folders)
     {
         var written = batch.Put(path, draft.Document, draft.Marks);
         var hadDraft = batch.State.Draft(path) is not null;
@@ -136,6 +159,9 @@ public sealed class BulkDrafts(ConfigStore store)
                 path,
                 hadDraft || batch.State.Head(path) is { Removed: false } ? DraftEffect.Changed : DraftEffect.Created,
                 written.Notes
-            );
+            )
+            {
+                OnlyAdds = OnlyAdds(batch.State, path, written.Record.Document!, folders),
+            };
     }
 }

@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Text;
+using Concord.Documents.Foreign;
 using Concord.Routing;
 
 namespace Concord.Documents.Model;
@@ -21,9 +22,11 @@ public static class ForeignNames
     public static string Fit(string name) =>
         Fold(name) is { Length: <= ConfigLimits.ApplicationCharacters } folded ? folded : WithHash(name);
 
-    /// <summary>Avoids the names that Concord reserves for traffic rules.</summary>
+    /// <summary>Avoids the names that Concord reserves for traffic rules and foreign names.</summary>
     public static string Application(string name) =>
-        Fit(name) is var folded && TrafficDocuments.IsJudged(folded) ? $"{folded}-app" : folded;
+        Fit(name) is var folded && (TrafficDocuments.IsJudged(folded) || folded == NameList.Application)
+            ? $"{folded}-app"
+            : folded;
 
     /// <summary>Avoids the names of the documents that Concord interprets.</summary>
     public static string Configuration(string name) =>
@@ -31,7 +34,10 @@ public static class ForeignNames
             ? $"{folded}-settings"
             : folded;
 
-    public static string Label(string value) => Labels.IsValue(value) ? value : Fit(value);
+    public static string Label(string value) =>
+        Labels.IsValue(value) ? value
+        : Fit(value) is { Length: > 0 } fitted ? fitted
+        : WithHash(value);
 
     /// <summary>A hash keeps names apart that lose letters, such as Chinese or very long ones.</summary>
     /// <param name="hashed">Null if it is the name.</param>

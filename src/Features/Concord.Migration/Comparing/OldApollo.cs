@@ -17,8 +17,13 @@ namespace Concord.Migration.Comparing;
 /// Asks a config service for each application's own and public namespaces, in each of its clusters. Clients cannot list
 /// names, so all come from the export.
 /// </summary>
-internal sealed class OldApollo(OldServerClient client, OldCredentials credentials, SourceSet source, Export export)
-    : OldServer(client, credentials, source)
+internal sealed class OldApollo(
+    OldServerClient client,
+    OldCredentials credentials,
+    SourceSet source,
+    Export export,
+    string? chosen
+) : OldServer(client, credentials, source)
 {
     private const string DefaultCluster = "default";
     private const string Unreleased = " The export may have an unreleased or rolled-back edit.";
@@ -26,13 +31,20 @@ internal sealed class OldApollo(OldServerClient client, OldCredentials credentia
     private readonly ConcurrentDictionary<Question, ClientAnswer?> _answers = [];
     private readonly ConcurrentDictionary<string, bool> _needsKey = new(Names.Comparer);
 
+    private protected override IEnumerable<Import> FoundByConvention =>
+        _answers.Keys.Select(static one => new Import(
+            Names.Application(one.AppId),
+            Names.Configuration(Contents.StemOf(one.Name))
+        ));
+
     private protected override Task AskAsync(CancellationToken stop)
     {
         var named = Exported.Select(Question.Parse).ToList();
         var environments = named.Select(static one => one.Environment).Distinct().ToList();
         var environment = environments is [var only]
             ? only
-            : environments.Find(one => one == (Source.Base == "pro" ? "prod" : Source.Base))
+            : environments.Find(one => one == Names.Apart(chosen ?? Source.Base))
+                ?? environments.Find(one => one == ApolloNames.Environment(Source.Base))
                 ?? throw new MigrationException(
                     $"A config service has one environment, and the export has {string.Join(", ", environments)}.",
                     "Name the one of --compare-with with --environment."

@@ -106,7 +106,18 @@ internal sealed class OldConfigServer(
     {
         foreach (var (asked, sources) in _sources)
         {
-            var served = concord.SpringSources(Source.Base, asked.Applications.Split(','), asked.Profiles.Split(','));
+            var (applications, profiles) = (asked.Applications.Split(','), asked.Profiles.Split(','));
+
+            // Without a label, a profile selects the repository that was migrated to the environment of its name.
+            var space =
+                Source.Base == Documents.Model.ConfigNames.DefaultEnvironment
+                    ? SpringSources.SpaceOf(
+                        concord.Names,
+                        applications,
+                        [.. SpringSources.SpacesOf(profiles), Source.Base]
+                    )
+                    : null;
+            var served = concord.SpringSources(space ?? Source.Base, applications, profiles);
             yield return new($"{asked}", new(Merged(sources)), new(Merged(served)));
         }
 

@@ -21,38 +21,48 @@ internal sealed class OldNacos(OldServerClient client, OldCredentials credential
 
     private readonly ConcurrentDictionary<string, string?> _texts = [];
 
+    /// <summary>The namespaces whose list is complete, and all names that are asked for.</summary>
+    private readonly List<string> _listed = [];
+    private readonly HashSet<string> _names = [];
+
     private string Api => Client.Address.AbsolutePath == "/" ? "nacos/v1" : "v1";
 
     private protected override async Task AskAsync(CancellationToken stop)
     {
-        var names = Exported.ToHashSet();
+        _names.UnionWith(Exported);
         try
         {
             await LoginAsync(stop);
         }
         catch (NoAnswerException e)
         {
-            names.ToList().ForEach(name => Skip(name, $"The login failed. {e.Message}"));
+            _names.ToList().ForEach(name => Skip(name, $"The login failed. {e.Message}"));
             return;
         }
 
-        foreach (var space in names.Select(static name => name.Split('/')[0]).Distinct().ToList())
+        foreach (var space in _names.Select(static name => name.Split('/')[0]).Distinct().ToList())
         {
-            await TryAsync($"{space} (list of data ids)", () => ListAsync(space, names, stop));
+            await TryAsync($"{space} (list of data ids)", () => ListAsync(space, stop));
             await TryAsync($"{space} (instances)", () => AskInstancesAsync(space, stop));
         }
 
-        await ForEachAsync(names, name => AskAsync(name, stop), stop);
+        await ForEachAsync(_names, name => AskAsync(name, stop), stop);
     }
 
+    /// <summary>An earlier part may have a data id that the old server has lost since.</summary>
     private protected override IEnumerable<AnswerPair> Pairs(ClientCheck concord) =>
-        _texts.Select(one => new AnswerPair(
-            one.Key,
-            ClientAnswer.OfText(one.Value),
-            ClientAnswer.OfText(
-                concord.Names.Find(ForeignSystems.Nacos, one.Key) is { } name ? concord.Text(name) : null
-            )
-        ));
+        _listed
+            .SelectMany(space => concord.Names.StartingWith(ForeignSystems.Nacos, $"{space}/"))
+            .Select(static one => one.Name)
+            .Except(_names)
+            .Concat(_texts.Keys)
+            .Select(name => new AnswerPair(
+                name,
+                ClientAnswer.OfText(_texts.GetValueOrDefault(name)),
+                ClientAnswer.OfText(
+                    concord.Names.Find(ForeignSystems.Nacos, name) is { } found ? concord.Text(found) : null
+                )
+            ));
 
     private static string Tenant(string space) => space == Public ? "" : OldServerClient.Escape(space);
 
@@ -94,8 +104,9 @@ internal sealed class OldNacos(OldServerClient client, OldCredentials credential
     }
 
     /// <summary>Dubbo's providers write their metadata again when they start.</summary>
-    private Task ListAsync(string space, HashSet<string> names, CancellationToken stop) =>
-        ReadPagesAsync(
+    private async Task ListAsync(string space, CancellationToken stop)
+    {
+        await ReadPagesAsync(
             $"cs/configs?search=accurate&dataId=&group=&tenant={Tenant(space)}",
             ["pageItems"],
             item =>
@@ -103,11 +114,13 @@ internal sealed class OldNacos(OldServerClient client, OldCredentials credential
                 var (group, dataId) = (item.Text("group") ?? "", item.Text("dataId") ?? "");
                 if (DubboName.Of(group, dataId)?.Accepts(item.Text("content")?.Trim() ?? "") != true)
                 {
-                    names.Add($"{space}/{group}/{dataId}");
+                    _names.Add($"{space}/{group}/{dataId}");
                 }
             },
             stop
         );
+        _listed.Add(space);
+    }
 
     private Task AskInstancesAsync(string space, CancellationToken stop) =>
         ReadPagesAsync(

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Concord.Documents.Foreign;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
@@ -41,6 +43,13 @@ public abstract class OldServer
     /// <summary>The foreign names of the export.</summary>
     private protected IEnumerable<string> Exported => Source.Sections.Select(static one => one.File.Name).Distinct();
 
+    /// <summary>What the adapter may find by convention for these clients, besides the export's own places.</summary>
+    private protected virtual IEnumerable<Import> FoundByConvention =>
+        Source
+            .Views.Select(static view => view.Path.Application)
+            .Append(Names.Shared)
+            .Select(static application => new Import(application, ConfigNames.DefaultName));
+
     /// <param name="progress">Gets the number of finished questions, from one thread at a time.</param>
     /// <exception cref="MigrationException">The export does not say what to ask.</exception>
     public static async Task<OldServer> AskAsync(
@@ -57,7 +66,7 @@ public abstract class OldServer
         {
             ForeignSystems.Spring => new OldConfigServer(client, credentials, source, export.Branch),
             ForeignSystems.Nacos => new OldNacos(client, credentials, source),
-            ForeignSystems.Apollo => new OldApollo(client, credentials, source, export),
+            ForeignSystems.Apollo => new OldApollo(client, credentials, source, export, options.Environment),
             _ => new OldConsul(client, credentials, source, options.Prefix),
         };
         server._progress = progress;
@@ -103,6 +112,19 @@ public abstract class OldServer
             }
         }
 
+        notCompared.AddRange(
+            check.Rewritten.Select(static path => new Remark(
+                path.Text,
+                "Concord converts it or fills in its references. Check what a client gets."
+            ))
+        );
+        notCompared.AddRange(
+            Unread(state, check)
+                .Select(static path => new Remark(
+                    path.Text,
+                    "It has no foreign name, but may reach the old clients. Check what they get."
+                ))
+        );
         return new(
             names,
             [.. differences.OrderBy(static one => one.Path, StringComparer.Ordinal)],
@@ -159,4 +181,39 @@ public abstract class OldServer
 
     private protected void Skip(string name, string reason) =>
         _notCompared.Enqueue(new($"{Source.System}:{name}", reason));
+
+    /// <summary>
+    /// The documents that the adapters add through a convention, an import or a cluster. They need a store for that.
+    /// </summary>
+    private IEnumerable<ConfigPath> Unread(TargetState state, ClientCheck check)
+    {
+        var places = Source
+            .Views.Select(static view => new Import(view.Path.Application, view.Path.Name))
+            .Concat(FoundByConvention)
+            .ToHashSet();
+        var applications = places.Select(static one => one.Application).ToHashSet();
+        var imported = state
+            .AllImports()
+            .Where(one => applications.Contains(one.Importer))
+            .Select(static one => one.Import)
+            .Except(Source.Views.SelectMany(static view => view.Imports))
+            .ToHashSet();
+
+        // A profile can name any environment, unless a namespace of Nacos or an environment of Apollo decides it.
+        var environments = Source.Views.Select(static view => view.Path.Environment).ToHashSet();
+        var reachesAll =
+            Source.System is ForeignSystems.Spring or ForeignSystems.Consul
+            || environments.Contains(ConfigNames.DefaultEnvironment);
+        environments.Add(ConfigNames.DefaultEnvironment);
+        return from path in state.Paths
+            let place = new Import(path.Application, path.Name)
+            where imported.Contains(place) || (places.Contains(place) && !check.Read.Contains(path))
+            where reachesAll || environments.Contains(path.Environment)
+            where
+                path.Audience.Items.All(label =>
+                    Source.System == ForeignSystems.Apollo && label.Key is "cluster" or "zone"
+                )
+            where check.Names.IsUnnamed(Source.System, path) && state.Document(path)!.Content.Length > 0
+            select path;
+    }
 }

@@ -24,5 +24,7 @@ public sealed record MigrationOptions
     /// <summary>The <c>search-paths</c> of a Config Server. Empty if they are not known.</summary>
     public IReadOnlyList<string> SearchPaths { get; init; } = [];
 
+    public EarlierParts Earlier { get; init; } = EarlierParts.None;
+
     internal string? OnlyApplication => Applications is [var only] ? only : null;
 }

@@ -26,7 +26,17 @@ public static partial class Names
         };
 
     /// <summary>The environment of a profile whose usual one belongs to another, as dev does for development.</summary>
-    internal static string Apart(string profile) => Valid($"{profile}-profile");
+    internal static string Apart(string profile) =>
+        Comparer.Equals(Valid(profile), profile)
+            ? Valid($"{profile}-profile")
+            : ForeignNames.WithHash($"{profile.ToLowerInvariant()}-profile");
+
+    /// <summary>The names that must be kept apart. The one that is spelled as its environment keeps that.</summary>
+    internal static IEnumerable<string> Colliding(IEnumerable<string> names, Func<string, string> environmentOf) =>
+        names
+            .Distinct(Comparer)
+            .GroupBy(environmentOf)
+            .SelectMany(static same => same.OrderBy(one => !Comparer.Equals(one, same.Key)).Skip(1));
 
     internal static string Configuration(string name) => ForeignNames.Configuration(Valid(name));
 

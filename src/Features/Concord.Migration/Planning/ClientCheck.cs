@@ -16,7 +16,16 @@ public sealed class ClientCheck(TargetState state) : ISpringDocuments
 
     private readonly Dictionary<(ForeignDocument, ForeignPart), IReadOnlyList<ForeignValue>?> _values = [];
 
+    private readonly HashSet<ConfigPath> _read = [];
+    private readonly HashSet<ConfigPath> _rewritten = [];
+
     public ForeignIndex Names { get; } = new(state.NameLists().Values.SelectMany(static names => names));
+
+    /// <summary>The documents that the answers so far are made of.</summary>
+    internal IReadOnlySet<ConfigPath> Read => _read;
+
+    /// <summary>Those of them that the adapters convert, or whose references they fill in.</summary>
+    internal IReadOnlySet<ConfigPath> Rewritten => _rewritten;
 
     /// <summary>What a client gets as the whole text. Null if none of its parts exists.</summary>
     public string? Text(ForeignDocument name) =>
@@ -37,11 +46,9 @@ public sealed class ClientCheck(TargetState state) : ISpringDocuments
                     Names.IsUnnamed(ForeignSystems.Spring, path)
                     && !(isProfile && path.Environment == ConfigNames.DefaultEnvironment)
                 )
-                .Select(state.Document)
-                .Where(static one =>
-                    one is { Format: ConfigFormat.Yaml or ConfigFormat.Json or ConfigFormat.Properties }
-                )
-                .Select(one => ForeignValues.Of(application, one!.Text, one.Format))
+                .Where(path => HasKeys(state.Document(path)?.Format))
+                .Select(Take)
+                .Select(one => ForeignValues.Of(application, SpringKeys.WithoutMark(one), one.Format))
         );
 
     internal IEnumerable<ForeignValue> Values(ForeignDocument name) =>
@@ -75,8 +82,7 @@ public sealed class ClientCheck(TargetState state) : ISpringDocuments
                         name.System != ForeignSystems.Consul
                     )
                 : Text(name, one.Second) == one.First.Text.Text ? []
-                : name.Format is ConfigFormat.Yaml or ConfigFormat.Json or ConfigFormat.Properties
-                && !one.First.Source.IsText
+                : HasKeys(name.Format) && !one.First.Source.IsText
                     ? Compare(name.ToString(), ValuesOf(name, one.First.Text.Text), Values(name, one.Second)!, true)
                 : [new(name.ToString(), "", null, null, "The clients of the old system get another text.")]
             );
@@ -96,6 +102,9 @@ public sealed class ClientCheck(TargetState state) : ISpringDocuments
                 isOrdered: false
             )
             : [];
+
+    private static bool HasKeys(ConfigFormat? format) =>
+        format is ConfigFormat.Yaml or ConfigFormat.Json or ConfigFormat.Properties;
 
     private static List<ForeignValue> ValuesOf(ForeignDocument name, string text) =>
         ForeignValues.Of(name.Name, text, name.Format, name.Name.EndsWith('/') ? '/' : '.');
@@ -135,15 +144,32 @@ public sealed class ClientCheck(TargetState state) : ISpringDocuments
 
     private string? Text(ForeignDocument name, ForeignPart part)
     {
-        var above = Names
-            .Above(name.System, part.Path, state.LayersOf(part.Path.Main))
-            .Select(state.Document)
-            .OfType<ConfigDocument>();
-        return state.Document(part.Path) is { } document
-            ? SpringKeys.WithoutMark(ForeignText.Overridden(document, above, part.Path.Name) ?? Merged())
-            : null;
+        if (!state.Has(part.Path))
+        {
+            return null;
+        }
 
-        // The adapters render such a part anew, so its text is not known here. The comparison then reports all of it.
-        ConfigDocument Merged() => document with { Content = "" };
+        var document = Take(part.Path);
+        var above = Names.Above(name.System, part.Path, state.LayersOf(part.Path.Main)).Where(state.Has).Select(Take);
+        var whole = ForeignText.Overridden(document, above, part.Path.Name);
+        if (whole is null || (HasKeys(name.Format) && whole.Format != name.Format && whole.Format != ConfigFormat.Text))
+        {
+            _rewritten.Add(part.Path);
+        }
+
+        // Without a text, all keys of the part are reported.
+        return whole is null ? "" : SpringKeys.WithoutMark(whole, isForJava: !name.Name.EndsWith('/'));
+    }
+
+    private ConfigDocument Take(ConfigPath path)
+    {
+        var document = state.Document(path)!;
+        _read.Add(path);
+        if (document.KeepsReferences is not true && document.Content.Contains("${", StringComparison.Ordinal))
+        {
+            _rewritten.Add(path);
+        }
+
+        return document;
     }
 }

@@ -9,6 +9,12 @@ public static class ApolloNames
 {
     private const string DefaultCluster = "default";
 
+    /// <summary>Null unless a migration has kept this environment apart, as DEVELOPMENT beside DEV.</summary>
+    public static string? Apart(ForeignIndex names, string environment) =>
+        Names.Apart(environment) is var apart && names.StartingWith(ForeignSystems.Apollo, $"{apart}/").Any()
+            ? apart
+            : null;
+
     /// <summary>The application's own namespace overrides the keys of the public one. Either may be missing.</summary>
     /// <param name="clusters">The cluster and the data centre of the client. The first that has a release wins.</param>
     public static (ForeignDocument? Own, ForeignDocument? Public) Find(
@@ -22,11 +28,7 @@ public static class ApolloNames
         space = space.EndsWith(".properties", StringComparison.OrdinalIgnoreCase)
             ? space[..^".properties".Length]
             : space;
-        string[] environments =
-        [
-            Names.Environment(environment) is var name && name == "pro" ? "prod" : name,
-            ConfigNames.DefaultEnvironment,
-        ];
+        string[] environments = [Environment(environment), ConfigNames.DefaultEnvironment];
         var tried = clusters
             .OfType<string>()
             .Where(static one => one != DefaultCluster)
@@ -48,4 +50,7 @@ public static class ApolloNames
                 select names.Find(ForeignSystems.Apollo, $"{one}/{owner}/{cluster}/{space}")
             ).FirstOrDefault(static found => found is not null);
     }
+
+    internal static string Environment(string name) =>
+        Names.Environment(name) is var usual && usual == "pro" ? "prod" : usual;
 }

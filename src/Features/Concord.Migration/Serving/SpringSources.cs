@@ -38,6 +38,10 @@ public sealed class SpringSources(ISpringDocuments documents, string space, IRea
     /// <summary>Lowest first.</summary>
     internal static string[] Extensions { get; } = ["yaml", "yml", "properties"];
 
+    /// <summary>The environments that these profiles select. The last profile comes first.</summary>
+    public static IEnumerable<string> SpacesOf(IEnumerable<string> profiles) =>
+        profiles.Reverse().Where(static one => one != ConfigNames.DefaultEnvironment).Select(Names.Environment);
+
     /// <summary>The first of these environments that has files of the applications, or else shared ones.</summary>
     public static string? SpaceOf(
         ForeignIndex names,

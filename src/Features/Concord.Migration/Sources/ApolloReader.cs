@@ -4,6 +4,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
+using Concord.Migration.Serving;
 
 namespace Concord.Migration.Sources;
 
@@ -26,12 +27,15 @@ internal static partial class ApolloReader
             .SelectMany(static same => same)
             .Where(static one => one.Text("isPublic") == "true")
             .ToLookup(static one => one.Text("name") ?? "", static one => one.Text("appId"), Names.Comparer);
-        var all = export
+        var read = export
             .Files.Where(static file => file.Name[0] != '.' && Contents.FormatOf(file.Extension) is not null)
             .Select(file => ReadFile(file, export, options, set))
-            .Select(one =>
+            .ToList();
+        var apart = FoldersApart(read, options, set);
+        var all = read.Select(one =>
                 one with
                 {
+                    Id = apart.Contains(one.Folder) ? one.Id with { Environment = Names.Apart(one.Folder) } : one.Id,
                     IsPublic = owners[one.Id.Name].Contains(one.Id.Application),
                     IsDeclared = declared.Contains(one.Id.Name),
                 }
@@ -84,6 +88,31 @@ internal static partial class ApolloReader
             && ofApplication[id.Application].Any(other => other.Name != id.Name && Contents.StemOf(other.Name) == stem)
                 ? Names.Configuration(id.Name)
                 : Names.Configuration(stem);
+    }
+
+    /// <summary>The environments that would share a namespace with another one, now or in an earlier part.</summary>
+    private static HashSet<string> FoldersApart(List<Namespace> read, MigrationOptions options, SourceSet set)
+    {
+        var inFolders = read.FindAll(static one => one is { HasItems: true, Folder.Length: > 0 });
+        var apart = inFolders
+            .GroupBy(static one => (one.Id, one.Cluster), static one => one.Folder)
+            .SelectMany(static folders => Names.Colliding(folders, ApolloNames.Environment))
+            .Concat(
+                inFolders
+                    .Select(static one => one.Folder)
+                    .Where(folder => ApolloNames.Apart(options.Earlier.Names, folder) is not null)
+            )
+            .ToHashSet(Names.Comparer);
+        foreach (var folder in apart)
+        {
+            set.Note(
+                folder,
+                $"Another environment is '{ApolloNames.Environment(folder)}', so this one is '{Names.Apart(folder)}'. "
+                    + $"The old clients get it below /env/{folder}."
+            );
+        }
+
+        return apart;
     }
 
     private static List<SourceDocument> Named(SourceSet set, Namespace space, ConfigPath home)
@@ -147,8 +176,8 @@ internal static partial class ApolloReader
             file.Folders is [.., var above, not "config-cache"] && above == application
                 ? file.Folders[^1]
                 : file.Folders.LastOrDefault(Names.IsUsualEnvironment);
-        var environment = Names.Environment(folder ?? options.Environment ?? ConfigNames.DefaultEnvironment);
-        return Parse(file, new(application, environment == "pro" ? "prod" : environment, name), cluster, set);
+        var environment = ApolloNames.Environment(folder ?? options.Environment ?? ConfigNames.DefaultEnvironment);
+        return Parse(file, new(application, environment, name), cluster, set) with { Folder = folder ?? "" };
     }
 
     private static Namespace Parse(ExportFile file, NamespaceId id, string cluster, SourceSet set)
@@ -251,6 +280,9 @@ internal static partial class ApolloReader
     {
         /// <summary>Null for a namespace that has a text.</summary>
         public IReadOnlyList<Item>? Items { get; init; }
+
+        /// <summary>Its environment as the export spells it. Empty if the export names none.</summary>
+        public string Folder { get; init; } = "";
 
         public bool HasItems { get; init; }
 

@@ -45,7 +45,9 @@ internal static partial class ConsulReader
         }
 
         var folders = entries.GroupBy(static one => (one.Application, one.Profile));
-        new ProfileViews(set, options).AddWithShared([.. folders.SelectMany(folder => LayersOf([.. folder], set))]);
+        new ProfileViews(set, options).AddWithShared([
+            .. folders.SelectMany(folder => LayersOf([.. folder], options.Earlier, set)),
+        ]);
     }
 
     private static IEnumerable<(string Key, string Value)> Pairs(ExportFile file, SourceSet set)
@@ -113,7 +115,7 @@ internal static partial class ConsulReader
         Contents.Guess(value) is var format and not ConfigFormat.Text
         && value.Trim().Contains(format == ConfigFormat.Json ? '"' : '\n', StringComparison.Ordinal);
 
-    private static List<Layer> LayersOf(List<Entry> folder, SourceSet set)
+    private static List<Layer> LayersOf(List<Entry> folder, EarlierParts earlier, SourceSet set)
     {
         var (layers, plain) = (new List<Layer>(), new List<Entry>());
         var names = folder.ConvertAll(static one => string.Join('-', one.Rest));
@@ -130,7 +132,7 @@ internal static partial class ConsulReader
                     embedded.Select(one => (one with { Profile = one.Profile ?? profile }).Named(set, name))
                 );
             }
-            else if (isWhole || (rest is [_] && folder.Count == 1 && IsDocument(value)))
+            else if (isWhole || (rest is [var only] && folder.Count == 1 && IsDocument(value) && !WasKey(entry, only)))
             {
                 var documents = Contents.ReadOrKeep(set, key, value, format, entry.IsJava);
                 layers.AddRange(
@@ -143,7 +145,37 @@ internal static partial class ConsulReader
             }
         }
 
-        return [.. layers, .. plain.GroupBy(static one => one.Folder).Select(keys => KeysOf([.. keys], set))];
+        return
+        [
+            .. layers,
+            .. plain
+                .GroupBy(static one => one.Folder)
+                .Select(keys => KeysOf(WithEarlier([.. keys], earlier, set), set)),
+        ];
+
+        bool WasKey(Entry entry, string key) =>
+            earlier.KeysOf($"{set.Base}/{entry.Folder}").Exists(one => one.Key == key);
+    }
+
+    /// <summary>A folder is one document. The keys of earlier parts keep their places in it.</summary>
+    private static List<Entry> WithEarlier(List<Entry> keys, EarlierParts earlier, SourceSet set)
+    {
+        var (first, all) = (keys[0], new OrderedDictionary<string, Entry>());
+        foreach (var (key, value, _) in earlier.KeysOf($"{set.Base}/{first.Folder}"))
+        {
+            all[first.Folder + key] = first with { Key = first.Folder + key, Rest = key.Split('/'), Value = value };
+        }
+
+        keys.ForEach(one => all[one.Key] = one);
+        if (all.Count > keys.Count)
+        {
+            set.Note(
+                first.Folder,
+                $"It keeps the keys that the export lacks ({all.Count - keys.Count}). --force removes them."
+            );
+        }
+
+        return [.. all.Values];
     }
 
     /// <summary>Beside plain values, a document is a value too, such as a variable that holds JSON.</summary>

@@ -179,18 +179,13 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
         : Names.Comparer.Equals(profiles, DefaultProfile) ? Names.NoProfile
         : Names.Environment(profiles.Replace(',', '.'));
 
-    /// <summary>The profile that is spelled as the environment keeps it.</summary>
     private void KeepApart(IEnumerable<Layer> layers)
     {
-        var others = layers
+        var profiles = layers
             .SelectMany(static one => one.NamedProfiles)
             .Concat(options.Profiles)
-            .Where(static one => one.Length > 0)
-            .Distinct(Names.Comparer)
-            .GroupBy(EnvironmentOf)
-            .SelectMany(static same => same.OrderBy(one => !Names.Comparer.Equals(one, same.Key)).Skip(1))
-            .ToList();
-        foreach (var profile in others)
+            .Where(static one => one.Length > 0);
+        foreach (var profile in Names.Colliding(profiles, EnvironmentOf).ToList())
         {
             set.Note(
                 profile,

@@ -1,0 +1,77 @@
+using System.Text;
+using System.Text.Json;
+using Concord.Tests.Cli;
+using Concord.Tests.Mirrors;
+
+namespace Concord.Tests.Compatible;
+
+/// <summary>Exports that split one folder of Consul. A key is written as <c>KEY=VALUE</c>.</summary>
+public sealed class ConsulPartsTests : IDisposable
+{
+    private const int Conflict = 3;
+
+    private readonly TemporaryDirectory _files = new();
+
+    public void Dispose() => _files.Dispose();
+
+    [Theory]
+    [InlineData("db/host=a db/password=hunter", "cache/size=1 db/port=2", "db/password=other")]
+    [InlineData("a.b=1 list/0=x", "list/1=y c[0]=${HOME}", "a.b=2")]
+    [InlineData("""a={"n":1} b={"n":2}""", """c={"n":3} d={"n":4}""", """a={"n":5}""")]
+    public async Task Parts_add_up_and_another_value_is_a_conflict(string first, string second, string other)
+    {
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+        await MigrateAsync(host, first, 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "first");
+
+        await MigrateAsync(host, second, 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "second");
+
+        Assert.Equal($"{first} {second}".Split(' ').Order(StringComparer.Ordinal), await KeysAsync(host));
+        foreach (var repeated in (string[])[first, second, $"{second} {first}"])
+        {
+            Assert.DoesNotContain("config publish", await MigrateAsync(host, repeated, 0), StringComparison.Ordinal);
+        }
+
+        await MigrateAsync(host, other, Conflict);
+        await MigrateAsync(host, $"{other} further=1", Conflict);
+
+        await MigrateAsync(host, second, 0, "--force");
+        await host.CliAsync("config", "publish", "--all", "-m", "replaced");
+        Assert.Equal(second.Split(' ').Order(StringComparer.Ordinal), await KeysAsync(host));
+    }
+
+    [Fact]
+    public async Task A_part_adds_to_a_draft_but_removes_no_comment()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await MigrateAsync(host, "a=1", 0);
+        await MigrateAsync(host, "b=2", 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "both");
+        Assert.Equal(["a=1", "b=2"], await KeysAsync(host));
+
+        await host.PipeAsync("# why\na: \"1\"\n", "config", "put", "orders/default", "--format", "yaml", "--file", "-");
+
+        await MigrateAsync(host, "c=3", Conflict);
+    }
+
+    private static async Task<List<string>> KeysAsync(AdapterHost host) =>
+        [
+            .. from one in (await host.SendAsync("consul", "GET /v1/kv/config/orders/?recurse")).Json.EnumerateArray()
+            let value = Encoding.UTF8.GetString(one.GetProperty("Value").GetBytesFromBase64())
+            select $"{one.GetProperty("Key").GetString()!["config/orders/".Length..]}={value}",
+        ];
+
+    private async Task<string> MigrateAsync(AdapterHost host, string keys, int exitCode, params string[] more)
+    {
+        var entries = keys.Split(' ')
+            .Select(static one => one.Split('='))
+            .Select(static one => new { key = $"config/orders/{one[0]}", value = Encoding.UTF8.GetBytes(one[1]) });
+        var file = Path.Combine(_files.Path, "kv.json");
+        await File.WriteAllTextAsync(file, JsonSerializer.Serialize(entries), TestContext.Current.CancellationToken);
+        var start = new CliStart { Endpoint = host.Cluster.ClientUrl(0), Time = TimeProvider.System };
+        var run = await start.RunAsync(["migrate", "--from", "consul", file, "--secrets", .. more]);
+        Assert.True(run.ExitCode == exitCode, $"{keys}: {run}");
+        return run.Out;
+    }
+}
