@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using Concord.Tests.Cli;
-using Concord.Tests.Mirrors;
 using Microsoft.AspNetCore.Http;
 
 namespace Concord.Tests.Compatible;

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Concord.Tests.Cli;
-using Concord.Tests.Mirrors;
 
 namespace Concord.Tests.Compatible;
 

@@ -136,6 +136,10 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
         await visitor.SubmitAsync(first.Form("rollouts/2"), "Continue", HttpStatusCode.UnprocessableEntity);
         Assert.Contains("is waiting", (await RunAsync("rollout status 2")).Out, StringComparison.Ordinal);
 
+        Assert.Contains("is paused", (await RunAsync("rollout pause 2")).Out, StringComparison.Ordinal);
+        await RunAsync("rollout resume 2");
+        await WaitingAsync(1);
+
         Assert.Equal(0, (await RunAsync("rollout continue 2")).ExitCode);
         await Wait.UntilAsync(
             async () => (await RunAsync("rollout status 2")).Out.Contains("is completed", StringComparison.Ordinal),

@@ -253,6 +253,8 @@ public sealed class ConfigRollouts(
     private static Rollout Apply(Rollout rollout, RolloutCommand command, string by, long unixMs) =>
         (command, rollout.State) switch
         {
+            // The step bakes and waits again. Otherwise the resume that belongs to this pause would approve it.
+            (RolloutCommand.Pause, _) when rollout.IsWaiting => rollout with { BakedMs = 0, Reason = $"Paused {by}" },
 
             (RolloutCommand.Pause, RolloutState.Paused)
             or

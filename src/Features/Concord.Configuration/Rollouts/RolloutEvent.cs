@@ -20,6 +20,11 @@ internal sealed record RolloutEvent(string Verb, string Type, string Text)
                 EventTypes.RolloutPaused,
                 next.IsWaiting ? "waits for a person" : "is paused"
             ),
+            (_, RolloutState.Paused) when before.IsWaiting && !next.IsWaiting => new(
+                "pause",
+                EventTypes.RolloutPaused,
+                "is paused"
+            ),
             (RolloutState.Paused, RolloutState.Running) => new("resume", EventTypes.RolloutResumed, "continues"),
             _ when next.Steps.Count > before.Steps.Count => new(
                 "step",
