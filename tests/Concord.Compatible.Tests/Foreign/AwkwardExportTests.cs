@@ -116,6 +116,24 @@ public sealed class AwkwardExportTests
     }
 
     [Fact]
+    public async Task An_environment_moves_only_together_with_its_earlier_parts()
+    {
+        await using var store = new MigratedStore();
+        string[] later = ["b/PRO/default/x", "b/PROD/default/x"];
+        await store.MigrateAsync("apollo", new(), ExportOf("apollo", ["a/PRO/default/x"]));
+
+        var error = await Assert.ThrowsAsync<MigrationException>(() =>
+            store.MigrateAsync("apollo", new(), ExportOf("apollo", later))
+        );
+        await store.MigrateAsync("apollo", new(), ExportOf("apollo", ["a/PRO/default/x", .. later]));
+
+        Assert.Contains("lacks prod/a/default/x", error.Message, StringComparison.Ordinal);
+        Assert.Equal("""{"n":"value0"}""", store.Apollo("pro", "a", "x").ToString());
+        Assert.Equal("""{"n":"value1"}""", store.Apollo("pro", "b", "x").ToString());
+        Assert.Equal("""{"n":"value2"}""", store.Apollo("prod", "b", "x").ToString());
+    }
+
+    [Fact]
     public async Task An_environment_that_is_kept_apart_stays_so_in_later_parts()
     {
         await using var store = new MigratedStore { Forces = false };

@@ -35,6 +35,10 @@ public sealed class ConsulPartsTests : IDisposable
         await MigrateAsync(host, other, Conflict);
         await MigrateAsync(host, $"{other} further=1", Conflict);
 
+        await MigrateAsync(host, other, 0, "--force");
+        await host.CliAsync("config", "publish", "--all", "-m", "other");
+        Assert.Equal([other], await KeysAsync(host));
+
         await MigrateAsync(host, second, 0, "--force");
         await host.CliAsync("config", "publish", "--all", "-m", "replaced");
         Assert.Equal(second.Split(' ').Order(StringComparer.Ordinal), await KeysAsync(host));
@@ -52,6 +56,34 @@ public sealed class ConsulPartsTests : IDisposable
         await host.PipeAsync("# why\na: \"1\"\n", "config", "put", "orders/default", "--format", "yaml", "--file", "-");
 
         await MigrateAsync(host, "c=3", Conflict);
+    }
+
+    [Fact]
+    public async Task A_part_does_not_undo_a_removal_that_another_person_has_drafted()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await MigrateAsync(host, "a=1 b=2", 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "both");
+
+        await host.CliAsync("config", "unset", "orders/default", "b", "--author", "bob");
+
+        await MigrateAsync(host, "c=3", Conflict);
+        await MigrateAsync(host, "a=1 b=2", Conflict);
+    }
+
+    [Fact]
+    public async Task A_document_that_came_alone_has_one_value_after_a_part_with_its_neighbours()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await MigrateAsync(host, """a={"n":1}""", 0);
+        await MigrateAsync(host, "b=1", 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "both");
+
+        await MigrateAsync(host, """a={"n":5} b=1""", Conflict);
+        await MigrateAsync(host, """a={"n":5} b=1""", 0, "--force");
+        await host.CliAsync("config", "publish", "--all", "-m", "replaced");
+
+        Assert.Equal(["""a={"n":5}""", "b=1"], await KeysAsync(host));
     }
 
     private static async Task<List<string>> KeysAsync(AdapterHost host) =>

@@ -42,7 +42,9 @@ public sealed class BulkDrafts(ConfigStore store)
         Update<List<BulkDraft>> Plan(ConfigState state)
         {
             using var batch = new DraftBatch(store, state, author);
-            var folders = new Lazy<HashSet<ConfigPath>>(() => ConsulFolders(state, drafts));
+            var folders = new Lazy<HashSet<ConfigPath>>(() =>
+                ConsulFolders(state, drafts, store.ActorOf(author).Author)
+            );
             var results = drafts.Select(one => Put(batch, state.Spelled(one.Path), one, folders)).ToList();
             DraftBatch.RequireDistinct(state, results.Select(static one => one.Path));
             var changed = results
@@ -78,8 +80,11 @@ public sealed class BulkDrafts(ConfigStore store)
             cancellation
         );
 
-    /// <summary>The documents that hold the single keys of a folder, according to the names among the drafts.</summary>
-    private static HashSet<ConfigPath> ConsulFolders(ConfigState state, IEnumerable<NewDraft> drafts) =>
+    /// <summary>
+    /// The documents that hold the single keys of a folder, according to the names among the drafts. Those with
+    /// another person's draft are left out, because a part builds on the published keys and would undo a removal.
+    /// </summary>
+    private static HashSet<ConfigPath> ConsulFolders(ConfigState state, IEnumerable<NewDraft> drafts, string self) =>
         [
             .. from draft in drafts
             where NameList.IsList(draft.Path) && draft.Path.Environment == ForeignSystems.Consul
@@ -87,7 +92,9 @@ public sealed class BulkDrafts(ConfigStore store)
             where name.Name.EndsWith('/')
             from part in name.Parts
             from path in (ConfigPath[])[part.Path, Sections.CopiesOf(part.Path.Main)]
-            select state.Spelled(path),
+            let spelled = state.Spelled(path)
+            where state.Draft(spelled) is not { } present || DraftAuthors.Others(state, present, self).Count == 0
+            select spelled,
         ];
 
     /// <summary>Lines have the comments and the types. Only the settings show that no line has a new parent.</summary>

@@ -54,7 +54,7 @@ public sealed class TargetState
 
     /// <param name="isReplaced">The export replaces the documents that it has, so their other keys go.</param>
     public EarlierParts AsEarlierParts(bool isReplaced) =>
-        new(new(NameLists().Values.SelectMany(static names => names)), path => isReplaced ? null : Document(path));
+        new(new(NameLists().Values.SelectMany(static names => names)), Document) { AreReplaced = isReplaced };
 
     /// <summary>The names of the export's system that the export lacks, such as those of its earlier parts.</summary>
     internal IEnumerable<ForeignDocument> OtherNames(SourceSet source)

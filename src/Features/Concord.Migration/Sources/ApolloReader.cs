@@ -105,6 +105,7 @@ internal static partial class ApolloReader
             .ToHashSet(Names.Comparer);
         foreach (var folder in apart)
         {
+            RequireAllOf(folder, read, options.Earlier.Names);
             set.Note(
                 folder,
                 $"Another environment is '{ApolloNames.Environment(folder)}', so this one is '{Names.Apart(folder)}'. "
@@ -113,6 +114,37 @@ internal static partial class ApolloReader
         }
 
         return apart;
+    }
+
+    /// <summary>
+    /// Earlier names do not tell which spelling they came from. If the environment moved without them, their clients
+    /// would get 404.
+    /// </summary>
+    private static void RequireAllOf(string folder, List<Namespace> read, ForeignIndex earlier)
+    {
+        if (ApolloNames.Apart(earlier, folder) is not null)
+        {
+            return;
+        }
+
+        var usual = ApolloNames.Environment(folder);
+        var exported = read.Select(static one =>
+                $"{one.Id.Environment}/{one.Id.Application}/{one.Cluster}/{one.Id.Name}"
+            )
+            .ToHashSet(Names.Comparer);
+        if (
+            earlier
+                .StartingWith(ForeignSystems.Apollo, $"{usual}/")
+                .FirstOrDefault(one => !exported.Contains(one.Name)) is
+            { } lacking
+        )
+        {
+            throw new MigrationException(
+                $"The export has {folder} beside another spelling of '{usual}', "
+                    + $"and lacks {lacking.Name} of an earlier part.",
+                "Migrate the earlier parts together with this one, with --force."
+            );
+        }
     }
 
     private static List<SourceDocument> Named(SourceSet set, Namespace space, ConfigPath home)

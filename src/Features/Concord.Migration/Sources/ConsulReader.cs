@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
@@ -132,7 +133,7 @@ internal static partial class ConsulReader
                     embedded.Select(one => (one with { Profile = one.Profile ?? profile }).Named(set, name))
                 );
             }
-            else if (isWhole || (rest is [var only] && folder.Count == 1 && IsDocument(value) && !WasKey(entry, only)))
+            else if (isWhole || (rest is [var only] && StandsAlone(entry) && !WasKey(entry, only)))
             {
                 var documents = Contents.ReadOrKeep(set, key, value, format, entry.IsJava);
                 layers.AddRange(
@@ -153,6 +154,11 @@ internal static partial class ConsulReader
                 .Select(keys => KeysOf(WithEarlier([.. keys], earlier, set), set)),
         ];
 
+        // A key stays where an earlier part has put it. Otherwise it would be served twice.
+        bool StandsAlone(Entry entry) =>
+            earlier.Names.Find(ForeignSystems.Consul, $"{set.Base}/{entry.Key}") is not null
+            || (folder.Count == 1 && IsDocument(entry.Value));
+
         bool WasKey(Entry entry, string key) =>
             earlier.KeysOf($"{set.Base}/{entry.Folder}").Exists(one => one.Key == key);
     }
@@ -160,6 +166,11 @@ internal static partial class ConsulReader
     /// <summary>A folder is one document. The keys of earlier parts keep their places in it.</summary>
     private static List<Entry> WithEarlier(List<Entry> keys, EarlierParts earlier, SourceSet set)
     {
+        if (earlier.AreReplaced)
+        {
+            return keys;
+        }
+
         var (first, all) = (keys[0], new OrderedDictionary<string, Entry>());
         foreach (var (key, value, _) in earlier.KeysOf($"{set.Base}/{first.Folder}"))
         {
