@@ -58,17 +58,63 @@ public sealed class ConsulPartsTests : IDisposable
         await MigrateAsync(host, "c=3", Conflict);
     }
 
-    [Fact]
-    public async Task A_part_does_not_undo_a_removal_that_another_person_has_drafted()
+    [Theory]
+    [InlineData("a=1 b=2")]
+    [InlineData("b=2")]
+    public async Task A_part_does_not_undo_a_removal_that_another_person_has_drafted(string keys)
     {
         await using var host = await AdapterHost.StartAsync();
-        await MigrateAsync(host, "a=1 b=2", 0);
-        await host.CliAsync("config", "publish", "--all", "-m", "both");
+        await MigrateAsync(host, keys, 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "first");
 
         await host.CliAsync("config", "unset", "orders/default", "b", "--author", "bob");
 
         await MigrateAsync(host, "c=3", Conflict);
-        await MigrateAsync(host, "a=1 b=2", Conflict);
+        await MigrateAsync(host, keys, Conflict);
+    }
+
+    [Theory]
+    [InlineData("a", "a")]
+    [InlineData("data", "data")]
+    [InlineData("app.json", "app:json")]
+    [InlineData("files/app.json", "files:app:json")]
+    public async Task A_document_that_becomes_a_plain_value_becomes_a_key(string key, string nativeKey)
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await MigrateAsync(host, $$"""{{key}}={"n":1}""", 0);
+        await MigrateAsync(host, "b=1", 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "first");
+
+        await MigrateAsync(host, $"{key}=none b=1", Conflict);
+        await MigrateAsync(host, $"{key}=none b=1", 0, "--force");
+        await host.CliAsync("config", "publish", "--all", "-m", "replaced");
+
+        Assert.Equal(((string[])[$"{key}=none", "b=1"]).Order(StringComparer.Ordinal), await KeysAsync(host));
+        Assert.Matches($"(?m)^{nativeKey} +none$", await host.CliAsync("config", "get", "orders/default"));
+    }
+
+    [Theory]
+    [InlineData("data", "", "")]
+    [InlineData("data", " b=1", "")]
+    [InlineData("data", " b=1", " b=1")]
+    [InlineData("application.json", " b=1", "")]
+    [InlineData("application.json", " b=1", " b=1")]
+    public async Task A_key_that_becomes_a_file_has_one_value_and_its_secret(string key, string before, string after)
+    {
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+        await MigrateAsync(host, $"{key}=none{before}", 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "first");
+        var changed = $$"""{{key}}={"n":1,"password":"hunter2secret"}{{after}}""";
+
+        await MigrateAsync(host, changed, Conflict);
+        await MigrateAsync(host, changed, 0, "--force");
+        await host.CliAsync("config", "publish", "--all", "-m", "replaced");
+
+        Assert.Equal(changed.Split(' ').Order(StringComparer.Ordinal), await KeysAsync(host));
+        var settings = await host.CliAsync("config", "get", "orders/default");
+        Assert.Matches("(?m)^n +1$", settings);
+        Assert.DoesNotContain("hunter2secret", settings, StringComparison.Ordinal);
+        Assert.DoesNotContain("none", settings, StringComparison.Ordinal);
     }
 
     [Fact]

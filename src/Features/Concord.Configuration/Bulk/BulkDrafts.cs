@@ -97,6 +97,10 @@ public sealed class BulkDrafts(ConfigStore store)
             select spelled,
         ];
 
+    /// <summary>A migration leaves an empty document where an import or an environment must exist.</summary>
+    private static bool IsPlaceholder(ConfigDocument document) =>
+        document is { Format: ConfigFormat.Yaml, Content: "", KeepsReferences: true };
+
     /// <summary>Lines have the comments and the types. Only the settings show that no line has a new parent.</summary>
     private static bool KeepsAll(ConfigDocument present, ConfigDocument document) =>
         (present.Format, present.KeepsReferences) == (document.Format, document.KeepsReferences)
@@ -133,8 +137,8 @@ public sealed class BulkDrafts(ConfigStore store)
         {
             if (!NameList.IsList(path))
             {
-                // A migration leaves an empty document where an import or an environment must exist.
-                return present is { Format: ConfigFormat.Yaml, Content: "", KeepsReferences: true }
+                // An empty draft of a document that has content is a removal, and no placeholder.
+                return (IsPlaceholder(present) && IsPlaceholder(state.PublishedDocument(path) ?? present))
                     || (folders.Value.Contains(path) && KeepsAll(present, document));
             }
 

@@ -54,6 +54,12 @@ public sealed class SourceSet
 
     public IEnumerable<Remark> LeftOut => _leftOut.Distinct();
 
+    /// <summary>Earlier names that must go, because the export has their content under another name.</summary>
+    internal HashSet<string> Superseded { get; } = [];
+
+    /// <summary>The names that the export replaces or removes.</summary>
+    internal IEnumerable<string> OwnNames => _sections.Select(static one => one.File.Name).Concat(Superseded);
+
     internal void Note(string source, string text) => _notes.Add(new(source, text));
 
     internal void Doubt(string source, string text) => _doubts.Add(new(source, text));

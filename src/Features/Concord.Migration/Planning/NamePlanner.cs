@@ -10,6 +10,7 @@ internal sealed class NamePlanner
 {
     public const string ChangesEarlier = "An earlier migration made it, and this one changes it.";
 
+    private readonly SourceSet _source;
     private readonly TargetState _state;
     private readonly Dictionary<ConfigPath, List<ForeignDocument>> _lists;
 
@@ -26,9 +27,10 @@ internal sealed class NamePlanner
     {
         var (applications, own) = (
             source.Views.Select(static view => view.Path.Application).ToHashSet(),
-            source.Sections.Select(static one => one.File.Name).ToHashSet()
+            source.OwnNames.ToHashSet()
         );
         (_state, _lists) = (state, state.NameLists());
+        _source = source;
         _texts = _lists
             .Values.SelectMany(static names => names)
             .Where(name => name.System != source.System || !own.Contains(name.Name))
@@ -63,6 +65,7 @@ internal sealed class NamePlanner
         {
             var present = _lists.GetValueOrDefault(path) ?? [];
             var others = present.FindAll(one => index.Find(one.System, one.Name) is null);
+            others.RemoveAll(one => one.System == _source.System && _source.Superseded.Contains(one.Name));
 
             // Its clients would get the settings of another namespace.
             _lost.AddRange(others.Where(IsReplaced));

@@ -59,9 +59,9 @@ public sealed class TargetState
     /// <summary>The names of the export's system that the export lacks, such as those of its earlier parts.</summary>
     internal IEnumerable<ForeignDocument> OtherNames(SourceSet source)
     {
-        var own = source
-            .Sections.Select(static one => one.File.Name)
-            .ToHashSet(source.System == ForeignSystems.Apollo ? Names.Comparer : StringComparer.Ordinal);
+        var own = source.OwnNames.ToHashSet(
+            source.System == ForeignSystems.Apollo ? Names.Comparer : StringComparer.Ordinal
+        );
         return NameLists()
             .Values.SelectMany(static names => names)
             .Where(name => name.System == source.System && !own.Contains(name.Name));

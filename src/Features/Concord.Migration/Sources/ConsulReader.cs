@@ -120,12 +120,18 @@ internal static partial class ConsulReader
     {
         var (layers, plain) = (new List<Layer>(), new List<Entry>());
         var names = folder.ConvertAll(static one => string.Join('-', one.Rest));
+        var earlierKeys = folder
+            .Select(static one => one.Folder)
+            .Distinct()
+            .SelectMany(path => earlier.KeysOf($"{set.Base}/{path}").Select(one => path + one.Key))
+            .ToHashSet();
         foreach (var entry in folder)
         {
             var (key, application, profile, rest, value) = entry;
             var (format, name) = (entry.Format, new SourceFile($"{set.Base}/{key}", entry.Format));
 
             var isWhole = rest is [] || (rest is ["data"] && format != ConfigFormat.Text);
+            var isAlone = folder.Count == 1 || earlier.Names.Find(ForeignSystems.Consul, name.Name) is not null;
             if (rest is [.., var file] && EmbeddedFiles.IsFile(file, value))
             {
                 var embedded = EmbeddedFiles.Layers(set, application, key, string.Join('-', rest), value, names);
@@ -133,7 +139,7 @@ internal static partial class ConsulReader
                     embedded.Select(one => (one with { Profile = one.Profile ?? profile }).Named(set, name))
                 );
             }
-            else if (isWhole || (rest is [var only] && StandsAlone(entry) && !WasKey(entry, only)))
+            else if (isWhole || (rest is [_] && isAlone && IsDocument(value) && !earlierKeys.Contains(key)))
             {
                 var documents = Contents.ReadOrKeep(set, key, value, format, entry.IsJava);
                 layers.AddRange(
@@ -146,25 +152,22 @@ internal static partial class ConsulReader
             }
         }
 
+        // A key may become a document, or the reverse. Its earlier name goes, or it would be served twice.
+        var moved = folder.Except(plain).Where(one => earlierKeys.Contains(one.Key)).ToList();
+        set.Superseded.UnionWith(moved.Select(one => $"{set.Base}/{one.Folder}"));
+        set.Superseded.UnionWith(plain.Select(one => $"{set.Base}/{one.Key}"));
         return
         [
             .. layers,
             .. plain
                 .GroupBy(static one => one.Folder)
-                .Select(keys => KeysOf(WithEarlier([.. keys], earlier, set), set)),
+                .Select(keys => KeysOf(WithEarlier([.. keys], moved, earlier, set), set)),
         ];
-
-        // A key stays where an earlier part has put it. Otherwise it would be served twice.
-        bool StandsAlone(Entry entry) =>
-            earlier.Names.Find(ForeignSystems.Consul, $"{set.Base}/{entry.Key}") is not null
-            || (folder.Count == 1 && IsDocument(entry.Value));
-
-        bool WasKey(Entry entry, string key) =>
-            earlier.KeysOf($"{set.Base}/{entry.Folder}").Exists(one => one.Key == key);
     }
 
     /// <summary>A folder is one document. The keys of earlier parts keep their places in it.</summary>
-    private static List<Entry> WithEarlier(List<Entry> keys, EarlierParts earlier, SourceSet set)
+    /// <param name="moved">The earlier keys that are now documents of their own.</param>
+    private static List<Entry> WithEarlier(List<Entry> keys, List<Entry> moved, EarlierParts earlier, SourceSet set)
     {
         if (earlier.AreReplaced)
         {
@@ -178,6 +181,7 @@ internal static partial class ConsulReader
         }
 
         keys.ForEach(one => all[one.Key] = one);
+        moved.ForEach(one => all.Remove(one.Key));
         if (all.Count > keys.Count)
         {
             set.Note(
