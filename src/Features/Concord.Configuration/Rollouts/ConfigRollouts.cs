@@ -250,11 +250,16 @@ public sealed class ConfigRollouts(
     }
 
     /// <summary>Asking for the state that a rollout has changes nothing, so such a request can be repeated.</summary>
-    private static Rollout Apply(Rollout rollout, RolloutCommand command, string by, long unixMs) =>
-        (command, rollout.State) switch
+    private static Rollout Apply(Rollout rollout, RolloutCommand command, string by, long unixMs)
+    {
+        if (command == RolloutCommand.Pause && rollout.IsWaiting)
         {
             // The step bakes and waits again. Otherwise the resume that belongs to this pause would approve it.
-            (RolloutCommand.Pause, _) when rollout.IsWaiting => rollout with { BakedMs = 0, Reason = $"Paused {by}" },
+            return rollout with { BakedMs = 0, Reason = $"Paused {by}" };
+        }
+
+        return (command, rollout.State) switch
+        {
 
             (RolloutCommand.Pause, RolloutState.Paused)
             or
@@ -292,6 +297,7 @@ public sealed class ConfigRollouts(
                 "Pause, resume, continue, promote or abort."
             ),
         };
+    }
 
     private static ConfigException Ended(Rollout rollout, string how, string remedy) =>
         new(
