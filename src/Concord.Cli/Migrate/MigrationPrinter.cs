@@ -32,7 +32,7 @@ internal static class MigrationPrinter
             screen,
             "Existing configurations",
             from document in report.Documents
-            where document.Effect == "changed"
+            where document is { Effect: "changed", OnlyAdds: false }
             select new Remark(
                 document.Path.ToString(),
                 report.DryRun

@@ -9,12 +9,14 @@ namespace Concord.Cli.Migrate;
 /// <param name="Effect">created, changed, alreadyDrafted or alreadyPublished.</param>
 /// <param name="Secrets">The keys that this run marks as secret.</param>
 /// <param name="Credentials">The keys that look like credentials, and that it does not mark.</param>
+/// <param name="OnlyAdds">The change keeps all that the configuration has, so it needs no --force.</param>
 internal sealed record MigratedDocument(
     ConfigurationPath Path,
     string Effect,
     IReadOnlyList<string> Sources,
     IReadOnlyList<string> Secrets,
-    IReadOnlyList<string> Credentials
+    IReadOnlyList<string> Credentials,
+    bool OnlyAdds
 );
 
 internal sealed record MigratedName(string Name, IReadOnlyList<string> Documents);
@@ -63,7 +65,8 @@ internal sealed record MigrationReport(
                 JsonNamingPolicy.CamelCase.ConvertName(draft.Effect.ToString()),
                 planned.Sources,
                 encrypts ? [.. planned.Secrets, .. planned.Credentials] : planned.Secrets,
-                encrypts ? [] : planned.Credentials
+                encrypts ? [] : planned.Credentials,
+                draft.OnlyAdds
             )
         );
         var placeholders = plan

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Concord.Tests.Cli;
 
 namespace Concord.Tests.Compatible;
@@ -23,7 +24,7 @@ public sealed class ConsulPartsTests : IDisposable
         await MigrateAsync(host, first, 0);
         await host.CliAsync("config", "publish", "--all", "-m", "first");
 
-        await MigrateAsync(host, second, 0);
+        Assert.DoesNotContain("replace other content", await MigrateAsync(host, second, 0), StringComparison.Ordinal);
         await host.CliAsync("config", "publish", "--all", "-m", "second");
 
         Assert.Equal($"{first} {second}".Split(' ').Order(StringComparer.Ordinal), await KeysAsync(host));
@@ -35,7 +36,8 @@ public sealed class ConsulPartsTests : IDisposable
         await MigrateAsync(host, other, Conflict);
         await MigrateAsync(host, $"{other} further=1", Conflict);
 
-        await MigrateAsync(host, other, 0, "--force");
+        var forced = await MigrateAsync(host, other, 0, "--force");
+        Assert.Contains("replace other content", forced, StringComparison.Ordinal);
         await host.CliAsync("config", "publish", "--all", "-m", "other");
         Assert.Equal([other], await KeysAsync(host));
 
@@ -130,6 +132,96 @@ public sealed class ConsulPartsTests : IDisposable
         await host.CliAsync("config", "publish", "--all", "-m", "replaced");
 
         Assert.Equal(["""a={"n":5}""", "b=1"], await KeysAsync(host));
+    }
+
+    [Theory]
+    [InlineData("prod", "", "orders/prod")]
+    [InlineData("prod", " b=1", "orders/prod")]
+    [InlineData("eu/data", "", "orders/eu")]
+    [InlineData("db.json", "", "orders/default/db")]
+    public async Task A_key_that_becomes_a_document_elsewhere_leaves_its_folder(string key, string after, string path)
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await MigrateAsync(host, $"{key}=none b=1", 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "first");
+        var changed = $$"""{{key}}={"n":1}{{after}}""";
+
+        await MigrateAsync(host, changed, Conflict);
+        await MigrateAsync(host, changed, 0, "--force");
+        await host.CliAsync("config", "publish", "--all", "-m", "replaced");
+
+        Assert.Equal(changed.Split(' ').Order(StringComparer.Ordinal), await KeysAsync(host));
+        Assert.Matches("(?m)^n +1$", await host.CliAsync("config", "get", path));
+        Assert.DoesNotContain("none", await host.CliAsync("config", "get", "orders/default"), StringComparison.Ordinal);
+        Assert.DoesNotContain("config publish", await MigrateAsync(host, changed, 0), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("data", "orders/default")]
+    [InlineData("application-prod.json", "orders/prod")]
+    [InlineData("prod", "orders/prod")]
+    public async Task A_document_that_becomes_a_key_overrides_nothing_any_more(string key, string path)
+    {
+        const string other = """application.json={"n":1}""";
+        await using var host = await AdapterHost.StartAsync();
+        await MigrateAsync(host, $$"""{{other}} {{key}}={"n":2}""", 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "first");
+
+        await MigrateAsync(host, $"{key}=none", Conflict);
+        await MigrateAsync(host, $"{key}=none", 0, "--force");
+        await host.CliAsync("config", "publish", "--all", "-m", "replaced");
+
+        Assert.Equal(((string[])[other, $"{key}=none"]).Order(StringComparer.Ordinal), await KeysAsync(host));
+        Assert.Matches("(?m)^n +1$", await host.CliAsync("config", "get", path));
+    }
+
+    [Fact]
+    public async Task A_folder_that_moves_to_another_configuration_leaves_no_old_values()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        await MigrateAsync(host, """a={"n":1}""", 0);
+        var report = await MigrateAsync(host, "b=stale", 0);
+        await host.CliAsync("config", "publish", "--all", "-m", "both");
+        var earlier = $"orders/default/{Regex.Match(report, "application-[0-9a-f]{8}").Value}";
+        Assert.Contains("stale", await host.CliAsync("config", "get", earlier), StringComparison.Ordinal);
+
+        await MigrateAsync(host, "a=none b=2", 0, "--force");
+        await host.CliAsync("config", "publish", "--all", "-m", "replaced");
+
+        Assert.Equal(["a=none", "b=2"], await KeysAsync(host));
+        Assert.DoesNotContain("stale", await host.CliAsync("config", "get", earlier), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(29)]
+    [InlineData(53)]
+    public async Task After_any_forced_parts_no_key_has_two_values_or_an_old_one(int seed)
+    {
+        string[] keys = ["a", "b", "data", "prod", "prod/a", "eu/data", "db.json", "application.json", "files/x.json"];
+        var (random, newest) = (new Random(seed), new Dictionary<string, string>());
+        await using var host = await AdapterHost.StartAsync();
+        for (var step = 0; step < 15; step++)
+        {
+            random.Shuffle(keys);
+            var part = keys[..random.Next(1, 4)];
+            foreach (var key in part)
+            {
+                newest[key] = random.Next(2) == 0 ? $"{key}=v{step}" : $$"""{{key}}={"n":{{step}}}""";
+            }
+
+            var export = string.Join(' ', part.Select(key => newest[key]));
+            var report = await MigrateAsync(host, export, 0, "--force");
+            TestContext.Current.TestOutputHelper!.WriteLine($"{export}\n{report}");
+            await host.CliAsync("config", "publish", "--all", "-m", $"step {step}");
+
+            var served = await KeysAsync(host);
+            Assert.Distinct(served);
+            Assert.Empty(served.Except(newest.Values));
+            Assert.Empty(part.Select(key => newest[key]).Except(served));
+        }
     }
 
     private static async Task<List<string>> KeysAsync(AdapterHost host) =>

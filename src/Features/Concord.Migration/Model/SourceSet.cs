@@ -54,7 +54,7 @@ public sealed class SourceSet
 
     public IEnumerable<Remark> LeftOut => _leftOut.Distinct();
 
-    /// <summary>Earlier names that must go, because the export has their content under another name.</summary>
+    /// <summary>Earlier names whose documents must go, because the export has their content elsewhere.</summary>
     internal HashSet<string> Superseded { get; } = [];
 
     /// <summary>The names that the export replaces or removes.</summary>

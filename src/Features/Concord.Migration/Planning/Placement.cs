@@ -35,7 +35,11 @@ internal static class Placement
 
         foreach (var section in source.Sections.Where(static one => one.Home is not null))
         {
-            section.Home = Moved(section.Home!);
+            if (Moved(section.Home!) is var home && home != section.Home)
+            {
+                section.Home = home;
+                source.Superseded.Add(section.File.Name);
+            }
         }
 
         source.ChangeViews(view =>

@@ -35,7 +35,8 @@ internal sealed class SectionLayout
                 .Views.Select(static view => view.Path)
                 .Except(_ofOtherNames.Select(static path => path.Main))
                 .Union(_readable.Keys.Select(static one => one.Home!))
-                .SelectMany(state.SectionsOf),
+                .SelectMany(state.SectionsOf)
+                .Union(Superseded().Where(state.Has)),
         ];
         Replaced.ForEach(state.Remove);
         foreach (
@@ -57,7 +58,7 @@ internal sealed class SectionLayout
         }
     }
 
-    /// <summary>The sections of an earlier migration in these layers.</summary>
+    /// <summary>The sections of an earlier migration in these layers, and the documents of superseded names.</summary>
     public List<ConfigPath> Replaced { get; }
 
     /// <summary>Concord cannot read the settings of these, so they are texts, and its own clients get copies.</summary>
@@ -139,6 +140,35 @@ internal sealed class SectionLayout
                 };
                 return (name, sections.ToList());
             });
+
+    /// <summary>
+    /// The earlier documents of names that go, or that may leave a layer which they share with other names. Without its
+    /// name, such a document would count as an override that was made in Concord.
+    /// </summary>
+    private IEnumerable<ConfigPath> Superseded()
+    {
+        var own = _source.OwnNames.ToHashSet();
+        var shared = _ofOtherNames.Select(static path => path.Main).ToHashSet();
+        var earlier = _state
+            .NameLists()
+            .Values.SelectMany(static names => names)
+            .Where(name => name.System == _source.System && own.Contains(name.Name));
+        foreach (var name in earlier)
+        {
+            foreach (var path in name.Parts.Select(static part => part.Path))
+            {
+                if (shared.Contains(path.Main))
+                {
+                    yield return path;
+                }
+                else if (_source.Superseded.Contains(name.Name))
+                {
+                    yield return path;
+                    yield return Sections.CopiesOf(path.Main);
+                }
+            }
+        }
+    }
 
     /// <summary>The text in a form from which Concord reads the right settings. Null if there is none.</summary>
     private static ConfigDocument? Readable(SourceSection section)

@@ -45,9 +45,10 @@ internal static partial class ConsulReader
             }
         }
 
-        var folders = entries.GroupBy(static one => (one.Application, one.Profile));
+        var exported = entries.Select(static one => one.Key).ToHashSet();
+        var folders = Classified(entries, options.Earlier, set).GroupBy(static one => (one.Application, one.Profile));
         new ProfileViews(set, options).AddWithShared([
-            .. folders.SelectMany(folder => LayersOf([.. folder], options.Earlier, set)),
+            .. folders.SelectMany(folder => LayersOf([.. folder], exported, options.Earlier, set)),
         ]);
     }
 
@@ -116,22 +117,62 @@ internal static partial class ConsulReader
         Contents.Guess(value) is var format and not ConfigFormat.Text
         && value.Trim().Contains(format == ConfigFormat.Json ? '"' : '\n', StringComparison.Ordinal);
 
-    private static List<Layer> LayersOf(List<Entry> folder, EarlierParts earlier, SourceSet set)
+    /// <summary>True for a key of its folder. Any other entry is a document of its own.</summary>
+    /// <param name="mayStandAlone">A value that looks like a document counts as one.</param>
+    private static bool IsPlain(Entry entry, bool mayStandAlone) =>
+        entry.Rest switch
+        {
+            [] => false,
+            _ when EmbeddedFiles.IsFile(entry.Rest[^1], entry.Value) => false,
+            ["data"] when entry.Format != ConfigFormat.Text => false,
+            [_] => !(mayStandAlone && IsDocument(entry.Value)),
+            _ => true,
+        };
+
+    /// <summary>
+    /// A key may become a document, or the reverse, and its folder may change with that. Its earlier name goes, or it
+    /// would be served twice.
+    /// </summary>
+    private static List<Entry> Classified(List<Entry> entries, EarlierParts earlier, SourceSet set)
     {
-        var (layers, plain) = (new List<Layer>(), new List<Entry>());
-        var names = folder.ConvertAll(static one => string.Join('-', one.Rest));
-        var earlierKeys = folder
-            .Select(static one => one.Folder)
+        var earlierFolders = entries
+            .SelectMany(static one => one.Ancestors)
             .Distinct()
-            .SelectMany(path => earlier.KeysOf($"{set.Base}/{path}").Select(one => path + one.Key))
-            .ToHashSet();
-        foreach (var entry in folder)
+            .SelectMany(folder => earlier.KeysOf($"{set.Base}/{folder}"), static (folder, one) => (folder, one.Key))
+            .ToLookup(static one => one.folder + one.Key, static one => one.folder);
+        var counts = entries.CountBy(static one => (one.Application, one.Profile)).ToDictionary();
+        return entries.ConvertAll(entry =>
+        {
+            var name = $"{set.Base}/{entry.Key}";
+            var wasDocument = earlier.Names.Find(ForeignSystems.Consul, name) is not null;
+            var isAlone = wasDocument || counts[(entry.Application, entry.Profile)] == 1;
+            var isPlain = IsPlain(entry, isAlone && !earlierFolders[entry.Key].Contains(entry.Folder));
+            if (isPlain && wasDocument)
+            {
+                // The folder may get the configuration that the document had.
+                set.Superseded.UnionWith([name, $"{set.Base}/{entry.Folder}"]);
+            }
+
+            var left = earlierFolders[entry.Key].Where(folder => !isPlain || folder != entry.Folder);
+            set.Superseded.UnionWith(left.Select(folder => $"{set.Base}/{folder}"));
+            return entry with { IsPlain = isPlain };
+        });
+    }
+
+    /// <param name="exported">All keys of the export.</param>
+    private static List<Layer> LayersOf(
+        List<Entry> folder,
+        HashSet<string> exported,
+        EarlierParts earlier,
+        SourceSet set
+    )
+    {
+        var layers = new List<Layer>();
+        var names = folder.ConvertAll(static one => string.Join('-', one.Rest));
+        foreach (var entry in folder.Where(static one => !one.IsPlain))
         {
             var (key, application, profile, rest, value) = entry;
             var (format, name) = (entry.Format, new SourceFile($"{set.Base}/{key}", entry.Format));
-
-            var isWhole = rest is [] || (rest is ["data"] && format != ConfigFormat.Text);
-            var isAlone = folder.Count == 1 || earlier.Names.Find(ForeignSystems.Consul, name.Name) is not null;
             if (rest is [.., var file] && EmbeddedFiles.IsFile(file, value))
             {
                 var embedded = EmbeddedFiles.Layers(set, application, key, string.Join('-', rest), value, names);
@@ -139,35 +180,34 @@ internal static partial class ConsulReader
                     embedded.Select(one => (one with { Profile = one.Profile ?? profile }).Named(set, name))
                 );
             }
-            else if (isWhole || (rest is [_] && isAlone && IsDocument(value) && !earlierKeys.Contains(key)))
+            else
             {
                 var documents = Contents.ReadOrKeep(set, key, value, format, entry.IsJava);
                 layers.AddRange(
                     SpringLayers.Of(set, application, profile, documents).Select(one => one.Named(set, name))
                 );
             }
-            else
-            {
-                plain.Add(entry);
-            }
         }
 
-        // A key may become a document, or the reverse. Its earlier name goes, or it would be served twice.
-        var moved = folder.Except(plain).Where(one => earlierKeys.Contains(one.Key)).ToList();
-        set.Superseded.UnionWith(moved.Select(one => $"{set.Base}/{one.Folder}"));
-        set.Superseded.UnionWith(plain.Select(one => $"{set.Base}/{one.Key}"));
         return
         [
             .. layers,
-            .. plain
+            .. folder
+                .Where(static one => one.IsPlain)
                 .GroupBy(static one => one.Folder)
-                .Select(keys => KeysOf(WithEarlier([.. keys], moved, earlier, set), set)),
+                .Select(keys => KeysOf(WithEarlier([.. keys], exported, earlier, set), set)),
         ];
     }
 
-    /// <summary>A folder is one document. The keys of earlier parts keep their places in it.</summary>
-    /// <param name="moved">The earlier keys that are now documents of their own.</param>
-    private static List<Entry> WithEarlier(List<Entry> keys, List<Entry> moved, EarlierParts earlier, SourceSet set)
+    /// <summary>
+    /// A folder is one document. Earlier keys keep their order in it, unless the export has them elsewhere.
+    /// </summary>
+    private static List<Entry> WithEarlier(
+        List<Entry> keys,
+        HashSet<string> exported,
+        EarlierParts earlier,
+        SourceSet set
+    )
     {
         if (earlier.AreReplaced)
         {
@@ -175,13 +215,17 @@ internal static partial class ConsulReader
         }
 
         var (first, all) = (keys[0], new OrderedDictionary<string, Entry>());
+        var own = keys.Select(static one => one.Key).ToHashSet();
         foreach (var (key, value, _) in earlier.KeysOf($"{set.Base}/{first.Folder}"))
         {
-            all[first.Folder + key] = first with { Key = first.Folder + key, Rest = key.Split('/'), Value = value };
+            var whole = first.Folder + key;
+            if (own.Contains(whole) || !exported.Contains(whole))
+            {
+                all[whole] = first with { Key = whole, Rest = key.Split('/'), Value = value };
+            }
         }
 
         keys.ForEach(one => all[one.Key] = one);
-        moved.ForEach(one => all.Remove(one.Key));
         if (all.Count > keys.Count)
         {
             set.Note(
@@ -239,6 +283,12 @@ internal static partial class ConsulReader
     {
         /// <summary>The key without its rest. It is empty, or ends in '/'.</summary>
         public string Folder => string.Concat(Key.Split('/').SkipLast(Rest.Length).Select(static part => part + "/"));
+
+        /// <summary>All folders above the key, from the top.</summary>
+        public IEnumerable<string> Ancestors =>
+            Key.Index().Where(static one => one.Item == '/').Select(one => Key[..(one.Index + 1)]).Prepend("");
+
+        public bool IsPlain { get; init; }
 
         public ConfigFormat Format => Contents.FormatOf(Path.GetExtension(Key)) ?? Contents.Guess(Value);
 
