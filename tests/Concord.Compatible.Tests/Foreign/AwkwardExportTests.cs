@@ -269,6 +269,40 @@ public sealed class AwkwardExportTests
         Assert.Equal("c: 1\n", store.Nacos("public", "shop.yaml", "G_GROUP"));
     }
 
+    [Fact]
+    public async Task A_file_that_is_forced_alone_stays_in_its_configuration()
+    {
+        await using var store = new MigratedStore();
+        var file = ("shop.yml", "pool: 1\n---\nspring.config.activate.on-profile: prod\nx: 5\n");
+        await store.MigrateAsync("spring", new(), file, ("shop-prod.yml", "url: prod\n"));
+
+        var plan = await store.MigrateAsync("spring", new(), file);
+
+        var own = plan.Documents.Where(static one => one.Path.Application == "shop").ToList();
+        Assert.All(own, static one => Assert.Equal("application", one.Path.Name));
+        Assert.Equal(
+            "pool: 1\n",
+            own.Single(static one => one.Path.Text == "shop/default/application").Document.Content
+        );
+        Assert.Contains(plan.Differences, static one => one.Path.Contains("shop-prod.yml", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_name_that_goes_leaves_a_document_that_another_name_has()
+    {
+        await using var store = new MigratedStore();
+        var prod = new MigrationOptions { Environment = "prod" };
+        await store.MigrateAsync("consul", new(), Key("config/shop,prod/db.json", """{"n":1}"""));
+        await store.MigrateAsync("consul", prod, Key("config/shop/db.json", """{"n":1}"""));
+
+        await store.MigrateAsync("consul", prod, Key("config/shop/db.json", "none"));
+
+        Assert.Equal([("config/shop,prod/db.json", """{"n":1}""")], store.Consul("config/shop,prod/"));
+
+        static (string, string) Key(string key, string value) =>
+            ("kv.json", JsonSerializer.Serialize(new[] { new { key, value = Encoding.UTF8.GetBytes(value) } }));
+    }
+
     /// <summary>Each name has the value <c>valueN</c>, with its index as N.</summary>
     private static IEnumerable<(string Path, string Text)> ExportOf(string system, string[] names) =>
         names.Select(

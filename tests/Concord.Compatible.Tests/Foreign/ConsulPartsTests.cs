@@ -175,8 +175,10 @@ public sealed class ConsulPartsTests : IDisposable
         Assert.Matches("(?m)^n +1$", await host.CliAsync("config", "get", path));
     }
 
-    [Fact]
-    public async Task A_folder_that_moves_to_another_configuration_leaves_no_old_values()
+    [Theory]
+    [InlineData("a=none b=2")]
+    [InlineData("""a={"n":1} b=2""")]
+    public async Task A_folder_that_moves_to_another_configuration_leaves_no_old_values(string whole)
     {
         await using var host = await AdapterHost.StartAsync();
         await MigrateAsync(host, """a={"n":1}""", 0);
@@ -185,10 +187,10 @@ public sealed class ConsulPartsTests : IDisposable
         var earlier = $"orders/default/{Regex.Match(report, "application-[0-9a-f]{8}").Value}";
         Assert.Contains("stale", await host.CliAsync("config", "get", earlier), StringComparison.Ordinal);
 
-        await MigrateAsync(host, "a=none b=2", 0, "--force");
+        await MigrateAsync(host, whole, 0, "--force");
         await host.CliAsync("config", "publish", "--all", "-m", "replaced");
 
-        Assert.Equal(["a=none", "b=2"], await KeysAsync(host));
+        Assert.Equal(whole.Split(' '), await KeysAsync(host));
         Assert.DoesNotContain("stale", await host.CliAsync("config", "get", earlier), StringComparison.Ordinal);
     }
 

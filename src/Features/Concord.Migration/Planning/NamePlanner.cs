@@ -89,7 +89,8 @@ internal sealed class NamePlanner
                 "",
                 null,
                 null,
-                "Its document is replaced, so the name is removed. Choose another --environment."
+                "Its document is replaced, so the name is removed. "
+                    + "Add it to the export, or choose another --environment."
             ))
             .Concat(ChangedViews(_state));
 

@@ -9,7 +9,8 @@ internal static class Placement
 {
     /// <summary>
     /// Renames each configuration that would replace a document of another name in the same namespace. The old clients
-    /// ask by their names, so they notice nothing.
+    /// ask by their names, so they notice nothing. A configuration that the export has filled before keeps its name,
+    /// because Concord's own clients read it.
     /// </summary>
     public static void AvoidOtherNames(SourceSet source, TargetState state)
     {
@@ -17,10 +18,22 @@ internal static class Placement
             .OtherNames(source)
             .SelectMany(static name => name.Parts, static (name, part) => (SpaceOf(name.Name), part.Path.Main))
             .ToHashSet();
+        var filled = state
+            .OwnNames(source)
+            .Where(name => !source.Superseded.Contains(name.Name))
+            .SelectMany(
+                static name => name.Parts,
+                static (_, part) => new Import(part.Path.Application, part.Path.Name)
+            )
+            .ToHashSet();
         var renamed = new Dictionary<Import, string>();
         foreach (var section in source.Sections)
         {
-            if (section.Home is { } home && taken.Contains((SpaceOf(section.File.Name), home)))
+            if (
+                section.Home is { } home
+                && taken.Contains((SpaceOf(section.File.Name), home))
+                && !filled.Contains(new(home.Application, home.Name))
+            )
             {
                 var name = Names.Apart(home.Name, section.File.Name);
                 if (renamed.TryAdd(new(home.Application, home.Name), name))
@@ -35,11 +48,7 @@ internal static class Placement
 
         foreach (var section in source.Sections.Where(static one => one.Home is not null))
         {
-            if (Moved(section.Home!) is var home && home != section.Home)
-            {
-                section.Home = home;
-                source.Superseded.Add(section.File.Name);
-            }
+            section.Home = Moved(section.Home!);
         }
 
         source.ChangeViews(view =>

@@ -36,7 +36,7 @@ internal sealed class SectionLayout
                 .Except(_ofOtherNames.Select(static path => path.Main))
                 .Union(_readable.Keys.Select(static one => one.Home!))
                 .SelectMany(state.SectionsOf)
-                .Union(Superseded().Where(state.Has)),
+                .Union(Abandoned()),
         ];
         Replaced.ForEach(state.Remove);
         foreach (
@@ -58,7 +58,7 @@ internal sealed class SectionLayout
         }
     }
 
-    /// <summary>The sections of an earlier migration in these layers, and the documents of superseded names.</summary>
+    /// <summary>The sections of an earlier migration in these layers, and the documents that names abandon.</summary>
     public List<ConfigPath> Replaced { get; }
 
     /// <summary>Concord cannot read the settings of these, so they are texts, and its own clients get copies.</summary>
@@ -142,32 +142,28 @@ internal sealed class SectionLayout
             });
 
     /// <summary>
-    /// The earlier documents of names that go, or that may leave a layer which they share with other names. Without its
-    /// name, such a document would count as an override that was made in Concord.
+    /// The earlier documents of names that go, or that move to another configuration of the same environment. Without
+    /// its name, such a document would count as an override that was made in Concord.
     /// </summary>
-    private IEnumerable<ConfigPath> Superseded()
+    private List<ConfigPath> Abandoned()
     {
-        var own = _source.OwnNames.ToHashSet();
-        var shared = _ofOtherNames.Select(static path => path.Main).ToHashSet();
-        var earlier = _state
+        var own = _state.OwnNames(_source).ToList();
+        var homes = _readable.Keys.ToLookup(static one => one.File.Name, static one => one.Home!);
+        var used = _state
             .NameLists()
             .Values.SelectMany(static names => names)
-            .Where(name => name.System == _source.System && own.Contains(name.Name));
-        foreach (var name in earlier)
-        {
-            foreach (var path in name.Parts.Select(static part => part.Path))
-            {
-                if (shared.Contains(path.Main))
-                {
-                    yield return path;
-                }
-                else if (_source.Superseded.Contains(name.Name))
-                {
-                    yield return path;
-                    yield return Sections.CopiesOf(path.Main);
-                }
-            }
-        }
+            .ExceptBy(own.Select(static name => (name.System, name.Name)), static name => (name.System, name.Name))
+            .SelectMany(static name => name.Parts, static (_, part) => part.Path)
+            .ToList();
+        var left = own.SelectMany(name => name.Parts.Select(static part => part.Path).Where(path => IsLeft(name, path)))
+            .Except(used)
+            .ToList();
+        var unused = left.Select(static path => path.Main).Except(used.Select(static path => path.Main));
+        return [.. left.Concat(unused.Select(Sections.CopiesOf)).Where(_state.Has)];
+
+        bool IsLeft(ForeignDocument name, ConfigPath path) =>
+            _source.Superseded.Contains(name.Name)
+            || homes[name.Name].Any(home => home.Name != path.Name && (home with { Name = path.Name }) == path.Main);
     }
 
     /// <summary>The text in a form from which Concord reads the right settings. Null if there is none.</summary>

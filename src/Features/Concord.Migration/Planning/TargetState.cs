@@ -57,15 +57,10 @@ public sealed class TargetState
         new(new(NameLists().Values.SelectMany(static names => names)), Document) { AreReplaced = isReplaced };
 
     /// <summary>The names of the export's system that the export lacks, such as those of its earlier parts.</summary>
-    internal IEnumerable<ForeignDocument> OtherNames(SourceSet source)
-    {
-        var own = source.OwnNames.ToHashSet(
-            source.System == ForeignSystems.Apollo ? Names.Comparer : StringComparer.Ordinal
-        );
-        return NameLists()
-            .Values.SelectMany(static names => names)
-            .Where(name => name.System == source.System && !own.Contains(name.Name));
-    }
+    internal IEnumerable<ForeignDocument> OtherNames(SourceSet source) => NamesOf(source, areOwn: false);
+
+    /// <summary>The names that the export replaces or removes, as an earlier migration has stored them.</summary>
+    internal IEnumerable<ForeignDocument> OwnNames(SourceSet source) => NamesOf(source, areOwn: true);
 
     internal void Remove(ConfigPath path)
     {
@@ -116,6 +111,16 @@ public sealed class TargetState
     /// <summary>The settings that the service imports for its other configurations.</summary>
     internal Dictionary<string, Setting> ImportedForOthers(ConfigPath path) =>
         Merge(Imported(path).Where(import => import.Name != path.Name), TreeOf);
+
+    private IEnumerable<ForeignDocument> NamesOf(SourceSet source, bool areOwn)
+    {
+        var own = source.OwnNames.ToHashSet(
+            source.System == ForeignSystems.Apollo ? Names.Comparer : StringComparer.Ordinal
+        );
+        return NameLists()
+            .Values.SelectMany(static names => names)
+            .Where(name => name.System == source.System && own.Contains(name.Name) == areOwn);
+    }
 
     private Dictionary<string, Setting> Merge(IEnumerable<ConfigPath> paths, Func<ConfigPath, ConfigNode?> treeOf)
     {
