@@ -287,6 +287,23 @@ public sealed class AwkwardExportTests
         Assert.Contains(plan.Differences, static one => one.Path.Contains("shop-prod.yml", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("shop-prod.yml")]
+    [InlineData("application-prod.yml")]
+    [InlineData("other.yml")]
+    public async Task A_section_that_its_file_has_dropped_is_not_served(string neighbour)
+    {
+        await using var store = new MigratedStore();
+        const string sections = "pool: 1\n---\nspring.config.activate.on-profile: prod\npool: stale\n";
+        await store.MigrateAsync("spring", new(), ("shop.yml", sections), (neighbour, "url: kept\n"));
+
+        await store.MigrateAsync("spring", new(), ("shop.yml", "pool: 2\n"));
+
+        var served = store.Spring("shop,other", "prod").GetRawText();
+        Assert.DoesNotContain("stale", served, StringComparison.Ordinal);
+        Assert.Contains("kept", served, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_name_that_goes_leaves_a_document_that_another_name_has()
     {

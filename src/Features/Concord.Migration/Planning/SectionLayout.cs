@@ -142,28 +142,40 @@ internal sealed class SectionLayout
             });
 
     /// <summary>
-    /// The earlier documents of names that go, or that move to another configuration of the same environment. Without
-    /// its name, such a document would count as an override that was made in Concord.
+    /// The earlier documents that the names of the export no longer have. Without its name, such a document would count
+    /// as an override that was made in Concord.
     /// </summary>
     private List<ConfigPath> Abandoned()
     {
-        var own = _state.OwnNames(_source).ToList();
-        var homes = _readable.Keys.ToLookup(static one => one.File.Name, static one => one.Home!);
-        var used = _state
-            .NameLists()
-            .Values.SelectMany(static names => names)
-            .ExceptBy(own.Select(static name => (name.System, name.Name)), static name => (name.System, name.Name))
-            .SelectMany(static name => name.Parts, static (_, part) => part.Path)
-            .ToList();
-        var left = own.SelectMany(name => name.Parts.Select(static part => part.Path).Where(path => IsLeft(name, path)))
-            .Except(used)
-            .ToList();
-        var unused = left.Select(static path => path.Main).Except(used.Select(static path => path.Main));
-        return [.. left.Concat(unused.Select(Sections.CopiesOf)).Where(_state.Has)];
+        var own = _state.OwnNames(_source).Select(static name => (name.System, name.Name)).ToHashSet();
+        var sections = _readable.Keys.ToLookup(static one => one.File.Name);
+        var (left, used) = (new List<ConfigPath>(), new List<ConfigPath>());
+        foreach (var (list, names) in _state.NameLists())
+        {
+            foreach (var name in names)
+            {
+                var paths = name.Parts.Select(static part => part.Path);
+                if (!own.Contains((name.System, name.Name)))
+                {
+                    used.AddRange(paths);
+                }
+                else if (_source.Superseded.Contains(name.Name))
+                {
+                    left.AddRange(paths);
+                }
+                else if (
+                    sections[name.Name]
+                        .Any(one => NameList.PathFor(name.System, one.Home!.Application, one.Base!) == list)
+                )
+                {
+                    // If the options have moved it to another application or environment, the old one stays as it is.
+                    left.AddRange(paths.Where(path => sections[name.Name].All(one => one.Home != path.Main)));
+                }
+            }
+        }
 
-        bool IsLeft(ForeignDocument name, ConfigPath path) =>
-            _source.Superseded.Contains(name.Name)
-            || homes[name.Name].Any(home => home.Name != path.Name && (home with { Name = path.Name }) == path.Main);
+        var unused = left.Select(static path => path.Main).Except(used.Select(static path => path.Main));
+        return [.. left.Except(used).Concat(unused.Select(Sections.CopiesOf)).Where(_state.Has)];
     }
 
     /// <summary>The text in a form from which Concord reads the right settings. Null if there is none.</summary>
