@@ -88,8 +88,11 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
             .GetAwaiter()
             .GetResult();
 
+    /// <summary>It may wait behind a large block of the log, so it has the timeout of a transfer.</summary>
     public int CountPieces(string snapshot) =>
-        RunAsync(stop => CountPiecesAsync(snapshot, stop), CancellationToken.None).GetAwaiter().GetResult();
+        RunAsync(stop => CountPiecesAsync(snapshot, stop), CancellationToken.None, isLongRead: true)
+            .GetAwaiter()
+            .GetResult();
 
     public void Remove(string snapshot) =>
         RunAsync(

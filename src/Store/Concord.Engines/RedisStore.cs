@@ -199,9 +199,10 @@ internal sealed class RedisStore : EngineStore
         return piece.Kind == RespKind.Null ? null : piece.Bytes.ToArray();
     }
 
+    /// <summary>Asks where the record is. After a failover, the pieces may have gone to the old master.</summary>
     protected override async Task<int> CountPiecesAsync(string snapshot, CancellationToken stop) =>
         (int)Number(
-            await AskAsync(_pieces, [Text("HLEN"), Text(_snapshots + snapshot)], isRead: true, stop)
+            await AskAsync(_connection, [Text("HLEN"), Text(_snapshots + snapshot)], isRead: true, stop)
                 .ConfigureAwait(false)
         );
 

@@ -86,6 +86,31 @@ public sealed class StoreVoterTests
         Assert.Equal(hasOtherLed ? new SnapshotWork.Remove("new") : null, Work());
     }
 
+    /// <summary>The copy may be on the node that a failover has replaced.</summary>
+    [Fact]
+    public void A_copy_is_not_used_after_the_store_has_lost_writes()
+    {
+        Lead();
+        var record = Assert.IsType<SnapshotWork.Save>(Work()).Record;
+        _voter.Receive(new RaftMessage.Heartbeat(Server, Store, new(1), new(3), 2));
+        Assert.IsType<StoreRequest.Confirm>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Outdated());
+        Assert.IsType<StoreRequest.Read>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Found(7, Log(2, Server) with { Term = record.Term }, 0));
+        var term = Assert.IsType<StoreRequest.Write>(_voter.Next()).Record.Term;
+        _voter.Answer(new StoreAnswer.Done(8));
+        _voter.Receive(new RaftMessage.RequestVote(Server, Store, term.Next, new(3), new(1), Transfer: true));
+        Assert.IsType<StoreRequest.Read>(_voter.Next());
+        _voter.Answer(new StoreAnswer.Found(8, _voter.Record, 0));
+        Assert.Equal(Server, Assert.IsType<StoreRequest.Write>(_voter.Next()).Record.Vote);
+        _voter.Answer(new StoreAnswer.Done(9));
+
+        _voter.Snapshots.Saved(Newer, "new");
+
+        Assert.Null(_voter.Next());
+        Assert.Equal(new SnapshotWork.Remove("new"), Work());
+    }
+
     [Fact]
     public void A_leader_may_remove_unfinished_copies_although_the_first_answer_to_its_vote_was_lost()
     {

@@ -51,6 +51,26 @@ public sealed class RedisFailoverTests : EngineServers
     }
 
     [Fact]
+    public async Task A_snapshot_that_went_to_the_old_master_does_not_count_as_stored()
+    {
+        await using var redis = new RedisFleet();
+        await redis.StartSentinelsAsync();
+        using var store = new EngineAddress($"redis+sentinel://{redis.Hosts(2)}/main").Open("c", static _ => { });
+        store.SavePiece("before", 0, "x"u8.ToArray());
+        await redis.AskAsync(0, "ACL SETUSER default -slaveof -replicaof");
+        await redis.AskAsync(2, "SENTINEL FAILOVER main");
+        await redis.UntilAsync(2, "INFO sentinel", $"address={redis.Hosts(1)},");
+        Assert.IsType<StoreAnswer.Found>(await store.AskAsync(new StoreRequest.Read(), Cancellation));
+
+        // Without its Sentinel, the connection for snapshots stays with the old master.
+        await redis.KillAsync(2);
+        store.SavePiece("after", 0, "x"u8.ToArray());
+
+        Assert.Equal("x", (await redis.AskAsync(0, "HGET {concord:c}:snapshot:after 0")).Text);
+        Assert.Equal(0, store.CountPieces("after"));
+    }
+
+    [Fact]
     public async Task The_engine_follows_a_cluster_after_the_only_node_of_its_address_has_died()
     {
         await using var redis = new RedisFleet();

@@ -60,6 +60,9 @@ public sealed class StoreSnapshots
         _copyTerm = _copyTerm == before ? term : _copyTerm;
     }
 
+    /// <summary>The store has lost writes, and may have lost the last copy with them.</summary>
+    internal void RolledBack() => _copyTerm = Term.Zero;
+
     /// <summary>This process has the store's vote. A write whose answer was lost may have raised the term.</summary>
     internal void Elected(Term term) => _ownTerm = term;
 

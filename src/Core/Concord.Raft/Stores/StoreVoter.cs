@@ -414,7 +414,12 @@ public sealed class StoreVoter
 
             // The condition of the write was the old state. So the answer did not come from an old copy, and the newer
             // state is lost.
-            Rollbacks += replacesOld ? 1 : 0;
+            if (replacesOld)
+            {
+                Rollbacks++;
+                Snapshots.RolledBack();
+            }
+
             _messages.AddRange(answers);
             if (heartbeat is not null)
             {
