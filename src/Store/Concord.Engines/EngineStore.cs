@@ -88,9 +88,12 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
             .GetAwaiter()
             .GetResult();
 
-    /// <summary>It may wait behind a large block of the log, so it has the timeout of a transfer.</summary>
     public int CountPieces(string snapshot) =>
-        RunAsync(stop => CountPiecesAsync(snapshot, stop), CancellationToken.None, isLongRead: true)
+        RunAsync(stop => CountPiecesAsync(snapshot, stop), CancellationToken.None).GetAwaiter().GetResult();
+
+    /// <summary>It may wait behind a large block of the log, so it has the timeout of a transfer.</summary>
+    public int CountPiecesAtRecord(string snapshot) =>
+        RunAsync(stop => CountPiecesAtRecordAsync(snapshot, stop), CancellationToken.None, isLongRead: true)
             .GetAwaiter()
             .GetResult();
 
@@ -179,6 +182,9 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     protected abstract Task<byte[]?> LoadPieceAsync(string snapshot, int number, CancellationToken stop);
 
     protected abstract Task<int> CountPiecesAsync(string snapshot, CancellationToken stop);
+
+    protected virtual Task<int> CountPiecesAtRecordAsync(string snapshot, CancellationToken stop) =>
+        CountPiecesAsync(snapshot, stop);
 
     protected abstract Task RemoveAsync(string snapshot, CancellationToken stop);
 

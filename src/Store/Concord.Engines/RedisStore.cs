@@ -199,12 +199,11 @@ internal sealed class RedisStore : EngineStore
         return piece.Kind == RespKind.Null ? null : piece.Bytes.ToArray();
     }
 
-    /// <summary>Asks where the record is. After a failover, the pieces may have gone to the old master.</summary>
-    protected override async Task<int> CountPiecesAsync(string snapshot, CancellationToken stop) =>
-        (int)Number(
-            await AskAsync(_connection, [Text("HLEN"), Text(_snapshots + snapshot)], isRead: true, stop)
-                .ConfigureAwait(false)
-        );
+    protected override Task<int> CountPiecesAsync(string snapshot, CancellationToken stop) =>
+        CountPiecesAsync(_pieces, snapshot, stop);
+
+    protected override Task<int> CountPiecesAtRecordAsync(string snapshot, CancellationToken stop) =>
+        CountPiecesAsync(_connection, snapshot, stop);
 
     protected override Task RemoveAsync(string snapshot, CancellationToken stop) =>
         AskAsync(
@@ -243,6 +242,12 @@ internal sealed class RedisStore : EngineStore
         long.TryParse(value.Bytes.Span, CultureInfo.InvariantCulture, out var number)
             ? number
             : throw new VoterStoreException("The store has answered with a text instead of a number.");
+
+    private async Task<int> CountPiecesAsync(RedisConnection connection, string snapshot, CancellationToken stop) =>
+        (int)Number(
+            await AskAsync(connection, [Text("HLEN"), Text(_snapshots + snapshot)], isRead: true, stop)
+                .ConfigureAwait(false)
+        );
 
     /// <param name="isRead">The command may be repeated, because Redis or a firewall may have closed a connection that
     /// was silent for a while.</param>

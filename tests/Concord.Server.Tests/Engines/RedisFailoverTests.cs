@@ -67,7 +67,7 @@ public sealed class RedisFailoverTests : EngineServers
         store.SavePiece("after", 0, "x"u8.ToArray());
 
         Assert.Equal("x", (await redis.AskAsync(0, "HGET {concord:c}:snapshot:after 0")).Text);
-        Assert.Equal(0, store.CountPieces("after"));
+        Assert.Equal(0, store.CountPiecesAtRecord("after"));
     }
 
     [Fact]

@@ -127,7 +127,7 @@ internal sealed class StoreSnapshotCopies
         store.SavePiece(name, number, end);
 
         // This copy will replace the log. A store that has failed over meanwhile may have lost the first pieces.
-        if (store.CountPieces(name) != number + 1)
+        if (store.CountPiecesAtRecord(name) != number + 1)
         {
             throw new VoterStoreException("The store has lost a part of the copy. It is made again.");
         }
