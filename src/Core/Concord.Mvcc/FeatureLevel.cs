@@ -9,4 +9,5 @@ public enum FeatureLevel : byte
     Third = 0,
     Fourth = 1,
     Fifth = 2,
+    Sixth = 3,
 }

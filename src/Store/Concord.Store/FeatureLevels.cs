@@ -10,6 +10,7 @@ public static class FeatureLevels
         [FeatureLevel.Third] = ("0.3", 7),
         [FeatureLevel.Fourth] = ("0.4", 8),
         [FeatureLevel.Fifth] = ("0.5", 9),
+        [FeatureLevel.Sixth] = ("0.6", 10),
     };
 
     /// <summary>Oldest first.</summary>

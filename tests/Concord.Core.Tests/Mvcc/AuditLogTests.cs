@@ -144,6 +144,7 @@ public sealed class AuditLogTests
     [InlineData(FeatureLevel.Third, 0, 1)]
     [InlineData(FeatureLevel.Fourth, 2, 2)]
     [InlineData(FeatureLevel.Fifth, 4, 3)]
+    [InlineData(FeatureLevel.Sixth, 6, 4)]
     public void A_level_stops_only_the_releases_before_it(FeatureLevel level, byte option, byte version)
     {
         var audit = Event with { Options = new(Level: level) };
