@@ -15,6 +15,8 @@ fi
 number='[0-9]+\.[0-9]+\.[0-9]+'
 sed -i -E "s/^version = .*/version = \"$version\"/" clients/python/pyproject.toml
 sed -i -E "/\"name\": \"concord-client\"/ { n; s/$number/$version/ }" clients/node/package{,-lock}.json
+sed -i -E "s/^  <version>$number/  <version>$version/" clients/java/pom.xml
+sed -i -E "s/(concord-client[:-])$number/\1$version/" docs/connect/java.md
 sed -i -E "s/^(version|appVersion):.*/\1: $version/" deploy/helm/concord/Chart.yaml
 sed -i -E "s/(concord-server[:-]|concord_|debian\.sh )$number/\1$version/" deploy/kubernetes/*.yaml docs/start/install.md
 git ls-files -z '*packages.lock.json' | xargs -0 sed -i -E "s/(\"[Cc]oncord[A-Za-z.-]*\": \"\[)$number/\1$version/"

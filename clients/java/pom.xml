@@ -6,7 +6,7 @@
   <!-- To publish on Maven Central, add url and scm, and use a group that the publisher has verified there. -->
   <groupId>concord</groupId>
   <artifactId>concord-client</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
 
   <name>Concord client</name>
   <description>Live settings and service discovery from Concord</description>

@@ -37,7 +37,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: concord
-          image: concord-server:0.5.0
+          image: concord-server:0.6.0
           ports:
             - { name: client, containerPort: 2379 }
           env:

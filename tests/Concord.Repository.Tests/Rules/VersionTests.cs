@@ -15,6 +15,8 @@ public sealed class VersionTests
     [Theory]
     [InlineData("clients/python/pyproject.toml", "^version = \"(.*)\"")]
     [InlineData("clients/node/package.json", "^  \"version\": \"(.*)\"")]
+    [InlineData("clients/java/pom.xml", "^  <version>(.*)</version>")]
+    [InlineData("docs/connect/java.md", @"concord-client:(\d+\.\d+\.\d+)")]
     [InlineData("deploy/helm/concord/Chart.yaml", "^(?:version|appVersion): (.*)")]
     [InlineData("deploy/kubernetes/cluster.yaml", "image: concord-server:(.*)")]
     [InlineData("deploy/kubernetes/single.yaml", "image: concord-server:(.*)")]
