@@ -79,18 +79,13 @@ internal sealed class PublishCommand : CliCommand
         {
             // It is published here already, perhaps by a first try that did not reach the other regions.
             await AllRegionsOption.SpreadAsync(call, targets, null, "Repeat the command", stop);
-            return ExitCode.Ok;
+            return await SpreadWait.RunAsync(call, targets, ExitCode.Ok, stop);
         }
 
         NoteOthers(call, result);
 
         var exit = await _wait.ReportAsync(call, result, $"Release {result.Release} is published.", stop);
-        if (isForAll && !result.DryRun && !call.WantsJson)
-        {
-            call.Screen.Line("The other regions publish it as soon as they can be reached.");
-        }
-
-        return exit;
+        return isForAll && !result.DryRun ? await SpreadWait.RunAsync(call, targets, exit, stop) : exit;
     }
 
     /// <summary>The dry run checks --own and --expect, and its plan ties the review to what it has checked.</summary>

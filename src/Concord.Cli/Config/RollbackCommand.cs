@@ -71,15 +71,10 @@ internal sealed class RollbackCommand : CliCommand
         catch (ConcordServerException nothing) when (spreads && nothing.Code == "nothing_to_publish")
         {
             await AllRegionsOption.SpreadAsync(call, targets, null, "Repeat the command", stop);
-            return ExitCode.Ok;
+            return await SpreadWait.RunAsync(call, targets, ExitCode.Ok, stop);
         }
 
         var exit = await _undo.ReportAsync(call, result, $"back to the state of release {to}", stop);
-        if (spreads && !call.WantsJson)
-        {
-            call.Screen.Line("The other regions publish it as soon as they can be reached.");
-        }
-
-        return exit;
+        return spreads ? await SpreadWait.RunAsync(call, targets, exit, stop) : exit;
     }
 }

@@ -26,15 +26,14 @@ internal static class RegionalReport
     }
 
     /// <summary>Goes on after the rollout of this region has ended.</summary>
-    public static async Task<ExitCode> WaitAsync(Invocation call, long release, CancellationToken stop)
+    public static async Task<RolloutProgress> WaitAsync(Invocation call, long release, CancellationToken stop)
     {
         IReadOnlyList<RegionProgress> shown = [];
         await foreach (var rollout in Polling.EachAsync(call, () => call.Client.Rollouts.GetAsync(release, stop), stop))
         {
             if (rollout.Regional is not { HasEnded: false } all)
             {
-                RolloutReport.Summary(call, rollout);
-                return rollout.Regional is { AbortReason: null } ? ExitCode.Ok : ExitCode.Failure;
+                return rollout;
             }
 
             foreach (var region in all.Regions.Except(shown))

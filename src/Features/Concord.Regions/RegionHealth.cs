@@ -8,7 +8,9 @@ namespace Concord.Regions;
 public sealed record RegionFailure(string Name, string Problem, long HeardUnixMs);
 
 /// <summary>A release of all regions that this one cannot publish.</summary>
-public sealed record RefusedRelease(string Target, string Reason);
+/// <param name="Version">That of the shared value. 0 from a leader older than 0.6.</param>
+/// <param name="IsTemporary">It only waits for a rollout or another write, and is tried again soon.</param>
+public sealed record RefusedRelease(string Target, string Reason, long Version = 0, bool IsTemporary = false);
 
 /// <summary>
 /// What is failing between the regions. Only the leader can know it, and stores each change for the other members.
@@ -24,20 +26,29 @@ public sealed record RegionHealth(
     public static RegionHealth Read(KeySpaceView view)
     {
         var healthy = new RegionHealth(RegionDirectory.ListIn(view).Number, [], []);
+        return
+            view.Get(KnownValues.Bytes(RegionKeys.Health)) is { } item
+            && Decode(item.ValueSpan) is { } stored
+            && stored.List == healthy.List
+            ? stored
+            : healthy;
+    }
+
+    internal static RegionHealth? Decode(ReadOnlySpan<byte> json)
+    {
         try
         {
             return
-                view.Get(KnownValues.Bytes(RegionKeys.Health)) is { } item
-                && JsonSerializer.Deserialize(item.ValueSpan, RegionJson.Default.RegionHealth)
+                !json.IsEmpty
+                && JsonSerializer.Deserialize(json, RegionJson.Default.RegionHealth)
                     is { Format: 1, Failures: not null, Refused: not null } stored
-                && stored.List == healthy.List
                 ? stored
-                : healthy;
+                : null;
         }
         catch (JsonException)
         {
             // Root can write anything there. The leader replaces it when it has something to report.
-            return healthy;
+            return null;
         }
     }
 

@@ -16,13 +16,8 @@ public sealed partial class RegionLog(ILogger logger)
     )]
     public partial void Released(string target, string region);
 
-    [LoggerMessage(
-        1353,
-        LogLevel.Error,
-        "{Target}, which region '{Region}' has released for all regions, cannot be published here. "
-            + "It is tried again every minute: {Reason}"
-    )]
-    public partial void Refused(string target, string region, string reason);
+    [LoggerMessage(1353, LogLevel.Error, "The release of {Target} for all regions is not published here: {Reason}")]
+    public partial void Refused(string target, string reason);
 
     [LoggerMessage(1354, LogLevel.Warning, "A change of the regions was interrupted. Continuing it; list {Number}")]
     public partial void Continues(long number);

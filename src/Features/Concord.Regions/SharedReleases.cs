@@ -2,6 +2,7 @@ using System.Text.Json;
 using Concord.Admission;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
+using Concord.Configuration.Rollouts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
@@ -32,9 +33,10 @@ public sealed class SharedReleases(
     /// <summary>How long to wait before a release that breaks a rule of this region is tried again.</summary>
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<string, (long Version, long Time, string Reason)> _refused = new(
-        StringComparer.Ordinal
-    );
+    /// <summary>The same for one that waits for a rollout or another write. Its command waits too.</summary>
+    private static readonly TimeSpan HeldPause = TimeSpan.FromSeconds(3);
+
+    private readonly Dictionary<string, (RefusedRelease Release, long Time)> _refused = new(StringComparer.Ordinal);
 
     /// <summary>Makes what is published here the release of all regions.</summary>
     public async Task<Paxos.RegisterValue> SpreadAsync(
@@ -87,6 +89,37 @@ public sealed class SharedReleases(
             && other.Revision > revision;
     }
 
+    /// <summary>What each region has done with the newest release for all regions.</summary>
+    public async Task<GetSpreadResponse> ReportAsync(
+        string application,
+        string environment,
+        CancellationToken cancellation
+    )
+    {
+        var (target, version) = Newest(await store.ReadAsync(cancellation).ConfigureAwait(false));
+        var parts = regions.List.Regions.Select(one =>
+            SpreadReport.OfAsync(regions, one, target, version, cancellation)
+        );
+        return new() { Regions = { await Task.WhenAll(parts).ConfigureAwait(false) } };
+
+        (string, long) Newest(KeySpaceView view)
+        {
+            var state = configs.State(view);
+            var named = state.Spelled([ReleaseTarget.From(application, environment, "", [], null)])[0];
+            var shared = SharedName(state, named.Application, named.Environment);
+            return KnownValues.Get(view, RegionKeys.Releases + shared).Version is > 0 and var known
+                ? (shared, known)
+                : throw new ConfigException(
+                    new ConfigError(
+                        ConfigErrorCode.UnknownEnvironment,
+                        $"{named} has no release for all regions.",
+                        "application",
+                        "Publish it with --all-regions."
+                    )
+                );
+        }
+    }
+
     /// <summary>
     /// Publishes what was released for all regions, each version once. So what is published here later stays.
     /// </summary>
@@ -102,17 +135,26 @@ public sealed class SharedReleases(
             var target = key[RegionKeys.Releases.Length..];
             var value = KnownValues.Get(view, key);
             if (
-                value.Version <= KnownValues.Number(view, RegionKeys.Followed + target)
-                || IsRefused(target, value.Version)
+                await FollowRolloutAsync(view, target, value.Version, cancellation).ConfigureAwait(false) is { } aborted
             )
             {
-                continue;
+                Refuse(aborted);
             }
-
-            var noted = ReleaseNote.Read(view, target);
-            if (await TryPublishAsync(target, value, noted, cancellation).ConfigureAwait(false) is { } reason)
+            else if (value.Version <= KnownValues.Number(view, RegionKeys.Followed + target))
             {
-                _refused[target] = (value.Version, store.Time.GetTimestamp(), reason);
+                _refused.Remove(target);
+            }
+            else if (!IsRefused(target, value.Version))
+            {
+                var noted = ReleaseNote.Read(view, target);
+                if (await TryPublishAsync(target, value, noted, cancellation).ConfigureAwait(false) is { } refused)
+                {
+                    Refuse(refused);
+                }
+                else
+                {
+                    _refused.Remove(target);
+                }
             }
         }
     }
@@ -120,11 +162,56 @@ public sealed class SharedReleases(
     /// <summary>What <see cref="FollowAsync"/> could not publish. The two must not run at the same time.</summary>
     internal IEnumerable<RefusedRelease> Refused() =>
         _refused
-            .Where(one =>
-                one.Value.Version == values.Known.Get(RegionKeys.Releases + one.Key).Version
-                && one.Value.Version > KnownValues.Number(store.View, RegionKeys.Followed + one.Key)
-            )
-            .Select(static one => new RefusedRelease(one.Key, one.Value.Reason));
+            .Values.Select(static one => one.Release)
+            .Where(one => one.Version == values.Known.Get(RegionKeys.Releases + one.Target).Version);
+
+    private void Refuse(RefusedRelease refused)
+    {
+        if (_refused.GetValueOrDefault(refused.Target).Release != refused)
+        {
+            _log.Refused(refused.Target, refused.Reason);
+        }
+
+        _refused[refused.Target] = (refused, store.Time.GetTimestamp());
+    }
+
+    /// <summary>
+    /// A later version ends the rollout of an earlier one. It may be a rollback, which changes nothing else here.
+    /// </summary>
+    /// <returns>Null unless this region has aborted the rollout of this version.</returns>
+    private async Task<RefusedRelease?> FollowRolloutAsync(
+        KeySpaceView view,
+        string target,
+        long version,
+        CancellationToken cancellation
+    )
+    {
+        if (SharedRollout.Read(view, target) is not { } noted)
+        {
+            return null;
+        }
+
+        var rollout = AdoptedRollouts.Find(configs.State(view), noted.Release);
+        if (noted.Version == version && rollout is { State: not RolloutState.Completed })
+        {
+            return rollout.IsActive
+                ? null
+                : new(
+                    target,
+                    $"Its rollout {noted.Release} is aborted. {rollout.Reason} Publish it for all regions again.",
+                    version
+                );
+        }
+
+        if (rollout is { IsActive: true })
+        {
+            const string Reason = "A later release for all regions has replaced it.";
+            await AdoptedRollouts.AbortAsync(configs, noted.Release, Reason, cancellation).ConfigureAwait(false);
+        }
+
+        await WriteAsync(SharedRollout.Delete(view, target), cancellation).ConfigureAwait(false);
+        return null;
+    }
 
     /// <summary>
     /// Regions may have different names for one environment. Two values have no order, so a region that catches up
@@ -216,8 +303,8 @@ public sealed class SharedReleases(
 
     private bool IsRefused(string target, long version) =>
         _refused.TryGetValue(target, out var refused)
-        && refused.Version == version
-        && store.Time.GetElapsedTime(refused.Time) < RefusedPause;
+        && refused.Release.Version == version
+        && store.Time.GetElapsedTime(refused.Time) < (refused.Release.IsTemporary ? HeldPause : RefusedPause);
 
     private static List<SharedDocument> Published(ConfigState state, string application, string environment) =>
         [
@@ -236,7 +323,7 @@ public sealed class SharedReleases(
     /// Returns why this region cannot publish the release, or null. The note is in the same transaction. Otherwise a
     /// crash or a lost answer would make the region publish the release again, and that would undo later changes.
     /// </summary>
-    private async Task<string?> TryPublishAsync(
+    private async Task<RefusedRelease?> TryPublishAsync(
         string target,
         Paxos.RegisterValue value,
         ReleaseNote noted,
@@ -248,9 +335,7 @@ public sealed class SharedReleases(
             || SharedRelease.Decode(value.Data.Span) is not { } release
         )
         {
-            const string Reason = "It is not a release, or a newer version of Concord has made it.";
-            _log.Refused(target, "?", Reason);
-            return Reason;
+            return new(target, "It is not a release, or a newer version of Concord has made it.", value.Version);
         }
 
         if (IsOwn(release) && noted.ReplacedAt <= release.Revision)
@@ -266,26 +351,21 @@ public sealed class SharedReleases(
         {
             var place = ReleaseTarget.From(application, release.Environment ?? environment, "", [], null);
             var clearance = SharedClearance.For(configs.State(), place, release);
-            await new ConfigReleases(configs, time, logging.CreateLogger<ConfigReleases>())
+            var request = new ReleaseRequest(release.Author, From(release.Region, release.Message))
             {
-                Pipeline = pipeline.With(new NotePolicy(note)),
+                OriginClearance = clearance,
+            };
+            try
+            {
+                await AdoptAsync(place, request).ConfigureAwait(false);
             }
-                .AdoptAsync(
-                    place,
-                    known =>
-                    {
-                        // Another server of this region may have done more already.
-                        isOld =
-                            KnownValues.Get(store.View, RegionKeys.Releases + target).Version > value.Version
-                            || ReleaseNote.Read(store.View, target) != noted;
-                        return isOld
-                            ? throw NothingToPublish.Error("This was published before.", "No action is needed.")
-                            : Documents(known, release);
-                    },
-                    new(release.Author, From(release.Region, release.Message)) { OriginClearance = clearance },
-                    cancellation
-                )
-                .ConfigureAwait(false);
+            catch (ConfigException error) when (error.Error.Code == ConfigErrorCode.RolloutRequired)
+            {
+                // Only the pipeline knows whether the policy applies, because going back and emergencies are exempt.
+                await AdoptAsync(place, request with { Rollout = Required(configs.State(), place) })
+                    .ConfigureAwait(false);
+            }
+
             _log.Released(target, release.Region);
             return null;
         }
@@ -302,10 +382,54 @@ public sealed class SharedReleases(
             when (error is ConfigException or StoreException or InvalidOperationException or ArgumentException)
         {
             // The others must not wait for this one.
-            _log.Refused(target, release.Region, error.Message);
-            return error.Message;
+            return error is ConfigException refusal
+                ? new(
+                    target,
+                    $"{refusal.Message} {Remedy(refusal)}",
+                    value.Version,
+                    AdoptedRollouts.IsTemporary(refusal) && refusal.Error.Code != ConfigErrorCode.Frozen
+                )
+                : new(target, error.Message, value.Version, IsTemporary: error is StoreException);
+        }
+
+        Task AdoptAsync(ReleaseTarget place, ReleaseRequest request) =>
+            new ConfigReleases(configs, time, logging.CreateLogger<ConfigReleases>())
+            {
+                Pipeline = pipeline.With(new NotePolicy(target, value.Version, note)),
+            }.AdoptAsync(
+                place,
+                known =>
+                {
+                    // Another server of this region may have done more already.
+                    isOld =
+                        KnownValues.Get(store.View, RegionKeys.Releases + target).Version > value.Version
+                        || ReleaseNote.Read(store.View, target) != noted;
+                    return isOld
+                        ? throw NothingToPublish.Error("This was published before.", "No action is needed.")
+                        : Documents(known, release);
+                },
+                request,
+                cancellation
+            );
+
+        RolloutPlan? Required(ConfigState state, ReleaseTarget place)
+        {
+            var known = state.Spelled([place])[0];
+            return AdoptedRollouts.Required(state, known, Documents(known, release));
         }
     }
+
+    /// <summary>The usual remedies of policies assume drafts and a command in this region.</summary>
+    private static string Remedy(ConfigException refusal) =>
+        refusal.Error.Code switch
+        {
+            ConfigErrorCode.ReviewRequired =>
+                "Have it approved in the first region, or publish the same documents here after a review.",
+            ConfigErrorCode.Frozen => "It is published when the freeze ends.",
+            ConfigErrorCode.LocksOut =>
+                "A confirmation counts only in its own region. Grant the right, or publish the same documents here.",
+            _ => refusal.Error.Remedy,
+        };
 
     /// <summary>Adds the origin to a message, which may already have the maximum length.</summary>
     internal static string From(string region, string message)
@@ -340,12 +464,16 @@ public sealed class SharedReleases(
         };
 
     /// <summary>Commits the note with the release.</summary>
-    private sealed class NotePolicy(TransactionOperation note) : IChangePolicy
+    private sealed class NotePolicy(string target, long version, TransactionOperation note) : IChangePolicy
     {
         public void Apply(ChangeContext context)
         {
             context.Require(note.Comparisons);
             context.Write(note.Success);
+            if (context.Request.Rollout is not null)
+            {
+                context.Write(new SharedRollout(version, context.Number).Put(target));
+            }
         }
     }
 }

@@ -119,7 +119,7 @@ internal static partial class Samples
         Approvals/SetPolicy Approvals/DeletePolicy Cluster/Reconfigure Cluster/SaveSnapshot Gossip/SendEvent
         Gossip/WatchEvents Gossip/ChangeKeyring Identities/CreateToken Identities/RevokeToken Identities/AddTrustRule
         Identities/ListTrustRules Identities/DeleteTrustRule Regions/ListRegions Regions/ChangeRegions Regions/SetGlobal
-        Regions/GetGlobal Regions/SpreadRelease Regions/PublishEverywhere Regions/UndoEverywhere
+        Regions/GetGlobal Regions/SpreadRelease Regions/GetSpread Regions/PublishEverywhere Regions/UndoEverywhere
         Regions/StartRegionalRollout SecretKeys/GetStatus SecretKeys/Rotate Stores/AddMirror Stores/RemoveMirror
         Stores/ListMirrors Stores/MoveEngine Stores/GetEngine Webhooks/AddWebhook Webhooks/RemoveWebhook
         Webhooks/TestWebhook Webhooks/Redeliver

@@ -65,10 +65,73 @@ public sealed class RegionCommandTests : IAsyncLifetime
         var schema = folder.Write("schema.json", """{"properties": {"limit": {"enum": ["v2"]}}}""");
         await RunAsync(1, $"schema put orders --file {schema}");
 
-        await PublishAsync("1");
+        await PublishAsync("1", exitCode: 1);
         await ShowsAsync(1, "status", "The shared release orders/prod is failing");
         await PublishAsync("2");
         await ShowsAsync(1, "status -o json", "\"warnings\": []");
+    }
+
+    [Theory]
+    [InlineData("--approvals 1", "needs 1 approval, and this one has 0. Have it approved in the first region")]
+    [InlineData("--freeze 2000-01-01..2999-01-01", "It is published when the freeze ends.")]
+    public async Task A_policy_of_another_region_fails_the_command_until_it_is_lifted(string rule, string reason)
+    {
+        await PublishAsync("1");
+        await RunAsync(1, $"policy set orders/prod {rule}");
+
+        var refused = await PublishAsync("2", exitCode: 1);
+
+        Assert.Matches($"Region region1 has refused orders/prod.*{reason}", refused.Error);
+        Assert.Contains("v1", (await RunAsync(1, "config get orders/prod")).Out, StringComparison.Ordinal);
+        await RunAsync(1, "policy delete orders/prod");
+        await RunAsync(0, "config publish orders/prod -m m --all-regions");
+        Assert.Contains("v2", (await RunAsync(1, "config get orders/prod")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_region_rolls_the_release_out_if_its_policy_requires_that()
+    {
+        await PublishAsync("1");
+        await RunAsync(1, "policy set orders/prod --strategy canary");
+
+        Assert.Matches("Region region1 is rolling orders/prod out.*number 2", (await PublishAsync("2")).Out);
+        Assert.Contains("v1", (await RunAsync(1, "config get orders/prod")).Out, StringComparison.Ordinal);
+
+        // The rollback changes no published document there, but must end the rollout.
+        await RunAsync(0, "config rollback orders/prod --all-regions -m m");
+        await ShowsAsync(1, "rollout status 2", "A later release for all regions has replaced it");
+
+        var aborted = PublishAsync("3", " --all-regions --wait", exitCode: 1);
+        await ShowsAsync(1, "rollout status orders/prod", "is running");
+        await RunAsync(1, "rollout abort orders/prod");
+        Assert.Matches("has refused .* Its rollout 4 is aborted", (await aborted).Error);
+        await ShowsAsync(1, "status", "The shared release orders/prod is failing");
+
+        var completed = PublishAsync("4", " --all-regions --wait");
+        await ShowsAsync(1, "rollout status orders/prod", "is running");
+        await RunAsync(1, "rollout promote orders/prod --full");
+        await completed;
+        Assert.Contains("v4", (await RunAsync(1, "config get orders/prod")).Out, StringComparison.Ordinal);
+        await ShowsAsync(1, "status -o json", "\"warnings\": []");
+    }
+
+    [Fact]
+    public async Task A_region_that_does_not_answer_is_no_success_and_catches_up()
+    {
+        await using var world = await RegionWorld.StartAsync(3);
+        var cli = new CliStart { Endpoint = world.Region(0).Urls[0], Time = TimeProvider.System };
+        await cli.RunAsync("config put orders/prod limit=1".Split(' '));
+        await world.StopAsync(2);
+
+        var run = await cli.RunAsync("config publish orders/prod -m m --all-regions".Split(' '));
+
+        Assert.Equal(5, run.ExitCode);
+        Assert.Contains("Region region2 has not published orders/prod yet", run.Error, StringComparison.Ordinal);
+        await world.RestartAsync(2);
+        await Wait.UntilAsync(
+            async () => (await world[2].Configs.ListReleasesAsync()).Releases.Count == 1,
+            "the region has the release"
+        );
     }
 
     [Fact]
@@ -92,10 +155,10 @@ public sealed class RegionCommandTests : IAsyncLifetime
         await ShowsAsync(0, "global set switch removed", "concord region leave");
     }
 
-    private async Task PublishAsync(string version, string option = " --all-regions")
+    private async Task<CliRun> PublishAsync(string version, string option = " --all-regions", int exitCode = 0)
     {
         await RunAsync(0, $"config put orders/prod limit=v{version}");
-        await RunAsync(0, $"config publish orders/prod -m m{option}");
+        return await RunAsync(0, $"config publish orders/prod -m m{option}", exitCode);
     }
 
     private Task ShowsAsync(int region, string line, string text) =>

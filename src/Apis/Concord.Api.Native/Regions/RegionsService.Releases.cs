@@ -41,6 +41,13 @@ public sealed partial class RegionsService
             return response;
         });
 
+    public override Task<GetSpreadResponse> GetSpread(SpreadReleaseRequest request, ServerCallContext context) =>
+        TryAsync(async () =>
+        {
+            await store.RequireRootAsync(context);
+            return await releases.ReportAsync(request.Application, request.Environment, context.CancellationToken);
+        });
+
     public override Task<PublishResponse> StartRegionalRollout(
         StartRegionalRolloutRequest request,
         ServerCallContext context

@@ -99,6 +99,7 @@ internal static class MethodTable
             ["Regions/SetGlobal"] = Root,
             ["Regions/GetGlobal"] = Root,
             ["Regions/SpreadRelease"] = Root,
+            ["Regions/GetSpread"] = Root | Read,
             ["Regions/PublishEverywhere"] = Root,
             ["Regions/UndoEverywhere"] = Root,
             ["Regions/StartRegionalRollout"] = Root,

@@ -135,11 +135,10 @@ public sealed class ApprovalPolicy : IChangePolicy
         }
     }
 
-    /// <summary>A release for all regions is adopted at once. Its rollout has run there.</summary>
     internal static void RequireRollout(PolicyCheck check, RolloutPlan? plan)
     {
         var context = check.Context;
-        if ((context.Change.Kind == ChangeKind.Adoption && plan is null) || check.Rollout is not { } required)
+        if (check.Rollout is not { } required)
         {
             return;
         }

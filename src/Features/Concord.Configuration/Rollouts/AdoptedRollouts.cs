@@ -1,3 +1,4 @@
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
@@ -21,6 +22,17 @@ public static class AdoptedRollouts
             is ConfigErrorCode.Frozen
                 or ConfigErrorCode.Contention
                 or ConfigErrorCode.SecretsUnavailable;
+
+    /// <summary>The rollout that this region's policies demand for these documents. Null if there is none.</summary>
+    public static RolloutPlan? Required(
+        ConfigState state,
+        ReleaseTarget target,
+        IReadOnlyDictionary<ConfigPath, ConfigDocument> documents
+    )
+    {
+        var change = AdoptionPlanner.Plan(state, target, documents, TransitionEncoder.Controller);
+        return RequiredRollout.Of(Protection.Of(state, change.Paths))?.Plan;
+    }
 
     /// <summary>Records the secrets that the gates will send. Call it before <see cref="StartAsync"/>.</summary>
     /// <exception cref="ConfigException">This region lacks one of them.</exception>
