@@ -356,7 +356,8 @@ class Scenarios(unittest.TestCase):
         offline.do("evaluate", "new", "ann", [], gives=[False, None])
         self.balancer.is_up = True
 
-        self.cluster.run(f"flag on {self.scope} new")
+        self.cluster.run(f"flag on {self.scope} new --draft")
+        self.cluster.run(f"config publish {self.scope} -m flag")
         on = each([True, None], WITH_FLAGS)
         until(lambda: [one.ask("evaluate", "new", "ann", []) for one in (early, offline)], [on, on])
 

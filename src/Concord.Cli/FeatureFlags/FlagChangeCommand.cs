@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
-using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.FeatureFlags;
 
@@ -39,7 +38,7 @@ internal sealed class FlagChangeCommand : CliCommand
         _definition?.AddTo(this);
         _publish.AddTo(this);
         Add(_draft);
-        Add(Question.YesOption("Do not ask if the application or environment is new, or services are locked out"));
+        Add(Question.YesOption("Do not ask before services are locked out"));
         Add(OutputOption.TableOrJson());
     }
 
@@ -59,7 +58,7 @@ internal sealed class FlagChangeCommand : CliCommand
             AsDraft = call.Get(_draft) && !options.DryRun,
         };
         change = _definition?.ApplyTo(change, call) ?? change;
-        var confirmed = await ConfirmAsync(call, path, change, stop);
+        await ConfirmAsync(call, path, change, stop);
         var result = await call.Client.Flags.ChangeAsync(path, change, stop);
         var (flag, created, release, draft) = result;
         PublishReport.Warn(
@@ -71,9 +70,7 @@ internal sealed class FlagChangeCommand : CliCommand
             DraftReport.Warn(call, draft);
         }
 
-        var warnings = (release?.Warnings ?? (result.NameWarning is { } warning ? [warning] : [])).Where(one =>
-            one != confirmed
-        );
+        var warnings = release?.Warnings ?? [];
         if (call.WantsJson)
         {
             call.WriteJson(
@@ -101,54 +98,51 @@ internal sealed class FlagChangeCommand : CliCommand
             $" {(draft is not null || release is { DryRun: true } ? "would be" : "is")} {Visible.Of(state)}",
             change.Remove && flag is not null ? $", as inherited from {flag.Source}." : "."
         );
+        WriteOff(call.Screen, result);
         if (release is { DryRun: true })
         {
             ChangeList.Write(call.Screen, release.Diff);
         }
         else if (draft is not null)
         {
-            call.Screen.Hint($"Publish it, or ask for a review:  concord review request {draft.Path} -m 'why'");
+            var paths = string.Join(' ', result.Overlays.Prepend(draft.Path));
+            call.Screen.Hint($"Publish it, or ask for a review:  concord review request {paths} -m 'why'");
         }
 
         ImpactReport.Write(call, release?.Impact, warnings);
         return ExitCode.Ok;
     }
 
-    /// <summary>Asks a person before a release creates an application or environment, or locks services out.</summary>
-    /// <returns>The warning that the person has accepted, if any.</returns>
+    private static void WriteOff(Screen screen, FlagChangeResult result)
+    {
+        if (result.Overlays.Count > 0)
+        {
+            screen.Line(Visible.Of($"That includes {string.Join(", ", result.Overlays)}."));
+        }
+
+        if (
+            result.Flag is { Enabled: false } flag
+            && flag.Variants.FirstOrDefault(one => one.Name == flag.DefaultVariant) is { } variant
+        )
+        {
+            var value = variant.Value.Length == 0 ? "" : $", with the value {variant.Value}";
+            screen.Line(Visible.Of($"While it is off, everybody gets the variant {variant.Name}{value}."));
+        }
+    }
+
+    /// <summary>Asks a person before a release locks services out. A kill switch waits for nothing.</summary>
     /// <exception cref="CommandException">The answer is no.</exception>
-    private static async Task<string?> ConfirmAsync(
+    private static async Task ConfirmAsync(
         Invocation call,
         ConfigurationPath path,
         FlagChange change,
         CancellationToken stop
     )
     {
-        if (change.DryRun || change.AsDraft || !Question.CanAsk(call))
+        if (change is { DryRun: false, AsDraft: false, Enabled: not false } && Question.CanAsk(call))
         {
-            return null;
+            var trial = await call.Client.Flags.ChangeAsync(path, change with { DryRun = true }, stop);
+            await ImpactReport.ConfirmAsync(call, trial.Release?.Impact, stop);
         }
-
-        FlagChangeResult trial;
-        try
-        {
-            trial = await call.Client.Flags.ChangeAsync(path, change with { DryRun = true }, stop);
-        }
-        catch (ConcordServerException refusal) when (!refusal.IsTransient)
-        {
-            // A rollout refuses the dry run, but the real 'flag off' aborts it. Any other refusal comes again.
-            return null;
-        }
-
-        await ImpactReport.ConfirmAsync(call, trial.Release?.Impact, stop);
-        if (trial is not { NameWarning: { } warning, Release: not null })
-        {
-            return null;
-        }
-
-        PublishReport.Warn(call, [warning]);
-        return await Question.AskAsync(call, $"Publish the flag in {path.Application}/{path.Environment}?", stop)
-            ? warning
-            : throw new CommandException(ExitCode.Failure, "Nothing is published.", "Correct the name.");
     }
 }

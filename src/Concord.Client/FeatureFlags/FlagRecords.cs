@@ -105,9 +105,9 @@ public sealed record FlagChangeResult(
     /// <summary>The rollouts that had to end, so that the flag is off for their canaries too.</summary>
     public IReadOnlyList<long> AbortedRollouts { get; init; } = [];
 
-    /// <summary>
-    /// Says that the application or environment is new, and may be misspelt. A release has it among its warnings too,
-    /// and a draft has a note instead.
-    /// </summary>
+    /// <summary>The overlays in which the flag is turned off too, by the release or by drafts of their own.</summary>
+    public IReadOnlyList<ConfigurationPath> Overlays { get; init; } = [];
+
+    /// <summary>Only a server older than 0.6 sets it. Later ones refuse an environment that is not published.</summary>
     public string? NameWarning { get; init; }
 }

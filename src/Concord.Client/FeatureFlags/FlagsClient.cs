@@ -55,7 +55,10 @@ public sealed class FlagsClient
         ];
     }
 
-    /// <summary>Publishes this change alone. Drafts stay as they are.</summary>
+    /// <summary>
+    /// Publishes this change alone. Drafts stay as they are. If somebody keeps a flag that is turned off, the release
+    /// is made, and the error has the code <c>flag_stays_on</c>.
+    /// </summary>
     public async Task<FlagChangeResult> ChangeAsync(
         ConfigurationPath path,
         FlagChange change,
@@ -100,6 +103,7 @@ public sealed class FlagsClient
         )
         {
             AbortedRollouts = [.. answer.AbortedRollouts],
+            Overlays = [.. answer.Overlays.Select(static one => one.ToRecord())],
             NameWarning = OrNull(answer.NameWarning),
         };
     }

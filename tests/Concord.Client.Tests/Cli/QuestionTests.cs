@@ -162,37 +162,6 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal("2", await PublishedAsync());
     }
 
-    [Theory]
-    [InlineData(true, "y\n", true, 0)]
-    [InlineData(true, "\n", true, 1)]
-    [InlineData(true, "", false, 0, "--yes")]
-    [InlineData(false, "", false, 0)]
-    public async Task A_flag_in_a_new_environment_gets_one_warning_and_a_person_is_asked(
-        bool isTyped,
-        string answer,
-        bool isAsked,
-        int exitCode,
-        params string[] options
-    )
-    {
-        await server.ReleaseAsync(_path, "json", """{"a": 1}""");
-        var (misspelt, start) = (_path.Replace("/prod", "/prdo", StringComparison.Ordinal), Person(answer));
-
-        var run = await (start with { IsTyped = isTyped, Width = 200 }).RunAsync([
-            "flag",
-            "on",
-            misspelt,
-            "f",
-            .. options,
-        ]);
-
-        Assert.Equal((exitCode, isAsked), (run.ExitCode, run.Error.Contains(Prompt, StringComparison.Ordinal)));
-        Assert.Equal(1, run.Error.AsSpan().Count("beside prod. Did you mean 'prod'?"));
-        var state = await Script.RunAsync("config", "get", $"{misspelt}/flags", "f:enabled", "-o", "value");
-        Assert.Equal(exitCode == 0 ? "true" : "", state.Out.Trim());
-        Assert.Empty((await start.RunAsync("flag", "on", _path, "f")).Error);
-    }
-
     private CliStart Person(string answer) =>
         Script with
         {

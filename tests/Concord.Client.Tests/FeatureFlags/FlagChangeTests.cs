@@ -145,12 +145,10 @@ public sealed class FlagChangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Off_says_when_an_overlay_or_a_rollout_keeps_the_flag_on()
+    public async Task Off_says_when_a_rollout_keeps_the_flag_on()
     {
         await ChangeAsync(new() { Name = "f", Enabled = true }, "enabled");
-        await _centre.ReleaseAsync($"{Prod}@zone=eu", "f.enabled=true");
-        Assert.Equal(["'f' stays on in orders/prod/flags@zone=eu."], (await OffAsync()).Release!.Warnings);
-        Assert.Matches("stays on", (await Assert.ThrowsAsync<ConfigException>(OffAsync)).Message);
+        await OffAsync();
 
         await ChangeAsync(new() { Name = "f", Enabled = true }, "enabled", draft: true);
         var plan = Configuration.Model.RolloutPlan.Named("canary");
@@ -195,6 +193,7 @@ public sealed class FlagChangeTests : IAsyncDisposable
     [Fact]
     public async Task A_secret_and_a_flag_that_has_changed_meanwhile_are_not_overwritten()
     {
+        await ReleaseAsync(Prod, "{}");
         var seen = FlagSummary.Of((await ChangeAsync(new() { Name = "f" }, "enabled")).Flag!).Version;
         await _centre.PutSecretAsync(Prod, "f:description", "hunter");
         await _centre.PublishAsync(Prod);

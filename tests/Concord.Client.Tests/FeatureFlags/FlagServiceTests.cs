@@ -120,6 +120,7 @@ public sealed class FlagServiceTests : IAsyncLifetime
         await _team.RefusedAsync("alice", "flag on orders/dev f", "Permission denied");
         await _team.RefusedAsync("eve", "flag on orders/dev f", "--draft");
         await _team.RefusedAsync("pat", "flag on orders/prod f", "--draft");
+        await _team.RefusedAsync("pat", "flag on orders/dve f --yes", "Did you mean 'dev'?");
 
         await _team.OkAsync("eve", "flag on orders/prod f --draft");
         await _team.OkAsync("pat", $"review publish {await _team.ApproveAsync()}");
@@ -134,6 +135,29 @@ public sealed class FlagServiceTests : IAsyncLifetime
         await _team.OkAsync("pat", $"review publish {review}");
         Assert.Matches(@"f +off.*\ng +on", await _team.OkAsync("eve", "flag list orders/prod"));
         await _team.RefusedAsync("pat", "flag off orders/dev typo", "There is no flag");
+    }
+
+    [Fact]
+    public async Task Off_names_the_overlays_and_the_variant_and_fails_where_the_flag_stays_on()
+    {
+        await _team.OkAsync(
+            "root",
+            "flag on orders/dev size --variant small=50:12 --variant large=50:48",
+            "flag off orders/dev size",
+            "flag on orders/dev@zone=eu size",
+            "flag on orders/default size --emergency test"
+        );
+
+        Assert.Matches(
+            "includes orders/dev/flags@zone=eu.\nWhile it is off, everybody gets the variant small, with the value 12",
+            await _team.OkAsync("pat", "flag off orders/dev size")
+        );
+        await _team.OkAsync("pat", "flag on orders/dev size");
+        await _team.RefusedAsync(
+            "root",
+            "flag off orders/default size --emergency test",
+            "is published, but 'size' stays on in orders/dev/flags."
+        );
     }
 
     [Fact]

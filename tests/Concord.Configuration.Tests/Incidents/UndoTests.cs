@@ -243,39 +243,4 @@ public sealed class UndoTests : HistoryTest
         Assert.Equal((isExempt, $"pay:enabled={(isExempt ? "false" : "true")}"), (refusal is null, Centre.Line(Prod)));
         await ConfigErrors.Of(() => Centre.SwitchAsync(Prod, "new", true), ConfigErrorCode.ReviewRequired, "");
     }
-
-    [Fact]
-    public async Task A_new_name_is_also_named_in_a_refusal_and_with_its_effect_on_importers()
-    {
-        await Centre.ReleaseAsync("shared/default", "db=localhost\n");
-        await Centre.ReleaseAsync(Prod, "db=internal\n");
-        await Centre.PutAsync("shop/default/imports", ConfigFormat.Text, "shared\n");
-        await Centre.PublishAsync("shop/default");
-
-        var refusal = await Assert.ThrowsAsync<ConfigException>(() => Centre.SwitchAsync("shop/prdo", "pay", false));
-        var outcome = await Centre.SwitchAsync("shop/uat", "pay", true);
-
-        Assert.Contains("Did you mean 'prod'?", refusal.Error.Message, StringComparison.Ordinal);
-        Assert.EndsWith("start with the imported settings alone.", outcome.NameWarning, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("shop/prdo", false, "'prdo' is a new environment of 'shop', beside dev, prod. Did you mean 'prod'?")]
-    [InlineData("shop/staging", true, "'staging' is a new environment of 'shop', beside dev, prod.")]
-    [InlineData("shpo/prod", true, "'shpo' is a new application, beside shop. Did you mean 'shop'?")]
-    [InlineData("shpo/default", true, "'shpo' is a new application, beside shop. Did you mean 'shop'?")]
-    [InlineData("shop/production", true, null)]
-    [InlineData("shop/default", false, null)]
-    public async Task A_switch_under_a_new_name_is_published_with_a_warning(string target, bool isOn, string? warning)
-    {
-        Assert.Null((await Centre.SwitchAsync("shop/default", "pay", true)).NameWarning);
-        Assert.Null((await Centre.SwitchAsync(Prod, "pay", false)).NameWarning);
-        await Centre.SwitchAsync("shop/dev", "pay", false);
-
-        var outcome = await Centre.SwitchAsync(target, "pay", isOn);
-
-        Assert.Equal(warning, outcome.NameWarning);
-        Assert.Equal(warning, outcome.Release!.Warnings.SingleOrDefault());
-        Assert.Equal($"pay:enabled={(isOn ? "true" : "false")}", Centre.Line(target));
-    }
 }

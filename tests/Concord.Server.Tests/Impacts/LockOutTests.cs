@@ -161,8 +161,8 @@ public sealed class LockOutTests : ImpactFleet
 
         var off = await AsAsync("root", "flag off shop/prod pay", answer: "");
 
-        Assert.Equal(0, off.ExitCode);
-        Assert.Matches("warning: Locked out already: 1 .* They cannot get this change: web-2", off.Error);
+        Assert.Equal(1, off.ExitCode);
+        Assert.Matches(@"is published, but 'pay' stays on for web-2 \(locked out\)", off.Error);
     }
 
     [Theory]

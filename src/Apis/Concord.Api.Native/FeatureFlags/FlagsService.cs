@@ -62,13 +62,18 @@ internal sealed class FlagsService(ConfigAccess access, RolloutAccess rollouts, 
                     .ControlAsync(rollout, RolloutCommand.Abort, request.Author, reason, context.CancellationToken),
         };
         var outcome = await changes.ApplyAsync(Path(request.Id), request, context.CancellationToken);
+        if (outcome.StaysOn is { } error)
+        {
+            throw new ConfigException(error);
+        }
+
         var (flag, isCreated, release, draft) = outcome;
         return new()
         {
             Flag = flag is null ? null : Info(flag),
             Created = isCreated,
             AbortedRollouts = { outcome.AbortedRollouts },
-            NameWarning = outcome.NameWarning ?? "",
+            Overlays = { outcome.Overlays.Select(Messages.Id) },
             Release = release is null ? null : Messages.Outcome(release),
             Draft = draft is null ? null : Messages.Draft(draft),
         };

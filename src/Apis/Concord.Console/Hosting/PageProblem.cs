@@ -37,13 +37,19 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
     /// Says whether a form with this problem was carried out. Without an answer in time, the store may still carry it
     /// out.
     /// </summary>
-    public string Outcome => IsUncertain ? "It is not known whether anything was saved." : "Nothing was saved.";
+    public string Outcome =>
+        IsPartial ? ""
+        : IsUncertain ? "It is not known whether anything was saved."
+        : "Nothing was saved.";
 
     /// <summary>The same for a release.</summary>
     public string ReleaseOutcome =>
-        IsUncertain
-            ? "It is not known whether a release was made. Check the latest releases before you try again."
-            : "Nothing was published.";
+        IsPartial ? ""
+        : IsUncertain ? "It is not known whether a release was made. Check the latest releases before you try again."
+        : "Nothing was published.";
+
+    /// <summary>The message says what has been done.</summary>
+    private bool IsPartial => Detail?.Code == "flag_stays_on";
 
     internal bool IsUncertain => Kind is ProblemKind.NotKnown or ProblemKind.Failed;
 

@@ -95,6 +95,14 @@ public sealed class Flag
 
     public bool IsEnabled => bool.TryParse(Node.TextAt("enabled"), out var isOn) && isOn;
 
+    /// <summary>The variant that everybody gets while the flag is off, if its value is true. Otherwise null.</summary>
+    public string? TrueWhileOff =>
+        Allocation.DefaultWhenDisabled is { } variant
+        && bool.TryParse(_values.GetValueOrDefault(variant)?.Trim('"'), out var isTrue)
+        && isTrue
+            ? variant
+            : null;
+
     /// <summary>It has masks instead of some values.</summary>
     public bool HasSecrets { get; }
 

@@ -16,8 +16,11 @@ public sealed record FlagOutcome(Flag? Flag, bool IsCreated, ReleaseOutcome? Rel
     /// <summary>The rollouts that had to end, so that the flag is off for their canaries too.</summary>
     public IReadOnlyList<long> AbortedRollouts { get; init; } = [];
 
-    /// <summary>Says that the application or environment is new, and may be misspelt.</summary>
-    public string? NameWarning { get; init; }
+    /// <summary>The overlays in which the flag is turned off too.</summary>
+    public IReadOnlyList<ConfigPath> Overlays { get; init; } = [];
+
+    /// <summary>Set if somebody keeps a flag that was to be off. The release is made all the same.</summary>
+    public ConfigError? StaysOn { get; init; }
 }
 
 /// <summary>
@@ -50,40 +53,65 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
 
         if (request.Draft)
         {
-            // Every draft announces new names in its notes.
+            // A draft reaches nobody, and announces new names in its notes.
             return await DraftAsync(path, request, cancellation);
         }
 
-        var warning = await FlagEnvironment.WarningAsync(releases, path, cancellation);
-        FlagOutcome outcome;
-        try
+        await FlagEnvironment.RequireAsync(releases, path, Disables(request), cancellation);
+        List<string> places = [];
+        var outcome = await PublishOrAbortAsync(path, request, places, cancellation);
+        if (!Disables(request))
         {
-            outcome = await PublishOrAbortAsync(path, request, cancellation);
-        }
-        catch (ConfigException e) when (warning is not null)
-        {
-            // The misspelt name is the likely cause of a missing flag, and no reason to request a review.
-            throw new ConfigException(e.Error with { Message = $"{e.Error.Message} {warning}" }, e);
+            return outcome;
         }
 
-        if (warning is not null && outcome.Release is { } release)
+        // The release is committed, so the census delays nothing.
+        if (await releases.Pipeline.TakeCensusAsync(releases.Store) is { } census)
         {
-            outcome = outcome with { Release = release with { Notes = [warning, .. release.Notes] } };
+            places.AddRange(
+                await releases.Store.ReadAsync(
+                    state => new FlagOff(state.Spelled(path), request.Flag.Name).Instances(state, census).ToList(),
+                    cancellation
+                )
+            );
         }
 
         return outcome with
         {
-            NameWarning = warning,
+            StaysOn = StaysOn(request, outcome, places),
         };
     }
 
-    private static bool TurnsOff(ChangeFlagRequest request) =>
-        request is { Fields: ["enabled"], Flag.Enabled: false, Remove: false };
+    private static ConfigError? StaysOn(ChangeFlagRequest request, FlagOutcome outcome, List<string> places)
+    {
+        var (stays, name) = (request.DryRun ? "would stay" : "stays", request.Flag.Name);
+        var (problem, remedy) =
+            places.Count > 0
+                ? (
+                    $"'{name}' {stays} on {Refusal.Some(places)}.",
+                    "Turn it off in each of these places. An instance that is locked out or on a fixed release keeps "
+                        + "its flags until it follows the newest release: see 'concord config instances'."
+                )
+            : outcome.Flag?.TrueWhileOff is { } variant
+                ? ($"'{name}' {stays} true, because everybody gets the variant '{variant}'.", FlagValidator.OffRemedy)
+            : default;
+        var done =
+            (outcome.AbortedRollouts.Count > 0 ? $"Rollout {Refusal.Some(outcome.AbortedRollouts)} is aborted. " : "")
+            + (outcome.Release is { } made && !request.DryRun ? $"Release {made.Plan.Number} is published, but " : "");
+        return problem is null ? null : new(ConfigErrorCode.FlagStaysOn, done + problem, "flag", remedy);
+    }
+
+    private static bool Disables(ChangeFlagRequest request) =>
+        request is { Flag.Enabled: false, Remove: false } && request.Fields.Contains("enabled");
+
+    private static bool TurnsOff(ChangeFlagRequest request) => Disables(request) && request.Fields.Count == 1;
 
     /// <summary>A kill switch waits for nothing. A rollout that holds the flag is what it has to stop.</summary>
+    /// <param name="places">Gets the places in which a flag that is turned off stays on.</param>
     private async Task<FlagOutcome> PublishOrAbortAsync(
         ConfigPath path,
         ChangeFlagRequest request,
+        List<string> places,
         CancellationToken cancellation
     )
     {
@@ -92,7 +120,7 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         {
             try
             {
-                return await PublishAsync(path, request, cancellation) with { AbortedRollouts = aborted };
+                return await PublishAsync(path, request, places, cancellation) with { AbortedRollouts = aborted };
             }
             catch (ConfigException e) when (e.InnerException is HeldByRolloutException held && MayAbort(held.Release))
             {
@@ -113,11 +141,12 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
     private async Task<FlagOutcome> PublishAsync(
         ConfigPath path,
         ChangeFlagRequest request,
+        List<string> places,
         CancellationToken cancellation
     )
     {
         FlagOutcome? outcome = null;
-        string[] warnings = [];
+        string[] notes = [];
         var message = string.IsNullOrWhiteSpace(request.Message) ? Describe(request) : request.Message;
         try
         {
@@ -132,9 +161,9 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
                 },
                 cancellation
             );
-            return outcome! with { Release = release with { Notes = [.. release.Notes, .. warnings] } };
+            return outcome! with { Release = release with { Notes = [.. release.Notes, .. notes] } };
         }
-        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.NothingToPublish && warnings.Length == 0)
+        catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.NothingToPublish)
         {
             return outcome!;
         }
@@ -153,21 +182,86 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         {
             state.Rights.RequireEdit(spelled);
             ConfigDrafts.CheckEnvironmentLimit(state, spelled, drafts.EnvironmentsMax);
-            var head = state.Head(spelled);
-            var before = head is null ? null : state.Document(head);
+            places.Clear();
             RequireSameForCanaries(state, spelled, request);
-            (var after, outcome) = Edit(state, spelled, before, request);
-            var turnsOff = request.Fields.Contains("enabled") && !request.Flag.Enabled && !spelled.IsOverlay;
-            warnings = turnsOff ? [.. Overrides(state.With([new(spelled, after)]), spelled, request.Flag.Name)] : [];
-            return after == before
-                ? throw NothingToPublish.Error(string.Join(' ', warnings), "Turn it off there too.")
-                : new(actor, ChangeKind.Publish, [new(spelled, head?.Release ?? 0, before, after)])
+            (var planned, outcome) = EditAll(state, spelled, request, state.Rights.MayPublish);
+            var off = new FlagOff(spelled, request.Flag.Name);
+            if (Disables(request))
+            {
+                places.AddRange(off.Places(state.With(planned)));
+            }
+            else if (request.Fields.Contains("enabled"))
+            {
+                var kept = off.OverlaysWithFlagOff(state.With(planned)).ToList();
+                notes = kept.Count == 0 ? [] : [$"Overlays keep '{request.Flag.Name}' off: {Refusal.Some(kept)}."];
+            }
+
+            List<DocumentChange> changes =
+            [
+                .. from one in planned.OrderBy(static one => one.Path.Text, StringComparer.Ordinal)
+                let before = state.PublishedDocument(one.Path)
+                where before != one.Document
+                select new DocumentChange(one.Path, state.Head(one.Path)?.Release ?? 0, before, one.Document),
+            ];
+            return changes.Count == 0
+                ? throw NothingToPublish.Error("The flag is like this already.", "No action is needed.")
+                : new(actor, ChangeKind.Publish, changes)
                 {
                     EditsFlag = true,
                     TurnsFlagOff = TurnsOff(request) && !outcome.IsCreated,
                 };
         }
     }
+
+    /// <summary>Edits the published document. A flag that goes off does so in the overlays above it too.</summary>
+    /// <param name="mayWrite">An overlay that the caller may not write does not keep the others on.</param>
+    private static (List<PlannedChange> Changes, FlagOutcome Outcome) EditAll(
+        ConfigState state,
+        ConfigPath path,
+        ChangeFlagRequest request,
+        Func<ConfigPath, bool> mayWrite
+    )
+    {
+        var name = request.Flag.Name;
+        var overlays = Disables(request) ? new FlagOff(path, name).Overlays(state).ToList() : [];
+        List<PlannedChange> changes = [];
+        FlagOutcome outcome;
+        if (
+            TurnsOff(request)
+            && !request.Create
+            && FlagIn(state, FlagSet.KeyOf(path)) is null
+            && overlays.Find(one => FlagIn(state, FlagSet.KeyOf(one)) is not null) is { } only
+        )
+        {
+            // Only overlays have the flag.
+            outcome = Edit(state, only, state.PublishedDocument(only), request).Outcome;
+        }
+        else
+        {
+            (var document, outcome) = Edit(state, path, state.PublishedDocument(path), request);
+            changes.Add(new(path, document));
+        }
+
+        foreach (var overlay in overlays.Where(one => state.Rights.MayEdit(one) && mayWrite(one)))
+        {
+            if (FlagIn(state.With(changes), FlagSet.KeyOf(overlay)) is { IsEnabled: true } flag)
+            {
+                changes.Add(new(overlay, TurnedOff(state, state.PublishedDocument(overlay), flag.Name)));
+            }
+        }
+
+        return (changes, outcome with { Overlays = [.. changes.Select(static one => one.Path).Except([path])] });
+
+        Flag? FlagIn(ConfigState side, ViewKey key) => FlagSet.Of(ResolvedView.Of(side, key)).Find(name);
+    }
+
+    private static ConfigDocument TurnedOff(ConfigState state, ConfigDocument? document, string name) =>
+        FlagWriter.Put(
+            document ?? new(ConfigFormat.Json, ""),
+            name,
+            FlagNodes.Scalar("enabled", "false", ScalarKind.Boolean),
+            state.Checkpoint
+        );
 
     /// <summary>Canaries may have the flag on or off although the published one needs no change.</summary>
     private static void RequireSameForCanaries(ConfigState state, ConfigPath path, ChangeFlagRequest request)
@@ -179,7 +273,11 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
             var canaries = state.ForCanaries(rollout);
             if (
                 TurnsOff(request)
-                    ? ViewsWithFlagOn(canaries, path, name).Any(key => FlagIn(state, key) is not { IsEnabled: true })
+                    ? new FlagOff(path, name)
+                        .ViewsWithFlagOn(canaries)
+                        .Any(view =>
+                            view.Access.IsGrantedTo(state.Rights) && FlagIn(state, view.Key) is not { IsEnabled: true }
+                        )
                     : $"{FlagIn(canaries, own)?.Node.ToJson()}" != $"{FlagIn(state, own)?.Node.ToJson()}"
             )
             {
@@ -190,31 +288,6 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         Flag? FlagIn(ConfigState side, ViewKey key) => FlagSet.Of(ResolvedView.Of(side, key)).Find(name);
     }
 
-    /// <summary>Names the overlays and environments that keep a flag on although this document turns it off.</summary>
-    private static IEnumerable<string> Overrides(ConfigState state, ConfigPath path, string name) =>
-        ViewsWithFlagOn(state, path, name).Select(key => $"'{name}' stays on in {ReachedViews.NameOf(key)}.");
-
-    /// <summary>Among the views that have this document as a layer.</summary>
-    private static IEnumerable<ViewKey> ViewsWithFlagOn(ConfigState state, ConfigPath path, string name) =>
-        from environment in path.Environment == ConfigNames.DefaultEnvironment
-            ? state
-                .PublishedEnvironments(path.Application)
-                .Append(path.Environment)
-                .Union(
-                    state
-                        .StagedPaths()
-                        .Where(one => one.Application == path.Application)
-                        .Select(static one => one.Environment)
-                )
-            : [path.Environment]
-        let plain = FlagSet.KeyOf(path with { Environment = environment })
-        from labels in path.IsOverlay
-            ? [path.Selector]
-            : ViewLayers.Of(state, plain).Selectors.Distinct().Prepend(Labels.Empty)
-        let view = ResolvedView.Of(state, plain.With(labels))
-        where view.Access.IsGrantedTo(state.Rights) && FlagSet.Of(view).Find(name) is { IsEnabled: true }
-        select view.Key;
-
     private async Task<FlagOutcome> DraftAsync(
         ConfigPath path,
         ChangeFlagRequest request,
@@ -223,7 +296,30 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
     {
         FlagOutcome? outcome = null;
         var draft = await drafts.RewriteAsync(path, Rewrite, request.Author, request.DryRun, cancellation);
-        return outcome! with { Draft = draft };
+        var overlays = Disables(request) ? await releases.Store.ReadAsync(Overlays, cancellation) : [];
+        foreach (var overlay in overlays)
+        {
+            await drafts.RewriteAsync(
+                overlay,
+                (state, start) => TurnedOff(state, start, outcome!.Flag!.Name),
+                request.Author,
+                request.DryRun,
+                cancellation
+            );
+        }
+
+        return outcome! with
+        {
+            Draft = draft,
+            Overlays = overlays,
+        };
+
+        IReadOnlyList<ConfigPath> Overlays(ConfigState state)
+        {
+            // The flag may exist only in the draft.
+            var published = new ChangeFlagRequest(request) { Draft = false, Create = true };
+            return EditAll(state, state.Spelled(path), published, state.Rights.MayReadDraft).Outcome.Overlays;
+        }
 
         ConfigDocument Rewrite(ConfigState state, ConfigDocument? start)
         {
@@ -280,6 +376,11 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
 
         // An invalid flag can always be switched off.
         var after = FlagSet.Of(ViewOf(document)).Find(name);
+        if (FlagValidator.NewlyTrueWhileOff(after, () => before) is { } refusal)
+        {
+            throw Refusal.Invalid(refusal, "flag.default_variant", FlagValidator.OffRemedy);
+        }
+
         return after is { Problem: { } problem, HasSecrets: false } && (after.IsEnabled || before?.Problem is null)
             ? throw Refusal.Invalid(
                 $"The flag '{name}' would be invalid: {problem}",

@@ -9,10 +9,19 @@ namespace Concord.Configuration.Releases;
 
 /// <summary>
 /// A release must not break a flag, because Microsoft's library would throw in every request that asks for it. An entry
-/// that may be in a team's own format gets a warning instead.
+/// that may be in a team's own format gets a warning instead. Nor may a flag be true while it is off.
 /// </summary>
 public sealed class FlagValidator : IChangeValidator
 {
+    internal const string OffRemedy =
+        "Name the variant for users without the flag: --default-variant NAME, or allocation.default_when_disabled.";
+
+    /// <summary>Why turning the flag off would stop nothing. Null also if it was like this before.</summary>
+    internal static string? NewlyTrueWhileOff(Flag? after, Func<Flag?> before) =>
+        after?.TrueWhileOff is { } variant && before()?.TrueWhileOff is null
+            ? $"The flag '{after.Name}' would be true while it is off: everybody then gets the variant '{variant}'."
+            : null;
+
     public void Validate(ChangeContext context)
     {
         // The library needs reflection, which the native command line lacks for its check without a server.
@@ -41,11 +50,24 @@ public sealed class FlagValidator : IChangeValidator
 
     private static void Check(ChangeContext context, ResolvedView view)
     {
-        FlagSet? before = null;
-        foreach (var flag in FlagSet.Of(view).All.Where(static one => one is { Problem: not null, HasSecrets: false }))
+        var before = new Lazy<FlagSet>(() => FlagSet.Of(ResolvedView.Of(context.Baseline, view.Key)));
+        foreach (var flag in FlagSet.Of(view).All)
         {
-            before ??= FlagSet.Of(ResolvedView.Of(context.Baseline, view.Key));
-            if (before.Find(flag.Name)?.Problem is not null)
+            if (
+                context.Change is { Kind: ChangeKind.Publish, TurnsFlagOff: false }
+                && NewlyTrueWhileOff(flag, () => before.Value.Find(flag.Name)) is { } refusal
+            )
+            {
+                throw Refusal.Invalid(
+                    context.Visibility.MaySeeAll(view)
+                        ? refusal
+                        : "A feature flag would be true while it is off, in a view that you may not read.",
+                    "targets",
+                    OffRemedy
+                );
+            }
+
+            if (flag.Problem is null || flag.HasSecrets || before.Value.Find(flag.Name)?.Problem is not null)
             {
                 continue;
             }

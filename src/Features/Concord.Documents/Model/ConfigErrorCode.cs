@@ -56,6 +56,9 @@ public enum ConfigErrorCode
 
     /// <summary>This member cannot decrypt secrets now. Another one may.</summary>
     SecretsUnavailable,
+
+    /// <summary>A flag is off wherever the request could turn it off, but somebody keeps it.</summary>
+    FlagStaysOn,
 }
 
 public static class ConfigErrorCodes
@@ -104,6 +107,7 @@ public static class ConfigErrorCodes
             ConfigErrorCode.NoLeader => ("no_leader", ErrorKind.Unavailable),
             ConfigErrorCode.NoMasterKey => ("no_master_key", ErrorKind.WrongState),
             ConfigErrorCode.SecretsUnavailable => ("secrets_unavailable", ErrorKind.Unavailable),
+            ConfigErrorCode.FlagStaysOn => ("flag_stays_on", ErrorKind.WrongState),
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 }

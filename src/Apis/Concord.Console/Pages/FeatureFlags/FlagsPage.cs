@@ -94,7 +94,7 @@ internal static class FlagsPage
                 {
                     Id = Id(visit),
                     Flag = wanted,
-                    Fields = { FlagForm.ChangedFields(present, wanted) },
+                    Fields = { action == "off" ? ["enabled"] : FlagForm.ChangedFields(present, wanted) },
                     Create = visit.Form("version").Length == 0,
                     Remove = action is "delete" or "delete-draft",
                     IfVersion = seen,
@@ -136,14 +136,12 @@ internal static class FlagsPage
     /// <summary>The page that shows what a change has done.</summary>
     public static string ResultOf(Visit visit, ChangeFlagResponse answer)
     {
-        var isOverridden = answer.Release?.Warnings.Any(static one => Filters.Has(one, "stays on in")) == true;
         var place = Link.Environment(visit.Route("app"), visit.Route("env"));
         return answer.Draft is not null
             ? $"{place}/changes"
             : Link.With(
                 $"{place}/flags",
                 ("published", $"{answer.Release?.Release}"),
-                ("overridden", isOverridden ? "1" : ""),
                 ("aborted", answer.AbortedRollouts is [var aborted, ..] ? $"{aborted}" : "")
             );
     }

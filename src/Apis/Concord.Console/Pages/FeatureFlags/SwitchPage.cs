@@ -88,7 +88,9 @@ internal static class SwitchPage
         try
         {
             var answer = await FlagsPage.ChangeAsync(visit, request);
-            await visit.GoTo(request.Draft ? await ReviewAsync(visit, request) : FlagsPage.ResultOf(visit, answer));
+            await visit.GoTo(
+                request.Draft ? await ReviewAsync(visit, request, answer) : FlagsPage.ResultOf(visit, answer)
+            );
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Unauthenticated)
         {
@@ -97,19 +99,24 @@ internal static class SwitchPage
     }
 
     /// <summary>The review has only this flag, also if others have drafted changes of flags.</summary>
-    private static async Task<string> ReviewAsync(Visit visit, ChangeFlagRequest drafted)
+    private static async Task<string> ReviewAsync(Visit visit, ChangeFlagRequest drafted, ChangeFlagResponse answer)
     {
-        var target = new Target
-        {
-            Application = drafted.Id.Application,
-            Environment = drafted.Id.Environment,
-            Name = "flags",
-        };
         var request = new RequestReviewRequest
         {
             Selections =
             {
-                new Selection { Target = target, Keys = { drafted.Flag.Name } },
+                from id in answer.Overlays.Prepend(drafted.Id)
+                select new Selection
+                {
+                    Target = new()
+                    {
+                        Application = id.Application,
+                        Environment = id.Environment,
+                        Name = "flags",
+                        Selector = { id.Selector },
+                    },
+                    Keys = { drafted.Flag.Name },
+                },
             },
             Author = drafted.Author,
             Message = drafted.Message,

@@ -1,9 +1,8 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
-namespace Concord.Configuration.Overview;
+namespace Concord.Configuration.Storage;
 
 /// <summary>Decides whether a change reaches an application or an environment, by layers and not by values.</summary>
 /// <param name="Application">Empty means any.</param>
