@@ -197,6 +197,7 @@ internal static class ReviewCommands
             Description = "Roll it out with this strategy. Default: the one that a policy requires, if any",
         };
         private readonly RolloutSettingsArguments _rollout = new();
+        private readonly ReleaseWait _wait = new();
 
         public ActionCommand(ReviewAction action, string description, string example)
             : base(action.ToString().ToLowerInvariant(), description)
@@ -218,6 +219,11 @@ internal static class ReviewCommands
             };
             Add(_number);
             options.ForEach(Add);
+            if (action == ReviewAction.Publish)
+            {
+                _wait.AddTo(this);
+            }
+
             Add(OutputOption.TableOrJson());
         }
 
@@ -234,17 +240,24 @@ internal static class ReviewCommands
                 Strategy = call.Get(_strategy) ?? "",
                 Rollout = _rollout.Of(call),
             };
+            if (_wait.IsSet(call) && options.At is not null)
+            {
+                throw new CommandException(
+                    ExitCode.Usage,
+                    "--at cannot be combined with --wait.",
+                    "Leave one of them out."
+                );
+            }
+
             if (_action == ReviewAction.Publish && Question.CanAsk(call))
             {
                 options = await ConfirmAsync(call, options, stop);
             }
 
             var action = options.At is null ? _action : ReviewAction.Schedule;
-            return ReviewPrinter.Write(
-                call,
-                await call.Client.Approvals.ActOnReviewAsync(call.Get(_number)!.Value, action, options, stop),
-                isFull: false
-            );
+            var done = await call.Client.Approvals.ActOnReviewAsync(call.Get(_number)!.Value, action, options, stop);
+            var exit = ReviewPrinter.Write(call, done, isFull: false);
+            return _wait.IsSet(call) ? await _wait.AfterAsync(call, done.Review.Release!.Value, stop) : exit;
         }
 
         private async Task<ReviewOptions> ConfirmAsync(Invocation call, ReviewOptions options, CancellationToken stop)

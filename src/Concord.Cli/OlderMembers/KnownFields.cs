@@ -12,6 +12,8 @@ internal sealed class KnownFields
     [
         // The member refuses more.
         "concord.v1.Target.or_older",
+        // The member's --wait ends before the watch time.
+        "concord.v1.WatchConfigRequest.Report.is_watched",
         // The response has no preview.
         "concord.v1.PublishRequest.with_preview",
         "concord.v1.RollbackRequest.with_preview",

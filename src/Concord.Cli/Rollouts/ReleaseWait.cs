@@ -8,7 +8,7 @@ using Grpc.Core;
 
 namespace Concord.Cli.Rollouts;
 
-/// <summary><c>--wait</c> of publish and rollback: follows a release until the instances have answered.</summary>
+/// <summary><c>--wait</c> follows a release until the instances have answered and their watch times end.</summary>
 internal sealed class ReleaseWait
 {
     /// <summary>An instance that only moves to another member is back within this time.</summary>
@@ -21,13 +21,34 @@ internal sealed class ReleaseWait
 
     private readonly Option<TimeSpan?> _timeout = TimeOption.Create(
         "--wait-timeout",
-        "How long --wait waits before it ends with the exit code 5. Default: 30s"
+        "How long --wait waits for answers, without the watch time of programs. Then it exits with 5. Default: 30s"
     );
 
     public void AddTo(Command command)
     {
         command.Add(_wait);
         command.Add(_timeout);
+    }
+
+    public bool IsSet(Invocation call) => call.Get(_wait);
+
+    /// <summary>Follows a release that the command has printed already, also if it is a rollout.</summary>
+    public async Task<ExitCode> AfterAsync(Invocation call, long release, CancellationToken stop)
+    {
+        // The standard output has its JSON document.
+        var screen = call.WantsJson ? call.ErrorScreen : call.Screen;
+        try
+        {
+            await call.Client.Rollouts.GetAsync(release, stop);
+        }
+        catch (ConcordServerException plain) when (plain.Code == "unknown_release")
+        {
+            var outcome = await FollowAsync(call, release, stop);
+            Write(screen, release, outcome);
+            return await ExitAsync(call, release, outcome, stop);
+        }
+
+        return await RolloutWait.RunAsync(call, release, rollout => RolloutReport.Summary(screen, rollout), stop);
     }
 
     /// <summary>
@@ -56,12 +77,24 @@ internal sealed class ReleaseWait
             Write(call.Screen, result.Release, outcome);
         }
 
-        if (outcome is { Pending: 0, Lost: 0, Rejected: 0 })
+        return await ExitAsync(call, result.Release, outcome, stop);
+    }
+
+    public static bool IsRejected(ReleaseUptake outcome) => outcome.Rejected + outcome.RejectedLater > 0;
+
+    private static async Task<ExitCode> ExitAsync(
+        Invocation call,
+        long release,
+        ReleaseUptake outcome,
+        CancellationToken stop
+    )
+    {
+        if (outcome is { Pending: 0, Lost: 0 } && !IsRejected(outcome))
         {
-            await WarnOfAbsentAsync(call, result.Release, stop);
+            await WarnOfAbsentAsync(call, release, stop);
         }
 
-        return outcome.Rejected > 0 ? ExitCode.Failure
+        return IsRejected(outcome) ? ExitCode.Failure
             : IsSettled(outcome) && outcome.Lost == 0 ? ExitCode.Ok
             : ExitCode.Unavailable;
     }
@@ -79,7 +112,12 @@ internal sealed class ReleaseWait
             {
                 lostSince = outcome.Lost == 0 ? null : lostSince ?? call.Host.Time.GetTimestamp();
                 var mayReturn = lostSince is { } since && call.Host.Time.GetElapsedTime(since) < ReturnTime;
-                if ((IsSettled(outcome) && !mayReturn) || call.Host.Time.GetElapsedTime(started) >= limit)
+                if (IsSettled(outcome) && outcome.Watched > 0 && !IsRejected(outcome))
+                {
+                    // Each program ends its watch time itself, so the limit does not count it.
+                    started = call.Host.Time.GetTimestamp();
+                }
+                else if ((IsSettled(outcome) && !mayReturn) || call.Host.Time.GetElapsedTime(started) >= limit)
                 {
                     return outcome;
                 }
@@ -129,7 +167,7 @@ internal sealed class ReleaseWait
 
     private static bool IsSettled(ReleaseUptake outcome) => outcome is { Pending: 0, Silent.Count: 0 };
 
-    private static void Write(Screen screen, long release, ReleaseUptake outcome)
+    public static void Write(Screen screen, long release, ReleaseUptake outcome)
     {
         if (outcome.Rejected > 0)
         {
@@ -140,6 +178,11 @@ internal sealed class ReleaseWait
                     + $"Correct it, or take it back with 'concord config revert {release} -m REASON'."
             );
             screen.Hint("If the cause was temporary:  concord config retry APP/ENV");
+        }
+        else if (outcome.RejectedLater > 0)
+        {
+            screen.Line(new Ink("A later release was rejected", Palette.Problem), $": {Counts(outcome)}.");
+            screen.Hint("See why:  concord config instances --behind");
         }
         else if (!IsSettled(outcome))
         {
@@ -160,12 +203,14 @@ internal sealed class ReleaseWait
         }
     }
 
-    private static string Counts(ReleaseUptake outcome)
+    public static string Counts(ReleaseUptake outcome)
     {
         (int Count, string What)[] counts =
         [
             (outcome.Rejected, "rejected"),
+            (outcome.RejectedLater, "rejected a later release"),
             (outcome.Pending, "pending"),
+            (outcome.Watched, "within the watch time"),
             (outcome.RestartPending, "restart pending"),
             (outcome.Lost, "lost"),
             (outcome.Delivered, "delivered without a report"),

@@ -1,9 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Concord.Cli.Config;
-using Concord.Client;
 using Concord.Client.Configs;
-using Grpc.Core;
 
 namespace Concord.Cli.Rollouts;
 
@@ -11,9 +8,10 @@ namespace Concord.Cli.Rollouts;
 internal sealed class RolloutName : Argument<string>
 {
     public RolloutName()
-        : base("ROLLOUT") => Description = "Its number, or APP/ENV for the newest one there";
+        : base("ROLLOUT") => Description = "Its number, or APP/ENV for the newest one that reaches it";
 
-    public async Task<long> FindAsync(Invocation call, CancellationToken stop)
+    /// <param name="onlyReads">A rollout of defaults or imports reaches others too. Changing it needs its number.</param>
+    public async Task<long> FindAsync(Invocation call, CancellationToken stop, bool onlyReads = false)
     {
         var text = call.Get(this);
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
@@ -27,43 +25,22 @@ internal sealed class RolloutName : Argument<string>
         }
 
         var page = await call.Client.Rollouts.ListAsync(application, environment, limit: 1, cancellationToken: stop);
-        if (page.Rollouts is not [{ State: RolloutPhase.Running or RolloutPhase.Paused }])
+        if (page.Rollouts is not [var newest])
         {
-            PublishReport.Warn(call, await OthersAsync(call, application, environment, stop));
+            throw new CommandException(ExitCode.NotFound, $"{text} has no rollout.", "See 'concord rollout list'.");
         }
 
-        return page.Rollouts is [var newest]
+        return onlyReads || newest.Configurations.Any(IsOwn)
             ? newest.Release
-            : throw new CommandException(ExitCode.NotFound, $"{text} has no rollout.", "See 'concord rollout list'.");
-    }
-
-    /// <summary>Otherwise an abort of an ended rollout would look as if it had stopped the one of an import.</summary>
-    private static async Task<string[]> OthersAsync(
-        Invocation call,
-        string application,
-        string environment,
-        CancellationToken stop
-    )
-    {
-        try
-        {
-            var activity = await new Protocol.V1.Overview.OverviewClient(call.Client.Invoker).GetActivityAsync(
-                new() { Application = application, Environment = environment },
-                cancellationToken: stop
+            : throw new CommandException(
+                ExitCode.Conflict,
+                $"The newest rollout that reaches {text} is {newest.Release}, which changes its defaults or an import.",
+                "Name the rollout by its number. See 'concord rollout list'."
             );
-            return
-            [
-                .. activity.Rollouts.Select(one =>
-                    $"Rollout {one.Number} is still active in {application}/{environment}. Name it by its number."
-                ),
-            ];
-        }
-        catch (ConcordException error)
-        {
-            // Older servers and agents lack the method.
-            return error is ConcordServerException { Status: StatusCode.Unimplemented }
-                ? []
-                : [$"The rollouts of imports are not known: {error.Message}"];
-        }
+
+        // The server has matched the environment, which may have two names.
+        bool IsOwn(ConfigurationPath path) =>
+            path.Application.Equals(application, StringComparison.OrdinalIgnoreCase)
+            && (path.Environment != "default" || environment.Equals("default", StringComparison.OrdinalIgnoreCase));
     }
 }

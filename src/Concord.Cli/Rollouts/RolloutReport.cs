@@ -14,27 +14,32 @@ internal static class RolloutReport
             return;
         }
 
+        Summary(call.Screen, rollout);
+    }
+
+    public static void Summary(Screen screen, RolloutProgress rollout)
+    {
         var reason = rollout is { State: RolloutPhase.Completed, Regional: { } all } ? all.AbortReason : rollout.Reason;
-        call.Screen.Line($"Rollout {rollout.Release} is ", State(rollout), Visible.Of($". {reason}".TrimEnd()));
-        Reasons(call.Screen, rollout.Gates.SelectMany(static gate => gate.Findings));
+        screen.Line($"Rollout {rollout.Release} is ", State(rollout), Visible.Of($". {reason}".TrimEnd()));
+        Reasons(screen, rollout.Gates.SelectMany(static gate => gate.Findings));
         if (rollout.IsWaiting)
         {
-            call.Screen.Hint($"Next:  concord rollout continue {rollout.Release}");
+            screen.Hint($"Next:  concord rollout continue {rollout.Release}");
         }
 
         if (rollout.RestartsPending > 0)
         {
-            call.Screen.Hint("These instances still use earlier values:  concord config instances --behind");
+            screen.Hint("These instances still use earlier values:  concord config instances --behind");
         }
 
         if (rollout.RevertedBy is { } release)
         {
-            call.Screen.Line($"Release {release} has restored the stable settings.");
+            screen.Line($"Release {release} has restored the stable settings.");
         }
 
         if (rollout.Regional is { } regional)
         {
-            RegionalReport.Write(call.Screen, regional);
+            RegionalReport.Write(screen, regional);
         }
     }
 

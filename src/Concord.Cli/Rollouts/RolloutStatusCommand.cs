@@ -21,7 +21,7 @@ internal sealed class RolloutStatusCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var release = await _name.FindAsync(call, stop);
+        var release = await _name.FindAsync(call, stop, onlyReads: true);
         if (call.Get(_wait))
         {
             return await RolloutWait.RunAsync(call, release, stop);

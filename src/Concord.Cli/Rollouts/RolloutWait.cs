@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Concord.Cli.Output;
+using Concord.Client;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Rollouts;
@@ -9,9 +10,69 @@ namespace Concord.Cli.Rollouts;
 internal static class RolloutWait
 {
     public static Option<bool> Option() =>
-        new("--wait") { Description = "Show the progress until the end. The exit code is 1 if the rollout is aborted" };
+        new("--wait")
+        {
+            Description =
+                "Show the progress until the end. Exits with 1 if the rollout is aborted, or an instance rejects it",
+        };
 
-    public static async Task<ExitCode> RunAsync(Invocation call, long release, CancellationToken stop)
+    public static Task<ExitCode> RunAsync(Invocation call, long release, CancellationToken stop) =>
+        RunAsync(call, release, rollout => RolloutReport.Summary(call, rollout), stop);
+
+    /// <param name="print">Gets the rollout when it has ended.</param>
+    public static async Task<ExitCode> RunAsync(
+        Invocation call,
+        long release,
+        Action<RolloutProgress> print,
+        CancellationToken stop
+    )
+    {
+        var rollout = await FollowAsync(call, release, stop);
+        print(rollout);
+        return
+            rollout is { State: RolloutPhase.Completed, Regional: null or { AbortReason: null } }
+            && await HoldsAsync(call, release, stop)
+            ? ExitCode.Ok
+            : ExitCode.Failure;
+    }
+
+    /// <summary>The last programs may still fail within their watch time. The gates have judged the rest.</summary>
+    private static async Task<bool> HoldsAsync(Invocation call, long release, CancellationToken stop)
+    {
+        var shown = "";
+        try
+        {
+            await foreach (
+                var outcome in Polling.EachAsync(call, () => call.Client.Rollouts.GetOutcomeAsync(release, stop), stop)
+            )
+            {
+                if (ReleaseWait.IsRejected(outcome))
+                {
+                    ReleaseWait.Write(call.ErrorScreen, release, outcome);
+                    return false;
+                }
+
+                if (outcome.Watched == 0)
+                {
+                    return true;
+                }
+
+                if (ReleaseWait.Counts(outcome) is var line && line != shown)
+                {
+                    call.ErrorScreen.Line(Ink.Dim($"  {shown = line}"));
+                }
+            }
+        }
+        catch (ConcordServerException gone) when (gone.Code == "release_pruned")
+        {
+            // No instance has such an old release, so the rollout's own result is all there is.
+            return true;
+        }
+
+        throw new UnreachableException();
+    }
+
+    private static async Task<RolloutProgress> FollowAsync(Invocation call, long release, CancellationToken stop)
     {
         var (announced, shown) = (0, "");
         await foreach (var rollout in Polling.EachAsync(call, () => call.Client.Rollouts.GetAsync(release, stop), stop))
@@ -24,15 +85,9 @@ internal static class RolloutWait
                 );
             }
 
-            if (rollout is { Ended: not null, Regional: not null })
-            {
-                return await RegionalReport.WaitAsync(call, release, stop);
-            }
-
             if (rollout.Ended is not null)
             {
-                RolloutReport.Summary(call, rollout);
-                return rollout.State == RolloutPhase.Completed ? ExitCode.Ok : ExitCode.Failure;
+                return rollout.Regional is null ? rollout : await RegionalReport.WaitAsync(call, release, stop);
             }
 
             if (Progress(rollout) is { } line && line != shown)

@@ -221,7 +221,8 @@ internal sealed class ProgramFollower : IAsyncDisposable
     private void ReportServing() =>
         Report(_program.IsReady || _permit is null ? RestartMode.Manual : RestartMode.Stopping);
 
-    private void Report(RestartMode mode) => _subscription.ReportProgram(_verdict.Settings, _verdict.Rejection, mode);
+    private void Report(RestartMode mode) =>
+        _subscription.ReportProgram(_verdict.Settings, _verdict.Rejection, mode, _program.IsWatched);
 
     private void Wake() => _news.Writer.TryWrite(true);
 }

@@ -19,6 +19,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
 
     private volatile string? _failure;
     private volatile bool _isCanary;
+    private volatile bool _isInWatchTime;
 
     /// <summary>A signal has asked the program to end, so it is not started again.</summary>
     private volatile bool _isEnding;
@@ -33,7 +34,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     /// <summary>During a rollout, a failure counts against the staged settings at any time.</summary>
     public required bool WatchesCanary { get; init; }
 
-    /// <summary>Raised when <see cref="IsReady"/> or <see cref="Failure"/> is set.</summary>
+    /// <summary>Raised when <see cref="IsReady"/>, <see cref="IsWatched"/> or <see cref="Failure"/> changes.</summary>
     public event Action? Changed;
 
     /// <summary>The settings are being rolled out. Until that ends, a failure counts against them.</summary>
@@ -45,6 +46,9 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
 
     /// <summary>False while the address of a registered program refuses connections after its start.</summary>
     public bool IsReady => _running is { Listens.IsCompleted: true };
+
+    /// <summary>True during <see cref="WatchTime"/>, and after a failure in it until the fallback.</summary>
+    public bool IsWatched => _isInWatchTime && _former is not null;
 
     /// <summary>Set if the program has failed while it was watched. Then call <see cref="FallBackAsync"/>.</summary>
     public string? Failure => _failure;
@@ -165,7 +169,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
             await old.DisposeAsync();
         }
 
-        (_former, _failure, _isCanary) = (former, null, isCanary);
+        (_former, _failure, _isCanary, _isInWatchTime) = (former, null, isCanary, WatchTime > TimeSpan.Zero);
 
         if (TryStart(variables) is { } started)
         {
@@ -210,6 +214,12 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     private async Task WatchAsync(RunningProgram program)
     {
         var since = context.Time.GetTimestamp();
+        await using var timer = context.Time.CreateTimer(
+            _ => EndWatch(program),
+            null,
+            WatchTime,
+            Timeout.InfiniteTimeSpan
+        );
         await Task.WhenAny(program.Listens, program.Exit);
         Changed?.Invoke();
         var code = await program.Exit;
@@ -221,7 +231,7 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
                 return;
             }
 
-            var isWatched = _former is not null && ((_isCanary && WatchesCanary) || watched < WatchTime);
+            var isWatched = _former is not null && ((_isCanary && WatchesCanary) || _isInWatchTime);
             if (!isWatched || _isEnding || !program.IsFailure(code))
             {
                 _exit.TrySetResult(code);
@@ -230,6 +240,19 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
 
             _failure =
                 $"{command[0]} exited with code {code}, {(int)(StartTime + watched).TotalSeconds} s after its start.";
+        }
+
+        Changed?.Invoke();
+    }
+
+    private void EndWatch(RunningProgram program)
+    {
+        lock (_lock)
+        {
+            if (_running == program && !program.Exit.IsCompleted)
+            {
+                _isInWatchTime = false;
+            }
         }
 
         Changed?.Invoke();

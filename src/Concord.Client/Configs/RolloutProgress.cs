@@ -125,4 +125,10 @@ public sealed record ReleaseUptake(
 
     /// <summary>Those of the applied ones that use some values only after a restart.</summary>
     public int RestartPending { get; init; }
+
+    /// <summary>Programs within their watch time: they run, but a failure would still reject their settings.</summary>
+    public int Watched { get; init; }
+
+    /// <summary>Instances that reject a later release. They count neither as rejected nor as superseded.</summary>
+    public int RejectedLater { get; init; }
 }

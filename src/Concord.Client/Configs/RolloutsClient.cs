@@ -47,7 +47,8 @@ public sealed class RolloutsClient
         return (await call.ResponseAsync.ConfigureAwait(false)).ToRecord();
     }
 
-    /// <param name="application">Null is any; so is a null environment.</param>
+    /// <param name="application">Null is any; so is a null environment. With both, the page has all rollouts that
+    /// reach the environment, also through its defaults and imports.</param>
     /// <param name="limit">At most 200; 0 means 20.</param>
     /// <param name="before">Only rollouts with a smaller number; 0 begins with the newest.</param>
     public async Task<RolloutPage> ListAsync(

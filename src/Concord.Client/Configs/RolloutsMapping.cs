@@ -75,6 +75,8 @@ internal static class RolloutsMapping
         {
             Lost = outcome.Lost,
             RestartPending = outcome.RestartPending,
+            Watched = outcome.Watched,
+            RejectedLater = outcome.RejectedLater,
         };
 
     private static long? MsOf(TimeSpan? time) => time is { } some ? (long)Math.Ceiling(some.TotalMilliseconds) : null;

@@ -51,6 +51,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     private bool _reportDue;
     private bool _holdReports;
     private RestartMode _restartMode;
+    private bool _isWatched;
 
     /// <summary>What each report says about keys. Its usage is sent once for each connection and change.</summary>
     private V1.WatchConfigRequest.Types.Report _keys = new();
@@ -282,16 +283,16 @@ public sealed class ConfigSubscription : IAsyncDisposable
 
     /// <summary>Reports for <see cref="ConfigSubscriptionOptions.ProgramRestarts"/>, unless nothing is new.</summary>
     /// <param name="snapshot">The last one that the program has tried.</param>
-    internal void ReportProgram(SettingsSnapshot snapshot, string? rejection, RestartMode mode)
+    internal void ReportProgram(SettingsSnapshot snapshot, string? rejection, RestartMode mode, bool isWatched)
     {
         lock (_gate)
         {
-            if (_verdict == (snapshot, rejection) && _restartMode == mode)
+            if (_verdict == (snapshot, rejection) && _restartMode == mode && _isWatched == isWatched)
             {
                 return;
             }
 
-            (_verdict, _restartMode, _reportDue) = ((snapshot, rejection), mode, true);
+            (_verdict, _restartMode, _isWatched, _reportDue) = ((snapshot, rejection), mode, isWatched, true);
         }
 
         _stream.Wake();
@@ -688,6 +689,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
             Outcome = rejection is null ? Outcome.Applied : Outcome.Rejected,
             Reason = rejection ?? "",
             Retry = snapshot.Retry,
+            IsWatched = _isWatched,
             Usage = Equals(_keys.Usage, _sentUsage) ? null : _keys.Usage,
             ChangedKeys = { _keys.ChangedKeys },
             RestartKeys = { _keys.RestartKeys },

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Concord.Cli.Sidecar;
 using Concord.Documents.Formats;
+using Concord.Tests.Cli;
 
 namespace Concord.Tests.Compatible;
 
@@ -133,6 +134,32 @@ public sealed class RunTests : SidecarHost
         await Host.PublishAsync("orders/prod", """{"v":"last"}""");
         await UntilAsync("out", "last");
         Assert.Equal("old\nnew\nold\nnew\nold\nnew\nlast\n", Read("out"));
+    }
+
+    [Theory]
+    [InlineData("config publish orders/prod --wait-timeout 20s", "1h", 1)]
+    [InlineData("config publish orders/prod", "2s", 0)]
+    [InlineData("rollout start orders/prod --steps 100 --bake 1s", "1h", 1)]
+    public async Task Waiting_for_a_release_includes_the_watch_time(string command, string watchTime, int exitCode)
+    {
+        await Host.PublishAsync("orders/prod", """{"v":"good"}""");
+        var program = $"until [ -e {PathOf("fail-")}$v ]; do sleep 0.05; done; exit 3";
+        _ = RunAsync("run", [.. $"--restart --watch-time {watchTime} --start-time 0 -- sh -c".Split(' '), program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        await Host.UntilPrintsAsync("config put orders/prod v=new", "Draft saved");
+
+        var waiting = new CliStart { Endpoint = Host.Cluster.ClientUrl(0), Time = TimeProvider.System }.RunAsync(
+            $"{command} -m why --wait".Split(' ')
+        );
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
+        if (command.StartsWith("rollout", StringComparison.Ordinal))
+        {
+            await Host.UntilPrintsAsync("rollout status 2", "is completed");
+        }
+
+        Write(exitCode == 0 ? "unused" : "fail-new", "");
+
+        Assert.Equal(exitCode, (await waiting).ExitCode);
     }
 
     [Fact]

@@ -44,8 +44,39 @@ public sealed class RolloutClusterTests
         await cluster.RunAsync(0, "", "config put shared/prod port=2");
         await cluster.RunAsync(0, "", "rollout start shared/prod -m port");
 
-        await cluster.RunAsync(0, "Rollout 6 is still active in shop/prod", "rollout abort shop/prod");
-        await cluster.RunAsync(0, "Drafted again", "rollout redraft shop/prod");
+        await cluster.RunAsync(0, "Rollout 6 is", "rollout status shop/prod");
+        await cluster.RunAsync(3, "The newest rollout that reaches shop/prod is 6", "rollout abort shop/prod");
+        await cluster.RunAsync(0, "Drafted again", "rollout redraft 4");
+        await cluster.RunAsync(0, "", "rollout abort shared/prod");
+        await cluster.RunAsync(1, "Rollout 6 is aborted", "rollout status shop/prod --wait");
+    }
+
+    [Theory]
+    [InlineData("new", "", 0, "Instances: 1 applied")]
+    [InlineData("invalid", "", 1, "Release 2 was rejected")]
+    [InlineData("new", " --strategy quick --steps 100 --bake 1s", 0, "Rollout 2 is completed")]
+    [InlineData("invalid", " --strategy quick", 1, "Rollout 2 is aborted")]
+    public async Task A_review_is_published_and_followed(string mode, string options, int exitCode, string shows)
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);
+        await cluster.RunAsync(0, "", $"config put shop/prod mode={mode}");
+        await cluster.RunAsync(0, "", "review request shop/prod -m why");
+
+        await cluster.RunAsync(2, "cannot be combined", "review publish 1 --wait --at 2999-01-01T00:00:00Z");
+        await cluster.RunAsync(exitCode, shows, $"review publish 1 --wait{options}");
+    }
+
+    [Fact]
+    public async Task A_completed_rollout_is_no_success_while_a_later_release_is_rejected()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);
+        await cluster.RollAsync("new", 0, "is completed", "--steps 100 --bake 1s --wait");
+        await cluster.RunAsync(0, "", "config put shop/prod mode=invalid");
+        await cluster.RunAsync(1, "was rejected", "config publish shop/prod -m bad --wait");
+
+        await cluster.RunAsync(1, "A later release was rejected", "rollout status shop/prod --wait");
+        await cluster.RunAsync(0, "", "config rollback shop/prod -m back --wait");
+        await cluster.RunAsync(0, "is completed", "rollout status shop/prod --wait");
     }
 
     [Fact]

@@ -147,6 +147,10 @@ internal sealed record DeliveryOutcome(
     IReadOnlyList<string> Silent
 )
 {
+    public int Watched { get; init; }
+
+    public int RejectedLater { get; init; }
+
     public static DeliveryOutcome Of(Model.DeliveryOutcome one) =>
         new(
             one.Applied,
@@ -158,7 +162,11 @@ internal sealed record DeliveryOutcome(
             one.RestartPending,
             [.. one.Rejections.Select(Finding.Of)],
             one.Silent
-        );
+        )
+        {
+            Watched = one.Watched,
+            RejectedLater = one.RejectedLater,
+        };
 }
 
 internal sealed record PublishPolicy(

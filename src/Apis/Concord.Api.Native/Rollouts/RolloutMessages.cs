@@ -105,6 +105,8 @@ internal static class RolloutMessages
             Delivered = outcome.Delivered,
             Superseded = outcome.Superseded,
             RestartPending = outcome.RestartPending,
+            Watched = outcome.Watched,
+            RejectedLater = outcome.RejectedLater,
             Lost = outcome.Lost,
             Rejections = { outcome.Rejections.Select(Finding) },
             Silent = { outcome.Silent },

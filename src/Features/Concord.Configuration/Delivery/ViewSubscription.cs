@@ -131,6 +131,9 @@ public sealed class ViewSubscription(
 
     internal RestartMode RestartMode { get; set; }
 
+    /// <summary>A failure of its program would still reject the settings that it has applied.</summary>
+    public bool IsWatched { get; set; }
+
     internal bool AwaitsRestart => RestartKeys.Count > 0 && RestartMode == RestartMode.OnRequest;
 
     /// <summary>Shared and counted by <see cref="KeyReports"/>. Null if it is unknown.</summary>

@@ -177,4 +177,12 @@ public sealed record DeliveryOutcome(
     /// <summary>Those of the applied ones that need a restart now.</summary>
     [JsonIgnore]
     public int RestartPending { get; init; }
+
+    /// <summary>Programs that run now, and whose failure would still reject their settings.</summary>
+    [JsonIgnore]
+    public int Watched { get; init; }
+
+    /// <summary>Instances that now reject a later release.</summary>
+    [JsonIgnore]
+    public int RejectedLater { get; init; }
 }

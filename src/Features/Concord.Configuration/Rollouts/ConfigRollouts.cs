@@ -104,7 +104,10 @@ public sealed class ConfigRollouts(
         return (await CountRestartsAsync([rollout], cancellation))[0];
     }
 
-    /// <summary>Newest first. An empty name is any, and <paramref name="before"/> 0 begins with the newest.</summary>
+    /// <summary>
+    /// Newest first. An empty name is any, and <paramref name="before"/> 0 begins with the newest. With both names, it
+    /// lists all that reach the environment, also through its defaults and imports.
+    /// </summary>
     public async Task<(IReadOnlyList<Rollout> Rollouts, bool More)> ListAsync(
         string application,
         string environment,
@@ -121,20 +124,20 @@ public sealed class ConfigRollouts(
 
         (IReadOnlyList<Rollout>, bool) List(ConfigState state)
         {
+            Func<ConfigPath, bool> isWanted =
+                application.Length > 0 && environment.Length > 0
+                    ? Reach.Of(state, application, environment).Includes
+                    : IsNamed;
             var found = Before(state, before > 0 ? before : state.LastRelease().Number + 1)
-                .Where(rollout => rollout.ConfigPaths().Any(path => IsWanted(path) && state.Rights.MayRead(path)))
+                .Where(rollout => rollout.ConfigPaths().Any(path => isWanted(path) && state.Rights.MayRead(path)))
                 .Take(limit + 1)
                 .ToList();
             return ([.. found.Take(limit).Select(rollout => Visible(state.Rights, rollout))], found.Count > limit);
         }
 
-        bool IsWanted(ConfigPath path) =>
+        bool IsNamed(ConfigPath path) =>
             (application.Length == 0 || path.Application == application)
-            && (
-                environment.Length == 0
-                || path.Environment == environment
-                || path.Environment == EnvironmentNames.Twin(environment)
-            );
+            && (environment.Length == 0 || Reach.AreSame(path.Environment, environment));
     }
 
     public async Task<Rollout> ControlAsync(

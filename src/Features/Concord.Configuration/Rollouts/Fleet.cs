@@ -43,6 +43,14 @@ internal sealed record Subscriber(string Id, string Host, string Application, st
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RestartMode RestartMode { get; init; }
 
+    /// <inheritdoc cref="ViewSubscription.IsWatched"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsWatched { get; init; }
+
+    /// <summary>If it is superseded: pending or rejected, until it has applied the later release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Uptake? Later { get; init; }
+
     /// <summary>A program whose restarts the <see cref="ProgramPacer"/> permits.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaced { get; init; }

@@ -196,6 +196,15 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             { Applied: true } when hasRelease && report.Version == version => (Uptake.Applied, null),
             _ => (Uptake.Pending, (string?)null),
         };
+
+        // A rollout judges its own canaries.
+        var isOnLater = uptake == Uptake.Superseded && !view.IsStaged && report is not null;
+        var later =
+            !isOnLater ? null
+            : one.IsRefused ? Uptake.Rejected
+            : report!.Version != version ? Uptake.Pending
+            : report.Applied ? (Uptake?)null
+            : Uptake.Rejected;
         var pods = one.PodsWith(version);
         return new(instance.Id, instance.Host, view.Key.Application, one.Labels.Text, uptake)
         {
@@ -206,6 +215,8 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             Environment = one.Group.View.Selection.Environment,
             IsLockedOut = uptake == Uptake.Rejected && one.IsRefused,
             IsPaced = instance.ProgramRestarts == Protocol.V1.ProgramRestarts.Paced,
+            IsWatched = one.IsWatched && (uptake == Uptake.Applied || (isOnLater && later is null)),
+            Later = later,
             Workload = workload,
             RestartMode = one.RestartMode,
             Rejection = reason is null ? null : new(instance.Id, reason, SourcesOf(view.Layers)),
@@ -239,7 +250,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         return
         [
             .. found
-                .OrderByDescending(static one => (one.Uptake, one.NeedsRestart, one.RestartMode))
+                .OrderByDescending(static one => (one.Uptake, one.Later, one.NeedsRestart, one.RestartMode))
                 .DistinctBy(static one => (one.Id, one.Workload))
                 .Select(one =>
                     one.Rejection is null || ++reasons <= Finding.KeptMax ? one : one with { Rejection = null }

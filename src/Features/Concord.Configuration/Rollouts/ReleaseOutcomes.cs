@@ -36,9 +36,20 @@ public sealed class ReleaseOutcomes(
     internal async Task<DeliveryOutcome> MeasureAsync(long release, CancellationToken cancellation)
     {
         var live = await census.TakeAsync(release, cancellation);
-        return Plan(store.State(), release, live) is { Transaction: null } unchanged
+        var outcome = Plan(store.State(), release, live) is { Transaction: null } unchanged
             ? unchanged.Result
             : (await store.UpdateAsync(Recording, state => Plan(state, release, live), cancellation)).Result;
+
+        // A later release carries this one's values, so its fate counts now. It is no part of this one's record.
+        var pending = live.Subscribers.Count(static one => one.Later == Uptake.Pending);
+        var rejected = live.Subscribers.Count(static one => one.Later == Uptake.Rejected);
+        return outcome with
+        {
+            Pending = outcome.Pending + pending,
+            Superseded = outcome.Superseded - pending - rejected,
+            RejectedLater = rejected,
+            Watched = live.Subscribers.Count(static one => one.IsWatched),
+        };
     }
 
     /// <summary>A completed rollout, with the restarts that are pending now.</summary>

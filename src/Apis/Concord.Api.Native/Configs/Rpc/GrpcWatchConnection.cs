@@ -189,6 +189,12 @@ internal sealed class GrpcWatchConnection(
     {
         if (Find(report.Subscription) is { } subscription)
         {
+            // A rejection leaves the mark. Otherwise a census could find the release applied and no longer watched.
+            if (report.Outcome == WatchConfigRequest.Types.Outcome.Applied)
+            {
+                subscription.IsWatched = report.IsWatched;
+            }
+
             hub.Keys.Take(
                 subscription,
                 new(report.ChangedKeys, report.RestartKeys, KeyReport.Encode(report.Usage), report.Restart)
