@@ -59,7 +59,7 @@ public static class NativeApi
         JsonMethod.Map(routes, all);
         var v1 = routes
             .MapGroup("/v1")
-            .AddEndpointFilter(UnknownParameters.WarnAsync)
+            .AddEndpointFilter(UnknownParameters.FilterAsync)
             .AddEndpointFilter(routes.ServiceProvider.GetRequiredService<JsonResponseFilter>().FilterAsync)
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status404NotFound);

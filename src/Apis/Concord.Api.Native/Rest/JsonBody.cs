@@ -33,7 +33,9 @@ internal static partial class JsonBody
                     ConfigErrorCode.InvalidRequest,
                     $"The body does not have the expected form: {Reason(e, field)}",
                     field,
-                    Remedy
+                    UnknownMember().Match(e.Message) is { Success: true } unknown
+                        ? KnownMembers(type, unknown.Groups["type"].Value)
+                        : Remedy
                 )
                 {
                     Line = (int)(e.LineNumber ?? -1) + 1,
@@ -101,6 +103,29 @@ internal static partial class JsonBody
             : sentence;
     }
 
+    /// <param name="owner">The .NET name of the body's type, or of a type inside it.</param>
+    private static string KnownMembers(JsonTypeInfo body, string owner)
+    {
+        List<JsonTypeInfo> types = [body];
+        for (var i = 0; i < types.Count; i++)
+        {
+            var members = types[i]
+                .Properties.Where(static one => one.Set is not null || one.AssociatedParameter is not null)
+                .ToList();
+            if (types[i].Type.ToString() == owner)
+            {
+                return members.Count == 0
+                    ? "This route takes no body."
+                    : $"The object has these members: {string.Join(", ", members.Select(static one => one.Name))}.";
+            }
+
+            var inner = members.Select(static one => one.PropertyType).Append(types[i].ElementType).OfType<Type>();
+            types.AddRange([.. inner.Select(body.Options.GetTypeInfo).Except(types)]);
+        }
+
+        return Remedy;
+    }
+
     private static string KindOf(string type) =>
         type switch
         {
@@ -115,7 +140,7 @@ internal static partial class JsonBody
     private static ConfigException Invalid(string message, string field, string remedy) =>
         new(new ConfigError(ConfigErrorCode.InvalidRequest, message, field, remedy));
 
-    [GeneratedRegex("^The JSON property '(?<name>[^']*)' could not be mapped")]
+    [GeneratedRegex("^The JSON property '(?<name>.*)' could not be mapped .* '(?<type>.*)'", RegexOptions.Singleline)]
     private static partial Regex UnknownMember();
 
     [GeneratedRegex(@"^The JSON value could not be converted to (?<type>.+?)\. Path:")]

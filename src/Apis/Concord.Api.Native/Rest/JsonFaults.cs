@@ -23,6 +23,19 @@ internal sealed class JsonFaults(MessageDescriptor type, long charactersLeft)
         }
     }
 
+    /// <summary>The message that has the member at a place, or lacks it.</summary>
+    public static MessageDescriptor OwnerOf(string place, MessageDescriptor type) =>
+        place
+            .Split('.')
+            .SkipLast(1)
+            .Select(static part => part.Split('[')[0])
+            .Aggregate(type, static (outer, name) =>
+                outer.Fields.InDeclarationOrder().FirstOrDefault(one => one.JsonName == name || one.Name == name)
+                    is { FieldType: FieldType.Message, IsMap: false } field
+                    ? field.MessageType
+                    : outer
+            );
+
     /// <summary>Parses each child alone, between the texts that put it at its place in the message.</summary>
     private string Below(JsonElement node, string before, string after)
     {

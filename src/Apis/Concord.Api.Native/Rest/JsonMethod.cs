@@ -87,19 +87,7 @@ internal sealed class JsonMethod
 
     private async Task AnswerAsync(HttpContext http)
     {
-        if (http.Request.Query.Count > 0)
-        {
-            // Otherwise ?dryRun=true would publish.
-            throw new ConfigException(
-                new(
-                    ConfigErrorCode.InvalidRequest,
-                    "This route has no query parameters.",
-                    "query",
-                    "Send each field in the body."
-                )
-            );
-        }
-
+        UnknownParameters.RefuseInQuery(http);
         var request = Parse(await RestRequests.BodyAsync(http.Request, http.RequestAborted));
         var service = ActivatorUtilities.GetServiceOrCreateInstance(http.RequestServices, _service);
         string json;
@@ -134,15 +122,16 @@ internal sealed class JsonMethod
         }
         catch (Exception e) when (e is InvalidJsonException or InvalidProtocolBufferException)
         {
-            var fields = _method.InputType.Fields.InDeclarationOrder().Select(static one => one.JsonName);
             var place = JsonFaults.PlaceOf(body, _method.InputType);
+            var owner = JsonFaults.OwnerOf(place, _method.InputType);
+            var fields = string.Join(", ", owner.Fields.InDeclarationOrder().Select(static one => one.JsonName));
             throw new ConfigException(
                 new ConfigError(
                     ConfigErrorCode.InvalidRequest,
                     $"The body is no {_method.InputType.Name}: {Problems.Shorten(e.Message)}"
                         + (place.Length > 0 ? $" (at '{Problems.Shorten(place)}')" : ""),
                     "body",
-                    $"Send an object with some of these fields: {string.Join(", ", fields)}."
+                    fields.Length > 0 ? $"{owner.Name} has these fields: {fields}." : $"{owner.Name} has no fields."
                 ),
                 e
             );

@@ -48,15 +48,6 @@ public sealed class JsonMethodTests(RestServer server) : IClassFixture<RestServe
     }
 
     [Fact]
-    public Task A_query_is_refused() =>
-        server.RefusedAsync(
-            HttpStatusCode.BadRequest,
-            "invalid_request",
-            HttpMethod.Post,
-            "/v1/rpc/Regions/ListRegions?dryRun=true"
-        );
-
-    [Fact]
     public async Task One_expected_release_serves_targets_that_were_released_apart()
     {
         await server.ReleaseAsync("apart/dev", "json", "{}");

@@ -151,18 +151,6 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
                 .GetString();
     }
 
-    [Fact]
-    public async Task An_unknown_query_parameter_gets_a_warning()
-    {
-        using var answer = await server.SendAsync(HttpMethod.Get, "/v1/apps?LIMIT=1&limt=1&a%0Ab=1&access=1");
-
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        Assert.Equal(
-            ["Unknown query parameters are ignored: limt, a%0Ab, access"],
-            answer.Headers.GetValues("Concord-Warning")
-        );
-    }
-
     /// <summary>
     /// A scope is only two names. An impact is stored only as the body of a webhook, which is public. The settings of a
     /// rollout are stored as a request gives them.

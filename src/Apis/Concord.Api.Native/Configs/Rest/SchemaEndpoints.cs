@@ -39,6 +39,7 @@ internal static class SchemaEndpoints
         schema
             .MapPost("/check", CheckAsync)
             .WithName("CheckSchema")
+            .WithMetadata(UnknownParameters.Tolerated)
             .WithSummary("Checks the published settings against the schema in the body, or else the stored one")
             .Accepts<string>(isOptional: true, "application/schema+json", RestDescription.AnyType);
     }

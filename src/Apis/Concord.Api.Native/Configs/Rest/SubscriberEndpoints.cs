@@ -19,8 +19,10 @@ internal static class SubscriberEndpoints
     /// <summary>Below the idle timeouts of common proxies.</summary>
     private const string DefaultWait = "25s";
 
-    public static void Map(RouteGroupBuilder app)
+    public static void Map(RouteGroupBuilder scope)
     {
+        // A newer client adds parameters. An older member that refused them would cut a service off from its settings.
+        var app = scope.MapGroup("").WithMetadata(UnknownParameters.Tolerated);
         app.MapGet("/effective/watch", WatchAsync)
             .WithName("WatchEffective")
             .WithMetadata(NativeApi.Rest with { IsSubscription = true })

@@ -65,7 +65,8 @@ internal static class RegistryRest
         v1.MapDelete("/services/{service}/instances/{id}/drain", DrainAsync)
             .WithName("EndDrain")
             .ProducesWriteProblems()
-            .WithSummary("Undoes a drain. The instance gets its last known state");
+            .WithSummary("Undoes a drain. The instance gets its last known state")
+            .Accepts<DrainBody>(isOptional: true, "application/json", RestDescription.AnyType);
         v1.MapPut("/services/{service}/instances/{id}/maintenance", MaintainAsync)
             .WithName("BeginMaintenance")
             .ProducesWriteProblems()
