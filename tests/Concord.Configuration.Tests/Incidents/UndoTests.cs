@@ -42,6 +42,24 @@ public sealed class UndoTests : HistoryTest
     }
 
     [Fact]
+    public async Task A_prune_of_the_importer_keeps_the_releases_of_its_imports_in_the_history()
+    {
+        await Centre.ReleaseAsync("common/default", "a=0");
+        await Centre.ReleaseAsync("mail/default", "b=0");
+        await Centre.ImportAsync(Prod, "common");
+        await Centre.ReleaseAsync("common/default", "a=1");
+        await Centre.ReleaseAsync("mail/default", "b=1");
+        await Centre.ImportAsync(Prod, "common # shared");
+        await Centre.ImportAsync(Prod, "mail\n- common");
+        await Centre.ImportAsync(Prod, "mail\n- common # shared");
+        await Centre.ImportAsync(Prod, "common\n- mail");
+
+        Assert.Equal(2, await PruneAsync(new() { Application = "shop", Keep = 1 }));
+
+        Assert.Equal("9, 7, 4 common/default, 3", await Centre.HistoryAsync(Prod));
+    }
+
+    [Fact]
     public async Task A_rollback_names_an_inherited_change_instead_of_switching_a_flag_on()
     {
         await Centre.SwitchAsync(Prod, "pay", true);

@@ -113,18 +113,15 @@ internal static class EffectiveHistory
         var imported =
             from environment in own
             let list = new ConfigPath(scope.Application, environment, ConfigNames.ImportsName, Labels.Empty)
-            let versions = state.Versions(list).ToList()
             let live = state.Head(list)?.Release ?? 0
-            from version in versions
-            from import in state.Imports(new(list, version, default, Removed: false, Revision: 0))
-            group version by (import, live) into naming
-            from environment in own
-            let application = naming.Key.import.Application
+            from naming in state.ImportHistory(list)
+            from layer in own
+            let application = naming.Key.Application
             select new Source(
-                new(application, state.Spelled(application, environment)),
-                naming.Key.import.Name,
+                new(application, state.Spelled(application, layer)),
+                naming.Key.Name,
                 naming.Min(),
-                naming.Max() >= naming.Key.live ? long.MaxValue : naming.Key.live
+                naming.Max() >= live ? long.MaxValue : live
             );
         return [.. own.Select(one => new Source(new(scope.Application, one), null, 0, long.MaxValue)), .. imported];
     }

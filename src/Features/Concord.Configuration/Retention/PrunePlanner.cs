@@ -45,6 +45,8 @@ internal static class PrunePlanner
             recent++;
         }
 
+        // The history of an environment lists the releases of an import from the first list that has named it.
+        var firstImports = path.IsImports ? state.ImportHistory(path).Select(static naming => naming.Min()) : [];
         var kept = ReleasePins
             .All(state)
             .Select(static pin => pin.Release)
@@ -52,6 +54,7 @@ internal static class PrunePlanner
             .Concat(state.ActiveRollouts())
             .Append(state.Draft(path)?.Record.BaseRelease ?? 0)
             .SelectMany(NeededFor)
+            .Concat(firstImports.Select(IndexAt))
             .Concat(Enumerable.Range(recent, items.Count - recent))
             .Where(index => index >= 0 && !ReleaseContent.IsPruned(items[index].ValueSpan))
             .SelectMany(index => (int[])[index, IndexAt(state.Origin(path, releases[index]))])

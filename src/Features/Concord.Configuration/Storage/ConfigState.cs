@@ -214,6 +214,16 @@ public sealed class ConfigState(KeySpaceView store, ConfigCaches caches, ConfigR
         }
     }
 
+    /// <summary>Each import that a list names or has named, with the stored versions that name it.</summary>
+    public ILookup<Import, long> ImportHistory(ConfigPath list) =>
+        Versions(list)
+            .ToList()
+            .SelectMany(
+                version => Imports(new(list, version, default, Removed: false, Revision: 0)),
+                static (version, import) => (version, import)
+            )
+            .ToLookup(static one => one.import, static one => one.version);
+
     /// <summary>Every list of imports that is or was published. This reads all heads.</summary>
     public IEnumerable<ConfigPath> ImportLists() =>
         Items(ConfigKeys.AllHeads)
