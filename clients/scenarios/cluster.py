@@ -12,6 +12,7 @@ import ssl
 import subprocess
 import threading
 import time
+import urllib.parse
 import urllib.request
 from pathlib import Path
 
@@ -125,3 +126,18 @@ class Backend(http.server.ThreadingHTTPServer):
     def server_close(self):
         self.shutdown()
         super().server_close()
+
+
+class Outage(Backend):
+    """A member that answers each POST with 503. It keeps the query of the first one from each host."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(self.path).query))
+            self.server.first_queries.setdefault(query["host"], query)
+            self.send_response_only(503)
+            self.end_headers()
+
+    def __init__(self):
+        self.first_queries = {}
+        super().__init__("outage")

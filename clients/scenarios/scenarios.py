@@ -19,7 +19,7 @@ import uuid
 from pathlib import Path
 from random import Random
 
-from cluster import CLEAN_ENVIRONMENT, REPOSITORY, Backend, Balancer, Cluster, until
+from cluster import CLEAN_ENVIRONMENT, REPOSITORY, Backend, Balancer, Cluster, Outage, until
 from random_flags import GROUPS, USERS, random_flags
 
 # The source of each driver, and the command that runs it after clients/install.
@@ -226,6 +226,16 @@ class Scenarios(unittest.TestCase):
         self.balancer.is_up, other.is_up = True, False
         self.publish(size=3)
         clients.until("size", 3)
+
+    def test_the_first_poll_has_the_revision_of_the_file(self):
+        self.publish(size=1)
+        self.subscribe().stop()
+        revisions = {name: str(json.loads(file.read_text())["revision"]) for name, file in self.caches.items()}
+        member = self.enterContext(Outage())
+
+        self.subscribe(ENDPOINTS=f"http://127.0.0.1:{member.server_port}", CACERT="", TOKEN="")
+
+        self.assertEqual({host: query.get("from") for host, query in member.first_queries.items()}, revisions)
 
     def test_a_member_that_hangs_is_passed_over(self):
         self.publish(size=1)

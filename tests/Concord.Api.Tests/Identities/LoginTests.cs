@@ -178,6 +178,37 @@ public sealed class LoginTests : IdentityTestBase
         Assert.Single(Records());
     }
 
+    [Fact]
+    public async Task The_logins_of_one_user_do_not_end_the_session_of_another()
+    {
+        var roots = await StartAsync();
+        var root = new Approver(new("root", Store.View.Auth.Revision), "browser", Time.GetUtcNow().AddHours(10));
+        await Requests.ConfirmAsync(roots.Request, roots.UserCode, root, Cancellation);
+
+        for (var count = 0; count < LoginSessions.PerUserMax; count++)
+        {
+            Time.Advance(TimeSpan.FromSeconds(1));
+            await ConfirmedAsync();
+        }
+
+        Assert.Equal("root", await UserAsync(roots.Token));
+    }
+
+    [Theory]
+    [InlineData("oidc:ada", 1)]
+    [InlineData("alice", 10)]
+    public async Task A_login_through_a_provider_ends_ten_hours_after_the_sign_in_there(string user, int hoursLeft)
+    {
+        // Tokens count in whole seconds.
+        Time.SetUtcNow(DateTimeOffset.FromUnixTimeSeconds(Time.GetUtcNow().ToUnixTimeSeconds() + 1));
+        using var console = new ConsoleSessions(Store, Service<TokenKeyRotation>(), Time);
+        var session = await console.IssueAsync(Store.View.Auth, user, Cancellation);
+
+        Time.Advance(TimeSpan.FromHours(9));
+
+        Assert.Equal(Time.GetUtcNow().AddHours(hoursLeft), console.EndOf(session, new(user, Store.View.Auth.Revision)));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("desk\nAddress: 10.0.0.1")]

@@ -82,6 +82,24 @@ public sealed class CompareWithTests : IDisposable
     }
 
     [Fact]
+    public async Task The_differences_of_the_plan_hide_a_decrypted_value()
+    {
+        Write("orders.yml", "Pin: '{cipher}0a'\npin: two\n");
+        await using var old = await ReplayServer.StartAsync(static request =>
+            Task.FromResult(
+                request.Path == "/orders/default"
+                    ? (200, """{"propertySources":[{"name":"/r/orders.yml","source":{"Pin":"hunter","pin":"two"}}]}""")
+                    : (200, """{"propertySources":[]}""")
+            )
+        );
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+
+        // Each run fails if its output has the clear value.
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--secrets", "--dry-run"), "(secret)");
+        Assert.NotEmpty(await DifferencesAsync(host, "spring", old.Url, "--secrets"));
+    }
+
+    [Fact]
     public async Task A_branch_gets_its_own_secrets_and_files()
     {
         Write(".git/HEAD", "ref: refs/heads/release/2\n");

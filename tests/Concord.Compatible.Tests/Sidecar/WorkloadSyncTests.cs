@@ -63,14 +63,111 @@ public sealed class WorkloadSyncTests : SidecarHost
         Assert.Equal(Good, _state.Target!.Secret);
     }
 
+    [Theory]
+    [InlineData("Job")]
+    [InlineData("ServiceAccount")]
+    public async Task The_fixed_secret_of_another_workload_is_not_written(string kind)
+    {
+        await Host.PublishAsync("orders/prod", """{"port":1}""");
+        var writes = new ConcurrentQueue<string>();
+        await using var server = await StandInAsync(async http =>
+        {
+            if ((await JsonNode.ParseAsync(http.Request.Body))!["stringData"] is not null)
+            {
+                writes.Enqueue(http.Request.Path);
+            }
+
+            await http.Response.WriteAsync("{}");
+        });
+        using var api = new KubernetesApi(new(server.Urls.Single()), account: null);
+        await using var client = new ConcordClient(Host.Cluster.ClientUrl(0));
+        await using var sync = new WorkloadSync(ContextOf(api), new("shop", null), client);
+        var rival = Asking(WorkloadKind.All.Single(one => one.Name == kind), "rival", "orders");
+        var owner = Asking(WorkloadKind.Deployment, "web", "billing");
+        await sync.SubscribeAsync(rival);
+
+        // A first write shows that the settings have arrived.
+        await Wait.UntilAsync(async () => await WritesAsync(rival) > 0, "it writes a Secret that it owns");
+
+        Assert.Equal(0, await WritesAsync(owner, rival));
+
+        static Workload Asking(WorkloadKind kind, string name, string application) =>
+            new(kind, name, $"uid-{name}", "1")
+            {
+                Options = new(new(application, "prod"), null, false, "", [], [], TimeSpan.MaxValue, Secret: "fixed"),
+            };
+
+        async Task<int> WritesAsync(params Workload[] claims)
+        {
+            writes.Clear();
+            var secrets = new Dictionary<string, StoredSecret> { ["fixed"] = new("", "", Owner: claims[0].Uid) };
+            var pods = Array.Empty<Pod>().ToLookup(static pod => pod.Owner);
+            await sync.StepAsync(rival, new(pods, secrets, claims.ToLookup(static _ => "fixed"), default), default);
+            return writes.Count;
+        }
+    }
+
+    [Theory]
+    [InlineData("pods", false)]
+    [InlineData("replicasets", false)]
+    [InlineData("controllerrevisions", false)]
+    [InlineData("cronjobs", true)]
+    public async Task A_secret_is_deleted_only_if_the_pods_and_their_history_can_be_listed(
+        string forbidden,
+        bool isDeleted
+    )
+    {
+        await using var server = await StandInAsync(http =>
+        {
+            var last = http.Request.Path.Value!.Split('/')[^1];
+            if (HttpMethods.IsDelete(http.Request.Method))
+            {
+                _secrets.TryRemove(last, out _);
+            }
+
+            http.Response.StatusCode = last == forbidden ? 403 : 200;
+            return http.Response.WriteAsync("{}");
+        });
+        using var api = new KubernetesApi(new(server.Urls.Single()), account: null);
+        var secrets = _secrets.ToDictionary(static one => one.Key, static _ => new StoredSecret("", ""));
+
+        await new SecretCollector().TryCollectAsync(
+            ContextOf(api),
+            new("shop", null),
+            secrets,
+            [],
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Equal(isDeleted ? 0 : secrets.Count, _secrets.Count);
+    }
+
+    private static async Task<WebApplication> StandInAsync(RequestDelegate answer)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        var server = builder.Build();
+        server.Run(answer);
+        await server.StartAsync();
+        return server;
+    }
+
+    private static SyncContext ContextOf(KubernetesApi api) =>
+        new(
+            null!,
+            api,
+            new(new(TextWriter.Null, false, false, 80, TimeProvider.System)),
+            null,
+            default,
+            default,
+            TimeProvider.System
+        );
+
     /// <param name="crashes">The pod crashes once the sync has tried to create a Secret.</param>
     private async Task<Workload> UntilPatchedAsync(string? file, bool crashes = false)
     {
         List<Pod> pods = [];
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        await using var server = builder.Build();
-        server.Run(async http =>
+        await using var server = await StandInAsync(async http =>
         {
             var body = (await JsonNode.ParseAsync(http.Request.Body))!;
             if (http.Request.Method == "PATCH")
@@ -89,19 +186,9 @@ public sealed class WorkloadSyncTests : SidecarHost
 
             await http.Response.WriteAsync("{}");
         });
-        await server.StartAsync();
         using var api = new KubernetesApi(new(server.Urls.Single()), account: null);
         await using var client = new ConcordClient(Host.Cluster.ClientUrl(0));
-        var context = new SyncContext(
-            null!,
-            api,
-            new(new(TextWriter.Null, false, false, 80, TimeProvider.System)),
-            null,
-            default,
-            default,
-            TimeProvider.System
-        );
-        await using var sync = new WorkloadSync(context, new("shop", null), client);
+        await using var sync = new WorkloadSync(ContextOf(api), new("shop", null), client);
         var bare = PodTemplate.Of(JsonNode.Parse("""{"spec":{"containers":[{"name":"main"}]}}""")!);
         var workload = new Workload(WorkloadKind.Deployment, "web", "01234567", "1")
         {

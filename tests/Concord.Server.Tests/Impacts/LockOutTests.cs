@@ -63,6 +63,15 @@ public sealed class LockOutTests : ImpactFleet
     }
 
     [Fact]
+    public async Task A_restart_that_the_schema_of_an_import_asks_for_counts_for_its_importers()
+    {
+        Files.Write("schema.json", """{"properties": {"Timeout": {"x-restart": true}}}""");
+        await ArrangeAsync("schema put platform --file ~/schema.json", "config put platform/prod Timeout=6");
+
+        Assert.Equal(1, (int)(await ImpactAsync(DryRun))["restartInstances"]!);
+    }
+
+    [Fact]
     public async Task A_hidden_reference_does_not_tell_it_either()
     {
         await ArrangeAsync("config put platform/prod Url=db?timeout=${Timeout}", "config publish platform/prod -m url");
@@ -149,6 +158,24 @@ public sealed class LockOutTests : ImpactFleet
         await ArrangeAsync(Secret, "policy set platform/prod --refuse-lock-outs");
 
         Assert.Equal(0, (await AsAsync("root", Publish)).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_policy_passes_a_release_that_reaches_an_instance_which_is_locked_out_already()
+    {
+        await ArrangeAsync(Secret, "config share platform --with shop", Publish);
+        var refused = await ConnectAsync("shop", new() { Host = "web-2" });
+        await DoAsync(
+            "role grant-config shop read shop/prod",
+            "role revoke-config shop shop/prod --right read-secrets"
+        );
+        await Wait.UntilAsync(() => refused.State.Refusal is not null, "the instance is refused");
+        await DoAsync("policy set shop/prod --refuse-lock-outs", "config put shop/prod Limit=2");
+
+        var published = await AsAsync("root", "config publish shop/prod -m why");
+
+        Assert.True(published.ExitCode == 0, published.Error);
+        Assert.Contains("Locked out already", published.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -165,6 +165,24 @@ class ClientTest {
     }
 
     @Test
+    void firstPollSendsTheRevisionOfTheFile(@TempDir Path folder) throws Exception {
+        Path file = Files.writeString(folder.resolve("cache"), BinderTest.json("{'format': 1, 'view': 'a/b/@',"
+                + "'version': 'v9', 'release': 9, 'revision': 9, 'settings': {'size': 9}}").toString());
+        var first = new CompletableFuture<String>();
+        server.removeContext("/v1/apps/a/b/effective/poll");
+        server.createContext("/v1/apps/a/b/effective/poll", poll -> {
+            if (first.complete(poll.getRequestURI().getQuery())) {
+                answer(poll, 200, release(9));
+            }
+        });
+        try (var client = builder.build()) {
+            client.subscribe("a/b", Pool.class, options -> options.cacheFile(file));
+
+            assertTrue(List.of(first.get().split("&")).contains("from=9"), first.get());
+        }
+    }
+
+    @Test
     void workerAndCloseOutlastAnyFailureOfTheTokenSupplier() throws Exception {
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         builder.token(() -> {
