@@ -10,7 +10,7 @@ internal sealed class RolloutName : Argument<string>
     public RolloutName()
         : base("ROLLOUT") => Description = "Its number, or APP/ENV for the newest one that reaches it";
 
-    /// <param name="onlyReads">A rollout of defaults or imports reaches others too. Changing it needs its number.</param>
+    /// <param name="onlyReads">Only its number changes a rollout of defaults or imports, which others share.</param>
     public async Task<long> FindAsync(Invocation call, CancellationToken stop, bool onlyReads = false)
     {
         var text = call.Get(this);

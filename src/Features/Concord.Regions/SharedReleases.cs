@@ -427,7 +427,7 @@ public sealed class SharedReleases(
                 "Have it approved in the first region, or publish the same documents here after a review.",
             ConfigErrorCode.Frozen => "It is published when the freeze ends.",
             ConfigErrorCode.LocksOut =>
-                "A confirmation counts only in its own region. Grant the right, or publish the same documents here.",
+                $"{refusal.Error.Remedy} Only a publish of the same documents in this region can confirm it.",
             _ => refusal.Error.Remedy,
         };
 

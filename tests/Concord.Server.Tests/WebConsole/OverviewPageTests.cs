@@ -1,3 +1,4 @@
+using System.Net;
 using AngleSharp.Dom;
 using AngleSharp.Html.Dom;
 using Concord.Tests.Cli;
@@ -41,6 +42,38 @@ public sealed class OverviewPageTests(RestServer server) : IClassFixture<RestSer
             ["owner: team-shop", "on for 25 % of users"],
             feed.QuerySelectorAll(".keys ins").Select(static one => one.TextContent)
         );
+    }
+
+    [Fact]
+    public async Task The_switch_says_where_a_flag_stays_on_and_its_review_has_the_overlays()
+    {
+        await using var own = new RestServer();
+        await own.InitializeAsync();
+        using var visitor = new Visitor(own.Url);
+        await own.ReleaseAsync("shop/default/flags", "yaml", "pay: { id: pay, enabled: true }");
+        await own.ReleaseAsync("shop/prod/flags", "yaml", "pay: { enabled: true }");
+        await RunAsync(own, "flag off shop/prod@zone=eu pay", "flag on shop/prod@zone=eu pay");
+
+        var failed = await visitor.SubmitAsync(
+            await FormAsync("default"),
+            "Turn off now",
+            HttpStatusCode.UnprocessableEntity
+        );
+        await RunAsync(own, "policy set shop/prod --approvals 1");
+        await visitor.SubmitAsync(await FormAsync("prod"), "Request review", fields: [("reason", "errors")]);
+        await RunAsync(own, "review approve 1 --author amy", "review publish 1");
+
+        Assert.Matches(
+            "Release 5 is published, but 'pay' stays on in shop/prod",
+            failed.QuerySelector(".bad")!.TextContent
+        );
+        var listed = await new CliStart { Endpoint = $"{own.Url}" }.RunAsync("flag", "list", "shop/prod@zone=eu");
+        Assert.Matches("pay +off", listed.Out);
+
+        async Task<IHtmlFormElement> FormAsync(string environment) =>
+            (
+                await visitor.OpenAsync($"apps/shop/{environment}/switch?name=pay&to=off")
+            ).QuerySelector<IHtmlFormElement>(".dialog")!;
     }
 
     private static async Task RunAsync(RestServer target, params string[] commands)
