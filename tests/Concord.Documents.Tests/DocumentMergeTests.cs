@@ -192,7 +192,6 @@ public sealed class DocumentMergeTests
     [InlineData("[1,7]", "[1,2,3]", "", "l:2", "[1,7]")]
     [InlineData("[7,2]", "[1]", "", "l:1", "[7,2]")]
     [InlineData("[1,7]", "[5,2]", "l:0", "", "[5,2]")]
-    [InlineData("[7,8]", "[5,6]", "l:0", "l:1", "[5,8]")]
     public void The_chosen_side_of_a_list_counts(string theirs, string yours, string keep, string giveUp, string list)
     {
         var merged = DocumentMerge.Merge(

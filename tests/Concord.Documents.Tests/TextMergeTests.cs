@@ -165,6 +165,25 @@ public sealed class TextMergeTests
     }
 
     [Fact]
+    public void A_list_collides_and_is_chosen_as_a_whole()
+    {
+        const string Before = "[{name: pay, timeout: 5}, {name: cart, timeout: 10}]";
+        const string Theirs = "[{name: pay, timeout: 5}, {name: cart, timeout: 60}]";
+        const string Yours = "[{name: new, timeout: 1}, {name: pay, timeout: 5}, {name: cart, timeout: 10}]";
+
+        var split = Merge(new(["Routes:0:name", "Routes:2:name"], ["Routes:1:timeout"]));
+
+        Assert.Equal([new("Routes", Before, Theirs, Yours)], split.Collisions);
+        Assert.Equal(Yaml(Yours).Text, Merge(new(["Routes"], [])).Document?.Text);
+        Assert.Equal(Yaml(Theirs).Text, Merge(new([], ["Routes"])).Document?.Text);
+
+        static DocumentMerge.Result Merge(ConflictResolution settled) =>
+            DocumentMerge.Merge(Orders, Yaml(Before), Yaml(Theirs), Yaml(Yours), settled);
+
+        static ConfigDocument Yaml(string list) => Of("Yaml", $"Routes: {list}\n");
+    }
+
+    [Fact]
     public void The_differences_of_two_lists_are_the_fewest()
     {
         var random = new Random(1);

@@ -42,13 +42,15 @@ public static class ChangeUnits
     /// The document with some of the units. It has the text of <paramref name="before"/>, unless it takes the unit
     /// <see cref="Document"/>.
     /// </summary>
+    /// <param name="prefersLines">Copied lines keep their notation and place, but may bring comments along.</param>
     /// <returns>Null if no edit gives exactly these values and types.</returns>
     public static ConfigDocument? Take(
         ConfigPath path,
         ConfigDocument? before,
         ConfigDocument after,
         IReadOnlySet<string> units,
-        Action? checkpoint = null
+        Action? checkpoint = null,
+        bool prefersLines = true
     )
     {
         var (start, source) = (before ?? after with { Content = "" }, after);
@@ -69,12 +71,14 @@ public static class ChangeUnits
             .Concat(settings.Of(source).Where(one => IsCopied(one.Key)))
             .ToDictionary(KeyText.Identity);
 
-        // Copied lines keep their notation and place.
-        return (
+        return prefersLines ? ByLines() ?? ByKeys() : ByKeys() ?? ByLines();
+
+        ConfigDocument? ByLines() =>
             start.Format == source.Format
                 ? Verified(() => KeyRevert.Of(path, source, start, [.. copied], checkpoint))
-                : null
-        ) ?? Verified(() => SettingsCopy.Into(start, source, path.Name, copied, checkpoint));
+                : null;
+
+        ConfigDocument? ByKeys() => Verified(() => SettingsCopy.Into(start, source, path.Name, copied, checkpoint));
 
         bool IsCopied(string key) => KeyText.Upwards(key).Any(copied.Contains);
 

@@ -1,3 +1,5 @@
+using Concord.Documents.Formats;
+
 namespace Concord.Documents.Merging;
 
 /// <summary>
@@ -9,4 +11,15 @@ namespace Concord.Documents.Merging;
 public sealed record ConflictResolution(IReadOnlyCollection<string> Mine, IReadOnlyCollection<string> Theirs)
 {
     public static ConflictResolution None { get; } = new([], []);
+
+    /// <summary>Different choices within one list decide nothing. They would mix its elements by index.</summary>
+    internal ConflictResolution WithoutSplitLists()
+    {
+        var split = Mine.Select(DocumentMerge.UnitOf)
+            .Intersect(Theirs.Select(DocumentMerge.UnitOf), KeyText.Identity)
+            .ToHashSet(KeyText.Identity);
+        return new([.. Mine.Where(IsWhole)], [.. Theirs.Where(IsWhole)]);
+
+        bool IsWhole(string key) => !split.Contains(DocumentMerge.UnitOf(key));
+    }
 }

@@ -39,7 +39,7 @@ public static class DocumentMerge
         Action? checkpoint = null
     )
     {
-        settled ??= ConflictResolution.None;
+        settled = settled?.WithoutSplitLists() ?? ConflictResolution.None;
         if (settled.Mine.Contains(""))
         {
             return new(yours, [], []);
@@ -98,10 +98,10 @@ public static class DocumentMerge
         var colliding = Colliding(theirChanges, yourChanges);
         if (colliding.Count > 0)
         {
-            // A choice for one key of a list or branch decides all of it. So the changes of both writers are shown.
+            // A choice for one key of a branch decides all of it. So the changes of both writers are shown.
             // The second writer's keys come first, because an error lists only so many and they need a choice.
             var shown = colliding.Union(Colliding(yourChanges, theirChanges), KeyText.Identity);
-            return new(null, [], shown.Select(Collision).ToList());
+            return new(null, [], Collisions(shown, old, their, your));
         }
 
         var kept = different.Intersect(theirChanges.Concat(GivenUp(settled, different)), KeyText.Identity).ToList();
@@ -120,7 +120,7 @@ public static class DocumentMerge
 
         return best switch
         {
-            null => new(null, [], different.ConvertAll(Collision)),
+            null => new(null, [], Collisions(different, old, their, your)),
             { Loss: { Kind: LossKind.Content } loss } => Refused(before, theirs, yours, loss),
             _ => best,
         };
@@ -142,9 +142,39 @@ public static class DocumentMerge
                 {
                     Loss = TextLoss.Find(before, host, guest, merged, settled.Mine.Concat(settled.Theirs), checkpoint),
                 };
+    }
 
-        KeyCollision Collision(string key) =>
-            CollisionOf(key, old.GetValueOrDefault(key), their.GetValueOrDefault(key), your.GetValueOrDefault(key));
+    /// <summary>A list is one collision, because an index may mean another element on each side.</summary>
+    public static List<KeyCollision> Collisions(
+        IEnumerable<string> keys,
+        Dictionary<string, Written> before,
+        Dictionary<string, Written> theirs,
+        Dictionary<string, Written> yours
+    )
+    {
+        var sides = Array.ConvertAll([before, theirs, yours], static one =>
+            one.Keys.ToLookup(UnitOf, KeyText.Identity)
+        );
+        return
+        [
+            .. from unit in keys.Select(UnitOf).Distinct(KeyText.Identity)
+            select sides.All(side => side[unit].All(key => key.Length == unit.Length))
+                ? Of(unit)
+                : new KeyCollision(
+                    unit,
+                    ListText.Of(unit, sides[0][unit], before, key => Of(key).Before),
+                    ListText.Of(unit, sides[1][unit], theirs, key => Of(key).Theirs),
+                    ListText.Of(unit, sides[2][unit], yours, key => Of(key).Yours)
+                ),
+        ];
+
+        KeyCollision Of(string key) =>
+            CollisionOf(
+                key,
+                before.GetValueOrDefault(key),
+                theirs.GetValueOrDefault(key),
+                yours.GetValueOrDefault(key)
+            );
     }
 
     /// <summary>Marks the differences that the texts do not show: a type, and a new override in YAML.</summary>
@@ -212,10 +242,7 @@ public static class DocumentMerge
         }
     }
 
-    /// <summary>
-    /// The keys that the second writer leaves to the first one. If the choices within one list differ, each choice
-    /// applies only to its own key.
-    /// </summary>
+    /// <summary>The keys that the second writer leaves to the first one.</summary>
     private static IEnumerable<string> GivenUp(ConflictResolution settled, List<string> keys) =>
         Colliding(settled.Theirs, keys).Except(Colliding(settled.Mine, keys), KeyText.Identity).Concat(settled.Theirs);
 

@@ -47,7 +47,7 @@ internal static class CollisionChoices
             present = detail.Collisions;
         }
 
-        // A choice for one element of a list would also decide an element that the writer has not seen.
+        // A choice for one key of a group would also decide a key that the writer has not seen.
         if (present.Any(one => visit.Form(Shown + one.Key) != Mark(one)))
         {
             return;

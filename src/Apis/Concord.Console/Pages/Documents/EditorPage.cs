@@ -147,7 +147,7 @@ internal static class EditorPage
                 {
                     Id = DocumentIds.Of(visit),
                     Document = document,
-                    IfMatch = visit.Form("etag") == EditorModel.Missing ? "" : "*",
+                    IfMatch = "*",
                     DryRun = true,
                 },
                 cancellationToken: visit.Aborted

@@ -139,14 +139,17 @@ internal static class KeyPage
         }
 
         // After a conflict the page shows what is there now, so a writer who saves again knows what is replaced. After
-        // any other problem the writer has seen nothing new.
+        // any other problem the writer has seen nothing new. In a list that has changed, the index may now mean another
+        // element, so the writer must choose it again.
+        var isInList = problem?.Detail?.Collisions.Any(one => PresentKey.Holds(one.Key, key)) is true;
         var model = await ReadAsync(visit, request.Id, key);
         await visit.ShowAsync<KeyView>(
             model with
             {
-                Seen = problem is null or { Detail.Code: "conflict" }
-                    ? model.Seen
-                    : (visit.Form(PresentKey.ShownField), visit.Form("etag")),
+                Seen =
+                    !isInList && problem is null or { Detail.Code: "conflict" }
+                        ? model.Seen
+                        : (visit.Form(PresentKey.ShownField), visit.Form("etag")),
                 Value = value,
                 Type = request.ValueTypes.GetValueOrDefault(key),
                 Problem = problem,

@@ -88,7 +88,7 @@ public sealed record PresentKey(string Etag, ExplainResponse.Types.Entry? Publis
         return await visit.Configs.EditDraftAsync(request, cancellationToken: visit.Aborted);
     }
 
-    private static bool Holds(string typed, string key) =>
+    internal static bool Holds(string typed, string key) =>
         key.Length > typed.Length && key[typed.Length] == ':' && Names(typed, key[..typed.Length]);
 
     /// <summary>The server treats <c>Pricing.Discount</c> as <c>Pricing:Discount</c>.</summary>
