@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
+using People = Concord.Configuration.Drafts.People;
 
 namespace Concord.Cli.Config;
 
@@ -11,11 +12,14 @@ internal sealed class DiscardCommand : CliCommand
 {
     private readonly Argument<ReleaseTarget[]> _targets = ConfigArguments.Targets(required: true);
 
+    private readonly Option<bool> _force = Question.YesOption("Also delete drafts by others, without a question");
+
     public DiscardCommand()
         : base("discard", "Delete drafts.")
     {
         Add(_targets);
-        Add(Question.YesOption("Do not ask before drafts by others are deleted"));
+        _force.Aliases.Add("--force");
+        Add(_force);
         Add(OutputOption.TableOrJson());
     }
 
@@ -27,7 +31,7 @@ internal sealed class DiscardCommand : CliCommand
         // A target that does not exist stops the command before any draft is discarded.
         var configs = call.Client.Configs;
         var caller = await call.UserAsync(stop);
-        var canAsk = Question.CanAsk(call);
+        var isForced = call.Get(_force);
         var found = new List<(ConfigurationPath Path, string Whose, string? ETag)>();
         foreach (var target in call.Get(_targets))
         {
@@ -42,16 +46,19 @@ internal sealed class DiscardCommand : CliCommand
             .Where(static one => one.Whose.Length > 0)
             .Select(static one => $"{one.Path}, edited by {one.Whose}")
             .ToList();
+        var work = string.Join("; ", others);
         if (
-            canAsk
+            !isForced
             && others.Count > 0
-            && !await Question.AskAsync(call, $"Delete the work of others too: {string.Join("; ", others)}?", stop)
+            && !(
+                Question.CanAsk(call) && await Question.AskAsync(call, $"Delete the work of others too: {work}?", stop)
+            )
         )
         {
             throw new CommandException(
                 ExitCode.Conflict,
-                "Nothing is discarded.",
-                "See what they have drafted: concord config diff"
+                $"Nothing is discarded, because it would delete the work of others: {work}.",
+                "See what they have drafted with 'concord config diff'. To delete it, add --force."
             );
         }
 
@@ -60,8 +67,8 @@ internal sealed class DiscardCommand : CliCommand
         var ordered = found.DistinctBy(static one => one.Path).OrderBy(static one => one.ETag is not null);
         foreach (var (path, whose, tag) in ordered)
         {
-            // An answer covers only the draft that was there when the question was asked.
-            if (await configs.DiscardDraftIfMatchAsync(path, canAsk ? tag ?? "" : "", stop))
+            // The check and the answer cover only the draft that was read.
+            if (await configs.DiscardDraftIfMatchAsync(path, isForced ? "" : tag ?? "", stop))
             {
                 discarded.Add(path);
                 if (!call.WantsJson)
@@ -69,7 +76,7 @@ internal sealed class DiscardCommand : CliCommand
                     call.Screen.Line("Discarded the draft of ", Ink.Strong(path.ToString()));
                 }
 
-                if (!canAsk && whose.Length > 0)
+                if (isForced && whose.Length > 0)
                 {
                     call.ErrorScreen.Line(
                         new Ink("note: ", Palette.Warning),
@@ -109,6 +116,9 @@ internal sealed class DiscardCommand : CliCommand
     /// <summary>Two users can give the same author, such as <c>root@bastion</c>.</summary>
     private static bool IsCaller(Invocation call, string? caller, string author) =>
         Protocol.V1.AuthorName.Split(author) is var (given, user)
-            ? given == call.Author && (caller is null || user == caller)
-            : author == call.Author || author == caller;
+            ? IsSameName(given, call.Author) && (caller is null || user == caller)
+            : author == call.Author || author == caller || (caller is null && IsSameName(author, call.Author));
+
+    /// <summary>Ann is the same person on every host, as for the server.</summary>
+    private static bool IsSameName(string one, string other) => People.Name(one) == People.Name(other);
 }

@@ -64,8 +64,7 @@ internal static class DraftReport
         {
             call.ErrorScreen.Line(
                 new Ink("note: ", Palette.Warning),
-                $"The draft was also edited by {Visible.Author(others)}. "
-                    + "To publish only your own keys, name them with --key."
+                $"The draft was also edited by {Visible.Author(others)}."
             );
         }
     }

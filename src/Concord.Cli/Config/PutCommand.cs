@@ -19,7 +19,8 @@ internal sealed class PutCommand : CliCommand
     private readonly Option<string?> _file = new("--file", "-f")
     {
         HelpName = "FILE",
-        Description = "Replace the whole document by this file; - is standard input",
+        Description =
+            "The whole document; - is standard input. Drafts by others are kept, and undoing their releases is refused",
     };
 
     private readonly Option<DocumentFormat> _format = DocumentFiles.FormatOption(
@@ -38,7 +39,7 @@ internal sealed class PutCommand : CliCommand
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Overwrite everything, including drafts by others",
+        Description = "Overwrite everything, including drafts and releases by others",
     };
 
     private readonly Option<bool> _secret = new("--secret")

@@ -31,7 +31,7 @@ internal sealed partial class StoreImport
         };
 
     public Option<bool> Force { get; } =
-        new("--force") { Description = "Overwrite everything, including drafts by others" };
+        new("--force") { Description = "Overwrite everything, including drafts and releases by others" };
 
     public Option<bool> DryRun { get; } =
         new("--dry-run") { Description = "For a store: show what the draft would contain, and write nothing" };

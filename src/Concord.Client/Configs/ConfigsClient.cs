@@ -142,6 +142,7 @@ public sealed class ConfigsClient
             Id = path.ToMessage(),
             Document = document.ToMessage(),
             Secret = { document.SecretKeys ?? [] },
+            IfMatch = DraftCondition.Anything,
             DryRun = true,
         };
         return PutAsync(request, cancellationToken);

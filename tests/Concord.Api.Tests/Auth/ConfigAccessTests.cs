@@ -162,18 +162,36 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     [Theory]
     [InlineData("c=1")]
     [InlineData("c=2")]
-    public async Task The_note_about_a_replaced_hidden_draft_tells_neither_author_nor_content(string text)
+    public async Task The_conflict_with_a_hidden_draft_tells_neither_author_nor_content(string text)
     {
         await PutAsync(Root, "orders/prod/limits", "c=1");
         await GrantAsync(KeyAccess.Write, Drafts + "orders/");
 
-        var draft = await Alice.Configs.PutDraftAsync(
-            Path("orders/prod/limits"),
-            new(DocumentFormat.Properties, text),
-            "test"
+        var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            Alice.Configs.PutDraftAsync(Path("orders/prod/limits"), new(DocumentFormat.Properties, text), "test")
         );
 
-        Assert.Equal(["This replaces the draft of somebody else."], draft.Notes);
+        Assert.Equal(
+            "Somebody has drafted changes to orders/prod/limits that this would overwrite.",
+            error.Detail.Message
+        );
+    }
+
+    [Theory]
+    [InlineData("secret=3")]
+    [InlineData("secret=4")]
+    public async Task A_file_conflicts_with_a_hidden_release_whatever_its_values(string text)
+    {
+        await GrantAsync(KeyAccess.ReadWrite, Drafts + "billing/prod/");
+
+        var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            Alice.Configs.PutDraftAsync(Path("billing/prod"), new(DocumentFormat.Properties, text), "test")
+        );
+
+        Assert.Equal(
+            "Release 3 has published changes to billing/prod/application that this would overwrite.",
+            error.Detail.Message
+        );
     }
 
     [Fact]
@@ -767,7 +785,12 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         string path,
         string content,
         DocumentFormat format = DocumentFormat.Properties
-    ) => client.Configs.PutDraftAsync(Path(path), new ConfigurationDocument(format, content), "test");
+    ) =>
+        client.Configs.PutDraftAsync(
+            Path(path),
+            new(format, content),
+            new DraftCondition { Author = "test", IfMatch = DraftCondition.Anything }
+        );
 
     private static ConfigurationPath Path(string text) =>
         ConfigurationPath.TryParse(text, out var path, out var problem) ? path : throw new ArgumentException(problem);

@@ -22,7 +22,7 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
     {
         await server.ReleaseAsync(_path, "json", """{"a": 1}""");
         using var directory = new TemporaryDirectory();
-        var file = directory.Write("application.yaml", "fresh: 2\n");
+        var file = directory.Write("application.yaml", "a: 1\nfresh: 2\n");
         string[] arguments = command == "put" ? [_path, "--file", file] : [file, _path];
 
         var run = await Person(answer).RunAsync(["config", command, .. arguments]);
@@ -69,13 +69,14 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
     [InlineData("", "table")]
     [InlineData("", "json")]
     [InlineData("/application", "table")]
-    public async Task A_script_gets_a_note_when_it_discards_the_draft_of_another(string name, string output)
+    public async Task A_script_discards_the_draft_of_another_only_by_force(string name, string output)
     {
         await DraftAsBobAsync("fresh=2");
 
-        var run = await Script.RunAsync("config", "discard", _path + name, "-o", output);
+        var refused = await Script.RunAsync("config", "discard", _path + name, "-o", output);
+        var run = await Script.RunAsync("config", "discard", _path + name, "-o", output, "--force");
 
-        Assert.Equal(0, run.ExitCode);
+        Assert.Equal((3, 0), (refused.ExitCode, run.ExitCode));
         Assert.Equal($"note: {_path}/application held changes that bob drafted.", run.Error.Trim());
     }
 
@@ -142,7 +143,7 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
     {
         await DraftAsBobAsync("fresh=2");
 
-        var run = await Script.RunAsync("config", "discard", _path, $"{_path}/nope");
+        var run = await Script.RunAsync("config", "discard", _path, $"{_path}/nope", "--force");
 
         Assert.Equal(4, run.ExitCode);
         Assert.Contains(_path, (await Script.RunAsync("config", "drafts")).Out, StringComparison.Ordinal);

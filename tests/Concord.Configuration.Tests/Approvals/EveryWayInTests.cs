@@ -129,7 +129,7 @@ public sealed class EveryWayInTests
                 (await team.RestAsync("pat", "POST", "/v1/releases", Publish)).Body,
                 StringComparison.Ordinal
             );
-            await team.OkAsync("root", "config discard orders/prod");
+            await team.OkAsync("root", "config discard orders/prod --force");
         }
 
         // A part of an approved change, and more than it.

@@ -228,7 +228,7 @@ public sealed class ChangePipelineTests : IAsyncLifetime
                     default
                 );
             default:
-                await _centre.Drafts.PutAsync(Orders, change == "delete" ? null : document, "bob", default);
+                await _centre.Drafts.PutAsync(Orders, change == "delete" ? null : document, "bob", default, "*");
                 return await releases.PublishAsync([target], request, default);
         }
     }

@@ -159,80 +159,120 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task A_file_may_continue_the_list_of_a_draft()
+    public async Task A_list_that_another_has_drafted_collides_as_a_whole()
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "l[0]=a\n");
         await PutAsync(centre, "ann", "l[0]=a\nl[1]=b\n");
 
-        var draft = await PutAsync(centre, "bob", "l[0]=a\nl[1]=b\nl[2]=c\n");
+        var error = await RefusedAsync(centre, "bob", "l[0]=a\nl[1]=c\n");
 
-        Assert.Equal("l[0]=a\nl[1]=b\nl[2]=c\n", draft.Record.Content);
+        Assert.Equal([new KeyCollision("l", "[a]", "[a, b]", "[a, c]")], error.Collisions);
     }
 
     [Theory]
-    [InlineData("bob", "l[0]=b\nl[1]=c\n", true)]
-    [InlineData("bob", "l[0]=b\nl[1]=a\n", false)]
-    [InlineData("ann", "l[0]=b\nl[1]=c\n", false)]
-    public async Task A_note_names_an_element_that_another_has_removed_and_that_comes_back_elsewhere(
-        string author,
-        string text,
-        bool isNamed
-    )
+    [InlineData("l[0]=b\nl[1]=c\n")]
+    [InlineData("l[0]=a\nl[1]=b\nl[2]=c\nl[3]=d\n")]
+    [InlineData("l[0]=a\nl[1]=x\n")]
+    public async Task A_list_that_another_has_changed_needs_a_base(string text)
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "l[0]=a\nl[1]=b\nl[2]=c\n");
         await ReleaseAsync(centre, "ann", "l[0]=a\nl[1]=b\n");
 
-        var draft = await PutAsync(centre, author, text);
+        Assert.Equal("[a, b]", Assert.Single((await RefusedAsync(centre, "bob", text)).Collisions).Theirs);
 
-        Assert.Equal(text, draft.Record.Content);
-        Assert.Equal(isNamed ? 1 : 0, draft.Notes.Count);
-        Assert.All(draft.Notes, static note => Assert.Contains("published: l:1.", note, StringComparison.Ordinal));
+        Assert.Equal(text, (await PutAsync(centre, "bob", text, "2")).Record.Content);
     }
 
     [Theory]
     [InlineData("debug=true\n", "debug")]
     [InlineData("", "debug")]
     [InlineData("debug=false\ntrace=true\n", "trace")]
-    public async Task A_file_without_a_base_is_published_as_it_is(string between, string undone)
+    public async Task A_file_without_a_base_undoes_a_release_of_another_only_by_force(string between, string undone)
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ci", "debug=false\n");
         await ReleaseAsync(centre, "bob", between);
 
-        var draft = await PutAsync(centre, "ci", "debug=false\nv=2\n");
+        var error = await RefusedAsync(centre, "ci", "debug=false\nv=2\n");
+        await PutAsync(centre, "ci", "debug=false\nv=2\n", "*");
+        await PutAsync(centre, "ci", "debug=false\nv=3\n");
         await centre.PublishAsync("orders/prod");
 
-        Assert.Equal("debug=false v=2", centre.Settings("orders", "prod"));
-        Assert.StartsWith(
-            $"This undoes what release 2 by bob has published: {undone}.",
-            Assert.Single(draft.Notes),
-            StringComparison.Ordinal
-        );
-    }
-
-    [Theory]
-    [InlineData("a=2\n", "a=1\nb=1\n", "This replaces what bob had drafted: a.")]
-    [InlineData("a=2\n", "a=3\n", "This replaces what bob had drafted: a.")]
-    [InlineData("# why\na=1\n", "a=3\n", "This replaces the draft of bob.")]
-    [InlineData(null, "a=1\n", "This replaces the draft of bob.")]
-    public async Task A_file_without_a_base_replaces_a_draft_with_a_note(string? drafted, string file, string note)
-    {
-        await using var centre = new ConfigCentre();
-        await ReleaseAsync(centre, "ci", "a=1\n");
-        await WriteAsync("bob", drafted);
-
-        var draft = await WriteAsync("ci", file);
-
-        Assert.Equal((file, note), (draft.Record.Content, Assert.Single(draft.Notes)));
-
-        Task<StoredDraft> WriteAsync(string author, string? text) =>
-            centre.Drafts.PutAsync(Orders, text is null ? null : new(ConfigFormat.Properties, text), author, default);
+        Assert.Equal(undone, Assert.Single(error.Collisions).Key);
+        Assert.StartsWith("Release 2 by bob has published", error.Message, StringComparison.Ordinal);
+        Assert.Equal("debug=false v=3", centre.Settings("orders", "prod"));
     }
 
     [Fact]
-    public async Task A_file_without_a_base_is_not_merged_with_a_rollback_after_its_draft()
+    public async Task A_pipeline_needs_no_force_for_new_values_and_for_its_own_keys()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "bob", "a=1\nb=1\n");
+        await ReleaseAsync(centre, "bob", "a=2\nb=2\n");
+
+        foreach (var text in (string[])["a=3\nb=2\nc=1\n", "a=1\nb=2\n", "a=2\nb=2\nc=1\n", "a=1\nb=2\n", "b=2\n"])
+        {
+            await PutAsync(centre, $"ci@runner-{text.Length}", text);
+            await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new("ci", ""), default);
+        }
+
+        Assert.Equal("b=2", centre.Settings("orders", "prod"));
+    }
+
+    [Fact]
+    public async Task Later_releases_of_the_writer_do_not_hide_that_of_another()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ci", "a=1\nb=0\n");
+        await ReleaseAsync(centre, "bob", "a=2\nb=0\n");
+        for (var b = 1; b <= 15; b++)
+        {
+            await ReleaseAsync(centre, "ci", $"a=2\nb={b}\n");
+        }
+
+        Assert.Equal("a", Assert.Single((await RefusedAsync(centre, "ci", "a=1\nb=0\n")).Collisions).Key);
+    }
+
+    [Fact]
+    public async Task A_file_without_a_base_keeps_the_drafted_keys_of_others_and_replaces_those_of_its_writer()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ci", "a=1\nb=1\n");
+        await SetKeyAsync(centre, "bob", "banner", "work");
+
+        await PutAsync(centre, "ci", "a=2\nb=2\n");
+        var draft = await PutAsync(centre, "ci", "a=3\nb=1\n");
+
+        Assert.Equal("a=3\nb=1\nbanner=work\n", draft.Record.Content);
+        Assert.Equal(["bob"], draft.Record.Others);
+    }
+
+    [Theory]
+    [InlineData("# old\na=2\n", "# old\na=3\n")]
+    [InlineData("# old\na=2\n", "# old\n")]
+    [InlineData("# why\na=1\n", "# mine\na=1\n")]
+    [InlineData(null, "a=1\n")]
+    public async Task A_file_without_a_base_that_collides_with_a_draft_is_refused(string? drafted, string file)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "ci", "# old\na=1\n");
+        await centre.Drafts.PutAsync(
+            Orders,
+            drafted is null ? null : new(ConfigFormat.Properties, drafted),
+            "bob",
+            default
+        );
+
+        var error = await RefusedAsync(centre, "ci", file);
+
+        Assert.StartsWith("bob has drafted", error.Message, StringComparison.Ordinal);
+        Assert.Equal(drafted, centre.Store.State().Draft(Orders)!.Record.Content);
+    }
+
+    [Fact]
+    public async Task A_file_without_a_base_does_not_undo_a_rollback_after_its_draft()
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ci", "a=1\n");
@@ -240,11 +280,7 @@ public sealed class DraftWritingTests
         await PutAsync(centre, "ci", "a=2\nb=1\n");
         await centre.Releases.RollbackAsync(1, [], new("bob", ""), default);
 
-        var draft = await PutAsync(centre, "ci", "a=2\nb=2\n");
-        await centre.PublishAsync("orders/prod");
-
-        Assert.Equal("a=2 b=2", centre.Settings("orders", "prod"));
-        Assert.Contains("release 3 by bob has published: a.", Assert.Single(draft.Notes), StringComparison.Ordinal);
+        Assert.Equal("a", Assert.Single((await RefusedAsync(centre, "ci", "a=2\nb=2\n")).Collisions).Key);
     }
 
     [Fact]
@@ -287,10 +323,10 @@ public sealed class DraftWritingTests
     }
 
     [Theory]
-    [InlineData("a=1\nb=1\nc=2\nd=1\n", "others have published: a, b, d.")]
-    [InlineData("a=1\nb=1\nc=2\nd=2\n", "release 2 by bob has published: a, b.")]
-    [InlineData("a=3\nb=1\nc=2\nd=2\n", "release 2 by bob has published: b.")]
-    public async Task A_note_names_all_that_a_mixed_file_undoes(string file, string undone)
+    [InlineData("a=1\nb=1\nc=2\nd=1\n", "a b d")]
+    [InlineData("a=1\nb=1\nc=2\nd=2\n", "a b")]
+    [InlineData("a=3\nb=1\nc=2\nd=2\n", "b")]
+    public async Task The_conflict_names_all_that_a_mixed_file_undoes(string file, string undone)
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\nd=1\n");
@@ -299,10 +335,9 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "ann", "a=3\nb=2\nc=2\nd=1\n");
         await ReleaseAsync(centre, "bob", "a=3\nb=2\nc=2\nd=2\n");
 
-        var draft = await PutAsync(centre, "ann", file);
+        var error = await RefusedAsync(centre, "ann", file);
 
-        Assert.Equal(file, draft.Record.Content);
-        Assert.Contains(draft.Notes, note => note.StartsWith($"This undoes what {undone}", StringComparison.Ordinal));
+        Assert.Equal(undone, string.Join(' ', error.Collisions.Select(static one => one.Key)));
     }
 
     [Fact]
@@ -317,16 +352,17 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task A_note_names_a_published_comment_that_an_older_copy_drops()
+    public async Task An_older_copy_that_would_drop_a_published_comment_is_refused()
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "# prices\na=1\nb=1\n");
         await ReleaseAsync(centre, "bob", "# why\na=2\nb=1\n");
 
-        var draft = await PutAsync(centre, "ann", "# mine\na=1\nb=2\n", "1");
+        var refused = await Assert.ThrowsAsync<ConfigException>(() =>
+            PutAsync(centre, "ann", "# mine\na=1\nb=2\n", "1")
+        );
 
-        Assert.Equal("# mine\na=2\nb=2\n", draft.Record.Content);
-        Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
+        Assert.Contains("'# why'", refused.Error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -462,7 +498,7 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task An_older_copy_that_is_edited_a_second_time_says_what_it_undoes()
+    public async Task An_older_copy_that_is_edited_a_second_time_is_refused()
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\n");
@@ -471,18 +507,12 @@ public sealed class DraftWritingTests
         await centre.PublishAsync("orders/prod");
         Assert.Equal("a=2 b=2 c=1", centre.Settings("orders", "prod"));
 
-        var draft = await PutAsync(centre, "ann", "a=1\nb=2\nc=2\n");
-
-        Assert.StartsWith(
-            "This undoes what release 2 by bob has published: a.",
-            Assert.Single(draft.Notes),
-            StringComparison.Ordinal
-        );
+        Assert.Equal("a", Assert.Single((await RefusedAsync(centre, "ann", "a=1\nb=2\nc=2\n")).Collisions).Key);
         Assert.Empty((await PutAsync(centre, "ann", "a=2\nb=2\nc=2\n")).Notes);
     }
 
     [Fact]
-    public async Task Putting_an_older_version_back_is_allowed_with_a_note()
+    public async Task Only_the_writer_of_a_release_puts_the_version_before_it_back()
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "a=1\nb=1\n");
@@ -492,9 +522,7 @@ public sealed class DraftWritingTests
         Assert.Equal(("a=1\nb=1\n", 0), (own.Record.Content, own.Notes.Count));
         await centre.Drafts.DiscardAsync(Orders, default);
 
-        var others = await PutAsync(centre, "bob", "a=1\nb=1\n");
-        Assert.Equal("a=1\nb=1\n", others.Record.Content);
-        Assert.Contains("undoes", Assert.Single(others.Notes), StringComparison.Ordinal);
+        await RefusedAsync(centre, "bob", "a=1\nb=1\n");
     }
 
     [Fact]
@@ -773,7 +801,7 @@ public sealed class DraftWritingTests
     [InlineData("cy", false)]
     [InlineData("cy", true)]
     [InlineData("ann", true)]
-    public async Task An_older_copy_that_continues_a_draft_says_what_it_undoes(string drafter, bool isRolledBack)
+    public async Task An_older_copy_that_continues_a_draft_is_refused(string drafter, bool isRolledBack)
     {
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\nd=1\n");
@@ -789,9 +817,9 @@ public sealed class DraftWritingTests
             await centre.Releases.RollbackAsync(2, [], new("bob", ""), default);
         }
 
-        var draft = await PutAsync(centre, "ann", "a=5\nb=1\nc=1\nd=2\n");
+        var error = await RefusedAsync(centre, "ann", "a=5\nb=1\nc=1\nd=2\n");
 
-        Assert.Contains(draft.Notes, static note => note.Contains("has published: b.", StringComparison.Ordinal));
+        Assert.Equal("b", Assert.Single(error.Collisions).Key);
     }
 
     [Fact]
@@ -815,23 +843,7 @@ public sealed class DraftWritingTests
 
         Assert.Equal("# why\na=2\n", draft.Record.Content);
         Assert.Equal(["bob"], draft.Record.Others);
-        Assert.Contains(
-            "draft of bob",
-            Assert.Single((await PutAsync(centre, "ann", "a=2\n")).Notes),
-            StringComparison.Ordinal
-        );
-    }
-
-    [Fact]
-    public async Task A_note_names_a_comment_that_a_merge_drops()
-    {
-        await using var centre = new ConfigCentre();
-        await ReleaseAsync(centre, "ann", "# prices\na=1\n");
-        await PutAsync(centre, "bob", "# why\na=1\n");
-
-        var draft = await PutAsync(centre, "ann", "# mine\na=2\n", "1");
-
-        Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
+        Assert.Equal("# why\na=3\n", (await PutAsync(centre, "ann", "a=3\n")).Record.Content);
     }
 
     [Fact]
@@ -882,7 +894,7 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task A_note_says_that_a_file_brings_a_withdrawn_configuration_back()
+    public async Task A_file_without_a_base_does_not_undo_the_withdrawal_of_another()
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("orders/prod/limits", "x=1\n");
@@ -890,9 +902,10 @@ public sealed class DraftWritingTests
         await centre.Drafts.PutAsync(Orders, null, "bob", default);
         await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new("bob", ""), default);
 
-        var draft = await PutAsync(centre, "ann", "a=2\n");
+        var error = await RefusedAsync(centre, "ann", "a=2\n");
 
-        Assert.StartsWith("Release 3 by bob has withdrawn", Assert.Single(draft.Notes), StringComparison.Ordinal);
+        Assert.Matches("^Release 3 by bob .* withdrawn there", error.Message);
+        Assert.Equal("a=2\n", (await PutAsync(centre, "bob", "a=2\n")).Record.Content);
     }
 
     [Fact]
@@ -961,10 +974,8 @@ public sealed class DraftWritingTests
         await centre.Drafts.EditAsync(Orders, [KeyValuePair.Create("b", "2")], [], null, "ann", default);
         await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new("ci", ""), default);
 
-        var others = await PutAsync(centre, "ci", "a=2\nb=1\nc=1\n");
-        Assert.Contains("has published: b.", Assert.Single(others.Notes), StringComparison.Ordinal);
+        Assert.Equal("b", Assert.Single((await RefusedAsync(centre, "ci", "a=2\nb=1\nc=1\n")).Collisions).Key);
 
-        await centre.Drafts.DiscardAsync(Orders, default);
         var own = await PutAsync(centre, "ann", "a=2\nb=1\nc=1\n");
         Assert.Empty(own.Notes);
     }
@@ -1383,6 +1394,9 @@ public sealed class DraftWritingTests
 
     private static Task<StoredDraft> PutAsync(ConfigCentre centre, string author, string text, string? match = null) =>
         centre.Drafts.PutAsync(Orders, new(ConfigFormat.Properties, text), author, default, match);
+
+    private static Task<ConfigError> RefusedAsync(ConfigCentre centre, string author, string text) =>
+        ConfigErrors.Of(() => PutAsync(centre, author, text), ConfigErrorCode.Conflict, "document");
 
     private static Task<StoredDraft> SetKeyAsync(
         ConfigCentre centre,

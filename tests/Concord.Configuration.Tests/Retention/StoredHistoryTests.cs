@@ -168,7 +168,8 @@ public sealed class StoredHistoryTests : HistoryTest
                         Shop,
                         text is null ? null : new(ConfigFormat.Properties, text),
                         author,
-                        Cancellation
+                        Cancellation,
+                        Configuration.Drafts.DraftWriter.Overwrite
                     );
                     await Centre.Releases.PublishAsync(
                         [ConfigCentre.Target("shop/prod")],

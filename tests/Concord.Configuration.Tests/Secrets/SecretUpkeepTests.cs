@@ -36,9 +36,16 @@ public sealed class SecretUpkeepTests : SecretFixture
                     await Centre.Drafts.DiscardAsync(ConfigCentre.Path(Prod), default);
                     break;
                 case 2:
-                    // A mask of a discarded draft comes back. It is refused if its value has been deleted.
+                    // A mask of a discarded draft is set again. It is refused if its value has been deleted.
                     var (text, value) = drafted[^1];
-                    var refusal = await Record.ExceptionAsync(() => Centre.ReleaseAsync(Prod, $"{text}# {i}"));
+                    var mask = KeyValuePair.Create("a", Protocol.V1.SecretMask.AllIn(text).Single());
+                    var refusal = await Record.ExceptionAsync(async () =>
+                    {
+                        var path = ConfigCentre.Path(Prod);
+                        await Centre.Drafts.EditAsync(path, [mask], [], null, "ann", default);
+                        var named = Centre.Store.State().Draft(path)!.Record.Content;
+                        await Centre.ReleaseAsync(Prod, $"{named}\n# {i}");
+                    });
                     Assert.True(refusal is null or ConfigException { Error.Field: "secret" });
                     released.AddRange(refusal is null ? [value] : []);
                     break;

@@ -162,7 +162,9 @@ public sealed class BulkDrafts(ConfigStore store)
 
     private static BulkDraft Put(DraftBatch batch, ConfigPath path, NewDraft draft, Lazy<HashSet<ConfigPath>> folders)
     {
-        var written = batch.Put(path, draft.Document, draft.Marks);
+        batch.RequireEdit(path);
+        var document = DraftBatch.Naming(path, () => FileSecrets.ForDraft(batch.State, path, draft.Document));
+        var written = batch.Put(path, document, draft.Marks);
         var hadDraft = batch.State.Draft(path) is not null;
         return written is null
             ? new(path, hadDraft ? DraftEffect.AlreadyDrafted : DraftEffect.AlreadyPublished, [])

@@ -11,6 +11,17 @@ internal static class DraftAuthors
     public static IReadOnlyList<string> Others(ConfigState state, StoredDraft draft, string self) =>
         People.Others(state.Rights, draft.Record.Authors, self);
 
+    /// <summary>The changed units that only <paramref name="self"/> has drafted, and the others.</summary>
+    public static (List<string> Own, List<string> Foreign) UnitsOf(ConfigState state, StoredDraft draft, string self)
+    {
+        var partOf = DraftParts.Finder(draft.Record);
+        var isOwn = DraftParts
+            .Changes(state, draft.Path, draft.Record)
+            .Select(static unit => unit.Key)
+            .ToLookup(unit => People.Others(state.Rights, partOf(unit).Authors, self).Count == 0);
+        return ([.. isOwn[true]], [.. isOwn[false]]);
+    }
+
     /// <summary>
     /// The earlier authors that the next version of the draft names. They stay unless it is certain that nothing of
     /// their work is left. No comparison of keys or lines can tell that, because a new value may build on theirs.

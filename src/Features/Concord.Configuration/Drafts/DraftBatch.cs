@@ -22,6 +22,8 @@ internal sealed class DraftBatch(ConfigStore store, ConfigState state, string au
 
     public ConfigState State => state;
 
+    public string Author => _author;
+
     public static UpdateOptions Options(bool isDryRun) =>
         new("The drafts", ConfigLimits.EditAttempts, WorkClass.ConfigEdit, isDryRun);
 

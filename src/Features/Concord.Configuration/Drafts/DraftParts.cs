@@ -29,11 +29,10 @@ internal static class DraftParts
 
     /// <summary>Compares the draft with the release that it was begun on.</summary>
     public static ILookup<string, ValueChange> Changes(ConfigState state, ConfigPath path, DraftRecord draft) =>
-        ChangeUnits.Of(
-            path,
-            StoredTexts.Find(state, path, draft.BaseRelease) is null ? null : state.Document(path, draft.BaseRelease),
-            draft.Document
-        );
+        ChangeUnits.Of(path, BaseOf(state, path, draft), draft.Document);
+
+    public static ConfigDocument? BaseOf(ConfigState state, ConfigPath path, DraftRecord draft) =>
+        StoredTexts.Find(state, path, draft.BaseRelease) is null ? null : state.Document(path, draft.BaseRelease);
 
     /// <summary>
     /// The next version of a draft with its parts. A new value ends a rejection, and a value by somebody else takes

@@ -7,8 +7,8 @@ namespace Concord.Configuration.Drafts;
 
 /// <summary>
 /// Plans the new draft when somebody writes: <c>document + what was read + state → draft</c>. If the writer names
-/// what was read, changes that others have published or drafted since are merged. If they collide with the new ones,
-/// the write is refused and both sides are shown. It is a pure function and writes nothing.
+/// what was read, changes that others have published or drafted since are merged; otherwise only their drafts are. If
+/// they collide with the new ones, the write is refused and both sides are shown. It writes nothing.
 /// </summary>
 public sealed class DraftWriter(ConfigState state, ConfigPath path, string author)
 {
@@ -25,6 +25,8 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     /// The field of the request that says what was read. A conflict that names it is a failed precondition.
     /// </summary>
     public const string MatchField = "if_match";
+
+    private const string DocumentField = "document";
 
     private readonly PublishedHead? _head = state.Head(path);
     private readonly StoredDraft? _draft = state.Draft(path);
@@ -76,11 +78,12 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             Anything => Present is null ? throw Gone() : document,
             Overwrite => document,
             Nothing => Present is null ? document : throw Collision([], 0, MatchField),
-            null => document is null ? RemoveWithoutBase() : PutWithoutBase(document),
+            null => document is null ? RemoveWithoutBase() : PutWithoutBase(WithCurrentMasks(document)),
             _ when IsPresent(match) => Rebase(document),
-            _ => PutOnOlder(document, match, settled),
+            _ => PutOn(Read(match), document, IsOwnDraft && IsRelease(match), settled, MatchField),
         };
-        if (written is not null && IsOwnDraft && match is not null && IsRelease(match))
+        written = written is null || _isFromDraft ? written : WithCurrentMasks(written);
+        if (written is not null && IsOwnDraft && (match is null || IsRelease(match)))
         {
             NoteReplaced(written);
         }
@@ -94,12 +97,19 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         return Record(written, match is Anything or Overwrite ? [] : Contributors(written));
     }
 
-    /// <summary>Handles a document whose writer had read another version than the present one.</summary>
-    private ConfigDocument? PutOnOlder(ConfigDocument? document, string match, ConflictResolution settled)
+    private ConfigDocument WithCurrentMasks(ConfigDocument document) => FileSecrets.ForDraft(state, path, document);
+
+    /// <summary>Handles a document that was made from another version than the present one.</summary>
+    private ConfigDocument? PutOn(
+        ConfigDocument? start,
+        ConfigDocument? document,
+        bool replacesOwn,
+        ConflictResolution settled,
+        string field
+    )
     {
-        var start = Read(match);
-        var merged = Merge(start, document, replacesOwn: IsOwnDraft && IsRelease(match), settled);
-        return KeepEdit(merged, Changed, MatchField, isForced: false);
+        var merged = Merge(start, document, field, replacesOwn, settled);
+        return KeepEdit(merged, Changed, field, isForced: false);
 
         // A key that the writer has left to the other person is no longer a part of the edit.
         IEnumerable<string> Changed(Dictionary<string, Written> here)
@@ -141,7 +151,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             var start = Read(match!);
             var replacesOwn = IsOwnDraft && IsRelease(match!);
             var edited = edit(start);
-            written = Merge(start, edited, replacesOwn, keepsTheirText: true);
+            written = Merge(start, edited, MatchField, replacesOwn, keepsTheirText: true);
             RequireSet(keys, edited, written, replacesOwn);
             written = replacesOwn ? edit(StartOfEdit(match)) : written;
             DraftWarnings.CompareFormats(Present, written, _notes);
@@ -286,12 +296,10 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     }
 
     /// <summary>
-    /// Single keys are set without a check, and so is a document that replaces the draft. If somebody else
-    /// had just drafted the keys, the writer gets a note. That includes the same name on another host, because
-    /// <c>root@one</c> and <c>root@two</c> may be two people unless they sign in.
+    /// A key that the writer names is set, whoever had drafted it, and a note says so. That includes the same name on
+    /// another host, because <c>root@one</c> and <c>root@two</c> may be two people unless they sign in.
     /// </summary>
-    /// <returns>True if there is such a note.</returns>
-    private bool NoteReplaced(ConfigDocument written)
+    private void NoteReplaced(ConfigDocument written)
     {
         if (
             _draft?.Record.Document is not { } drafted
@@ -300,7 +308,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             || !state.Rights.MayReadDraft(path)
         )
         {
-            return false;
+            return;
         }
 
         var (old, there, here) = (
@@ -318,8 +326,6 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
                 : string.Join(", ", DraftAuthors.Others(state, _draft, author));
             _notes.Add($"This replaces what {writers} had drafted: {Keys(replaced)}.");
         }
-
-        return replaced.Count > 0;
     }
 
     /// <summary>Fails if the configuration has changed since it was read.</summary>
@@ -346,34 +352,74 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         }
     }
 
-    /// <summary>A document without a base is taken as it is. Notes say whose work it takes back.</summary>
-    private ConfigDocument PutWithoutBase(ConfigDocument document)
+    /// <summary>
+    /// A document without a base replaces what its writer has drafted, and is merged with what others have drafted. It
+    /// must not take back what others have published.
+    /// </summary>
+    private ConfigDocument? PutWithoutBase(ConfigDocument document)
     {
-        var hasNamedKeys = NoteReplaced(document);
-        if (_draft is not null && !IsOwnDraft && !hasNamedKeys)
+        RequireNothingUndone(document);
+        if (_draft is null || IsOwnDraft)
         {
-            var writers = state.Rights.MayReadDraft(path)
-                ? string.Join(", ", DraftAuthors.Others(state, _draft, author))
-                : "somebody else";
-            _notes.Add($"This replaces the draft of {writers}.");
+            return document;
         }
 
-        if (_head is not null && state.Rights.MayRead(path))
+        RequireSight(DocumentField);
+
+        // The base has the writer's drafted keys, so that the document replaces those. Comments may be anybody's.
+        var own = DraftAuthors.UnitsOf(state, _draft, author).Own.ToHashSet(KeyText.Identity);
+        var start =
+            own.Count == 0 || Renewed() is not { } drafted
+                ? Published
+                : ChangeUnits.Take(path, Published, drafted, own, state.Checkpoint, prefersLines: path.IsImports)
+                    ?? throw Collision([], _head?.Release ?? 0, DocumentField);
+        return PutOn(start, document, replacesOwn: false, ConflictResolution.None, DocumentField);
+    }
+
+    private void RequireNothingUndone(ConfigDocument document)
+    {
+        if (_head is null)
         {
-            if (!_head.Removed)
-            {
-                NoteUndone(UndoneReleases.Find(state, _head, document, author));
-            }
-            else if (_draft?.Record.BaseRelease != _head.Release)
-            {
-                _notes.Add(
-                    $"Release {_head.Release}{state.ByWhom(_head.Release)} has withdrawn {path}. "
-                        + "This draft brings it back."
-                );
-            }
+            return;
         }
 
-        return document;
+        // Any document undoes a withdrawal. And the answer must not depend on values that the writer may not read.
+        var isDrafted = _draft?.Record.BaseRelease == _head.Release;
+        if (_head.Removed || !state.Rights.MayRead(path))
+        {
+            if (!isDrafted && UndoneReleases.IsByOthers(state, path, _head.Release, author))
+            {
+                throw Collision(_head.Removed ? [Withdrawn(document.Format)] : [], 0, DocumentField, isPublished: true);
+            }
+
+            return;
+        }
+
+        var drafted = isDrafted && state.Rights.MayReadDraft(path) ? Drafted(_draft!.Record) : [];
+        if (UndoneReleases.Find(state, _head, document, drafted, author) is [_, ..] undone)
+        {
+            var release = undone.Max(static one => one.Release);
+            var by = undone.TrueForAll(one => one.Release == release)
+                ? $"Release {release}{state.ByWhom(release)} has published"
+                : $"Release {release}{state.ByWhom(release)} and earlier ones have published";
+            throw Conflict(
+                by,
+                undone.ConvertAll(static one => one.Collision),
+                0,
+                DocumentField,
+                "If you have edited a copy, name its release with '--base N' (If-Match), and the changes are merged. "
+                    + $"The present one is {_head.Release}. To overwrite on purpose, use '--force' (If-Match: *)."
+            );
+        }
+
+        // Nothing is parsed unless others have published.
+        IEnumerable<string> Drafted(DraftRecord draft)
+        {
+            foreach (var unit in DraftParts.Changes(state, path, draft))
+            {
+                yield return unit.Key;
+            }
+        }
     }
 
     /// <summary>A deletion must be forced if others have drafted changes.</summary>
@@ -384,26 +430,9 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             return null;
         }
 
-        RequireSight("document");
+        RequireSight(DocumentField);
         var collisions = DocumentMerge.Merge(path, DraftBase, _draft.Record.Document, null).Collisions;
-        return collisions.Count == 0 ? null : throw Collision(collisions, _draft.Record.BaseRelease, "document");
-    }
-
-    private void NoteUndone(Dictionary<string, long> undone)
-    {
-        var keys = undone.Keys.Order(KeyText.ByteOrder).ToList();
-        if (keys.Count == 0)
-        {
-            return;
-        }
-
-        var by = undone.Values.Distinct().ToList() is [var release]
-            ? $"release {release}{state.ByWhom(release)} has"
-            : "others have";
-        _notes.Add(
-            $"This undoes what {by} published: {Keys(keys)}. "
-                + $"If your file is an old copy, get the present one with 'concord config export {path}'."
-        );
+        return collisions.Count == 0 ? null : throw Collision(collisions, _draft.Record.BaseRelease, DocumentField);
     }
 
     /// <summary>
@@ -463,12 +492,13 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     private ConfigDocument? Merge(
         ConfigDocument? before,
         ConfigDocument? document,
-        bool replacesOwn = false,
+        string field,
+        bool replacesOwn,
         ConflictResolution? settled = null,
         bool keepsTheirText = false
     )
     {
-        RequireSight(MatchField);
+        RequireSight(field);
         var renewed = replacesOwn ? null : Renewed();
         _isFromDraft = _draft is not null && !replacesOwn && renewed is null;
         var there = replacesOwn ? Published : renewed ?? Present;
@@ -486,6 +516,11 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             keepsTheirText,
             checkpoint: state.Checkpoint
         );
+        if (merged.Loss is { Kind: LossKind.Comment } loss)
+        {
+            merged = DocumentMerge.Refused(before, there, document, loss);
+        }
+
         var isWithdrawn = document is not null && merged.Document is null && settled?.Theirs.Contains("") is not true;
         if (merged.Collisions.Count > 0 || isWithdrawn)
         {
@@ -493,7 +528,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
             throw Collision(
                 merged.Collisions.Count > 0 ? merged.Collisions : [Withdrawn(document!.Format)],
                 _read ?? _draft?.Record.BaseRelease ?? _head?.Release ?? 0,
-                MatchField,
+                field,
                 isPublished: replacesOwn
             );
         }
@@ -506,10 +541,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     {
         if (loss is not null)
         {
-            _notes.Add(
-                $"The new draft lacks changes that no key shows, such as {loss.Change}. "
-                    + "Make them again if they are needed."
-            );
+            _notes.Add($"The new draft lacks changes that no key shows, such as {loss.Change}.");
         }
     }
 
@@ -636,11 +668,30 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
         bool isPublished = false
     )
     {
-        var mayRead = state.Rights.MayRead(path) && state.Rights.MayReadDraft(path);
         var by =
-            _draft is not null && !isPublished
-                ? (state.Rights.MayReadDraft(path) ? $"{_draft.Record.Author} has drafted" : "Somebody has drafted")
-                : $"Release {_head?.Release ?? 0}{state.ByWhom(_head?.Release ?? 0)} has published";
+            _draft is null || isPublished
+                ? $"Release {_head?.Release ?? 0}{state.ByWhom(_head?.Release ?? 0)} has published"
+            : !state.Rights.MayReadDraft(path) ? "Somebody has drafted"
+            : $"{DraftAuthors.Others(state, _draft, author).FirstOrDefault(_draft.Record.Author)} has drafted";
+        return Conflict(
+            by,
+            collisions,
+            expected,
+            field,
+            "Read the configuration again (draft and published) and put your change into it. To overwrite it "
+                + "on purpose, send If-Match: * ('--force' on the command line), or discard the draft first."
+        );
+    }
+
+    private ConfigException Conflict(
+        string by,
+        IReadOnlyList<KeyCollision> collisions,
+        long expected,
+        string field,
+        string remedy
+    )
+    {
+        var mayRead = state.Rights.MayRead(path) && state.Rights.MayReadDraft(path);
         var shown = mayRead ? collisions : [];
         var sides =
             shown.Count == 0
@@ -651,8 +702,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
                 ConfigErrorCode.Conflict,
                 $"{by} changes to {path} that this would overwrite{sides}",
                 field,
-                "Read the configuration again (draft and published) and put your change into it. To overwrite it "
-                    + "on purpose, send If-Match: * ('--force' on the command line), or discard the draft first."
+                remedy
             )
             {
                 ExpectedRelease = expected,

@@ -10,17 +10,17 @@ namespace Concord.Configuration.Drafts;
 /// are two users. The console gives no name, so a user alone is that user under any name. Only two different names
 /// mean two people, who share an account.
 /// </summary>
-internal static partial class People
+public static partial class People
 {
     /// <summary>Each author once, except <paramref name="self"/>.</summary>
-    public static IReadOnlyList<string> Others(ConfigRights caller, IEnumerable<string> authors, string self) =>
+    internal static IReadOnlyList<string> Others(ConfigRights caller, IEnumerable<string> authors, string self) =>
         [
             .. authors
                 .Where(author => !AreSame(caller, author, self))
                 .DistinctBy(author => Person(author, caller.IsSignedIn)),
         ];
 
-    public static bool AreSame(ConfigRights caller, string one, string other)
+    internal static bool AreSame(ConfigRights caller, string one, string other)
     {
         var (a, b) = (Person(one, caller.IsSignedIn), Person(other, caller.IsSignedIn));
         return a.User == b.User && (a.Given == b.Given || a.Given is null || b.Given is null);

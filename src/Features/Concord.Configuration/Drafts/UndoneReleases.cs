@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
@@ -6,103 +7,113 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Drafts;
 
 /// <summary>
-/// Finds what a document takes back of other people's releases. That may be intended, or the document may be an old
-/// copy. Only its writer knows, so the result is used for a note and nothing else.
+/// Finds where a document without a base may be an old copy. A value that its key has never had is the writer's own
+/// change. A missing or an earlier value may only mean that the writer does not know of a release. So may any change of
+/// a list or a text, which is edited as a whole.
 /// </summary>
 internal static class UndoneReleases
 {
-    /// <summary>Each release has to be parsed, so only the newest ones are compared.</summary>
-    private const int ReleasesCompared = 10;
+    /// <summary>Each version has to be parsed. The oldest compared one stands for the earlier ones.</summary>
+    private const int CharactersCompared = 1_000_000;
 
-    /// <summary>The keys that return to an earlier value, each with the release that had replaced this value.</summary>
-    public static Dictionary<string, long> Find(
+    private const int VersionsMin = 10;
+    private const int VersionsMax = 200;
+
+    /// <summary>The keys and lists that the document takes back from others, each with their release.</summary>
+    /// <param name="drafted">Keys whose published values the draft has replaced already.</param>
+    public static List<(KeyCollision Collision, long Release)> Find(
         ConfigState state,
         PublishedHead head,
         ConfigDocument document,
+        IEnumerable<string> drafted,
         string author
     )
     {
-        var undone = new Dictionary<string, long>(KeyText.Identity);
-        var isYaml = !head.Path.IsImports && head.Format == ConfigFormat.Yaml && document.Format == ConfigFormat.Yaml;
-        if (Settings(state.Document(head)) is not { } published || Settings(document) is not { } written)
-        {
-            return undone;
-        }
-
-        // An element that was removed from a list can come back at another index.
-        var added = DocumentMerge
-            .Changes(published, written)
-            .Where(written.ContainsKey)
-            .ExceptBy(published.Keys.Select(key => WithoutIndexes(key, published)), key => WithoutIndexes(key, written))
-            .ToDictionary(key => WithoutIndexes(key, written));
+        var (path, present) = (head.Path, state.Document(head));
+        var count = Math.Clamp(CharactersCompared / (1 + present?.Content.Length ?? 1), VersionsMin, VersionsMax);
         var releases = state
-            .Newest(ConfigKeys.ContentsUpTo(head.Path, head.Release), ReleasesCompared + 1)
+            .Newest(ConfigKeys.ContentsUpTo(path, head.Release), count)
             .TakeWhile(static item => !ReleaseContent.IsPruned(item.ValueSpan))
             .Select(ConfigKeys.NumberOf)
+            .Where(release => release == head.Release || HasReachedEverybody(state, release))
             .ToList();
-        var after = published;
-        foreach (var (release, previous) in releases.Zip(releases.Skip(1)))
+        var others = releases.Where(release => IsByOthers(state, path, release, author)).ToHashSet();
+        if (others.Count == 0)
         {
-            var earlier = state.Document(head.Path, previous);
-            if (Settings(earlier) is not { } before)
-            {
-                break;
-            }
+            return [];
+        }
 
-            if (
-                earlier is not null
-                && People.Others(state.Rights, WritersOf(state, head.Path, release), author).Count > 0
-            )
+        var isYaml = !path.IsImports && head.Format == ConfigFormat.Yaml && document.Format == ConfigFormat.Yaml;
+        var (published, written) = (Settings(present), Settings(document));
+        var open = DocumentMerge.Changes(published, written).Select(DocumentMerge.UnitOf).ToHashSet(KeyText.Identity);
+        open.ExceptWith(drafted);
+        var kept = written.Keys.Select(DocumentMerge.UnitOf).ToHashSet(KeyText.Identity);
+        var lastChanges = new Dictionary<string, long>(KeyText.Identity);
+        var undone = new SortedSet<string>(KeyText.ByteOrder);
+        var after = published;
+        for (var at = 0; at < releases.Count && open.Count > 0; at++)
+        {
+            var before = Settings(at + 1 < releases.Count ? state.Document(path, releases[at + 1]) : null);
+            var lists = before.Keys.Where(IsInList).Select(DocumentMerge.UnitOf).ToHashSet(KeyText.Identity);
+            foreach (var key in DocumentMerge.Changes(before, after))
             {
-                foreach (
-                    var key in DocumentMerge
-                        .Changes(before, after)
-                        .Select(key => Restored(key, before))
-                        .OfType<string>()
+                var unit = DocumentMerge.UnitOf(key);
+                if (!open.Contains(unit))
+                {
+                    continue;
+                }
+
+                lastChanges.TryAdd(unit, releases[at]);
+                if (!others.Contains(lastChanges[unit]))
+                {
+                    open.Remove(unit);
+                }
+                else if (
+                    !kept.Contains(unit)
+                    || lists.Contains(unit)
+                    || (
+                        before.TryGetValue(key, out var earlier)
+                        && (document.Format == ConfigFormat.Text || IsSame(earlier, written.GetValueOrDefault(key)))
+                    )
                 )
                 {
-                    undone.TryAdd(key, release);
+                    open.Remove(unit);
+                    undone.Add(unit);
                 }
             }
 
             after = before;
         }
 
-        return undone;
+        return DocumentMerge
+            .Collisions(undone, written, published, written)
+            .ConvertAll(one => (one, lastChanges[one.Key]));
 
-        string? Restored(string key, Dictionary<string, Written> before) =>
-            written.GetValueOrDefault(key) is var value
-            && value == before.GetValueOrDefault(key)
-            && value != published.GetValueOrDefault(key)
-                ? key
-                : added.GetValueOrDefault(WithoutIndexes(key, before));
-
-        Dictionary<string, Written>? Settings(ConfigDocument? one)
+        Dictionary<string, Written> Settings(ConfigDocument? one)
         {
-            try
-            {
-                var settings = KeyDiff.Settings(head.Path, one);
-                return isYaml ? ComparedSettings.MarkInherited(settings, one) : settings;
-            }
-            catch (ConfigException)
-            {
-                // Another version of the server stored a document that this one cannot read.
-                return null;
-            }
+            state.Checkpoint();
+            var settings = KeyHistory.Settings(path, one);
+            return isYaml ? ComparedSettings.MarkInherited(settings, one) : settings;
         }
     }
 
-    private static (string Key, Written Value) WithoutIndexes(string key, Dictionary<string, Written> settings)
-    {
-        var parts = key.Split(KeyText.Separator)
-            .Select(static (part, at) => at > 0 && part.All(char.IsAsciiDigit) ? "" : part);
-        return (string.Join(KeyText.Separator, parts).ToUpperInvariant(), settings.GetValueOrDefault(key));
-    }
+    /// <summary>A change belongs to the people who drafted it. Other people may have published it.</summary>
+    public static bool IsByOthers(ConfigState state, ConfigPath path, long release, string author) =>
+        state.Release(release)?.Record is { } record
+        && People
+            .Others(
+                state.Rights,
+                record.Items.FirstOrDefault(item => item.Path == path.Text)?.DraftedBy ?? [record.Author],
+                author
+            )
+            .Count > 0;
 
-    /// <summary>The people who drafted what a release published. Other people may have published it.</summary>
-    private static IReadOnlyList<string> WritersOf(ConfigState state, ConfigPath path, long release)
-    {
-        var record = state.Release(release)?.Record;
-        return record?.Items.FirstOrDefault(item => item.Path == path.Text)?.DraftedBy ?? [record?.Author ?? ""];
-    }
+    /// <summary>A rollout that others have passed reaches everybody with a later release of its own.</summary>
+    private static bool HasReachedEverybody(ConfigState state, long release) =>
+        state.Rollout(release) is not ({ IsActive: true } or { State: RolloutState.Aborted } or { CompletedBy: > 0 });
+
+    private static bool IsInList(string key) => DocumentMerge.UnitOf(key).Length < key.Length;
+
+    /// <summary>An old copy may have been converted to a format with other types.</summary>
+    private static bool IsSame(Written one, Written other) => one with { Type = other.Type } == other;
 }

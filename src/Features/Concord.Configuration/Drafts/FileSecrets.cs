@@ -1,16 +1,54 @@
-using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 
-namespace Concord.Configuration.Bulk;
+namespace Concord.Configuration.Drafts;
 
 /// <summary>A mask in a file stands for the secret that its key has now. So a file never undoes a rotation.</summary>
 internal static class FileSecrets
 {
+    /// <summary>
+    /// A draft may also have secrets that are not published: new ones, drafted ones, and old ones that replace none.
+    /// </summary>
+    /// <exception cref="ConfigException">It is not clear which secret an old mask stands for.</exception>
+    public static ConfigDocument ForDraft(ConfigState state, ConfigPath path, ConfigDocument file)
+    {
+        if (!SecretMask.IsIn(file.Content))
+        {
+            return file;
+        }
+
+        var (published, draft) = (state.PublishedDocument(path), state.Draft(path)?.Record);
+        var drafted = SecretMask.AllIn(draft?.Content ?? "").ToHashSet();
+        if (drafted.Count > 0)
+        {
+            // What the draft has from its base may have been rotated since.
+            drafted.ExceptWith(SecretMask.AllIn(DraftParts.BaseOf(state, path, draft!)?.Content ?? ""));
+        }
+
+        var present = SecretMask.IsIn(published?.Content) ? published : draft?.Document;
+        var secret = SecretSealer
+            .SecretsOf(path, present)
+            .Select(static one => SecretSealer.WithoutIndexes(one.Key))
+            .ToHashSet(KeyText.Identity);
+        return WithCurrentMasks(path, file, present, Stays);
+
+        bool Stays(string key, string mask) =>
+            drafted.Contains(mask)
+            || !SecretValues.Exists(state, path, mask)
+            || !secret.Contains(SecretSealer.WithoutIndexes(key));
+    }
+
+    /// <param name="stays">Accepts the mask of a key although it is not published.</param>
     /// <exception cref="ConfigException">A mask stands for no published secret.</exception>
-    public static ConfigDocument WithCurrentMasks(ConfigPath path, ConfigDocument file, ConfigDocument? published)
+    public static ConfigDocument WithCurrentMasks(
+        ConfigPath path,
+        ConfigDocument file,
+        ConfigDocument? published,
+        Func<string, string, bool>? stays = null
+    )
     {
         var wanted = SecretSealer.SecretsOf(path, file).ToList();
         if (wanted.Count == 0)
@@ -31,6 +69,11 @@ internal static class FileSecrets
             var (masks, present) = (MasksOf(secret), current.GetValueOrDefault(secret.Key, []));
             foreach (var (index, mask) in masks.Index())
             {
+                if (stays?.Invoke(secret.Key, mask) is true)
+                {
+                    continue;
+                }
+
                 // A live mask keeps its secret, also under another key.
                 var isRotated =
                     !live.Contains(mask)
