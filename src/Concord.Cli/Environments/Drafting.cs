@@ -26,6 +26,7 @@ internal static class Drafting
             SkipReason.EnvironmentKey => "belongs to the environment",
             SkipReason.OnlyInTarget => "only the target sets it; name the key to remove it",
             SkipReason.Imported => "comes from an import",
+            SkipReason.FlagOff => "the flag is off there; name it to switch it on",
             _ => "",
         };
 

@@ -18,14 +18,22 @@ internal sealed class PromoteCommand : CliCommand
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<bool> _dryRun = Drafting.DryRunOption();
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Also replace keys that others have drafted",
+    };
 
     public PromoteCommand()
-        : base("promote", "Draft published values in another environment. Secrets and environment keys stay.")
+        : base(
+            "promote",
+            "Draft published values in another environment. Secrets, and flags that are off, stay unless named."
+        )
     {
         Add(_from);
         Add(_to);
         Add(_keys);
         Add(_dryRun);
+        Add(_force);
         Add(OutputOption.TableOrJson());
     }
 
@@ -52,7 +60,12 @@ internal sealed class PromoteCommand : CliCommand
             );
         }
 
-        var options = new DraftingOptions { Author = call.Author, DryRun = call.Get(_dryRun) };
+        var options = new DraftingOptions
+        {
+            Author = call.Author,
+            DryRun = call.Get(_dryRun),
+            Force = call.Get(_force),
+        };
         var drafted = await call.Client.Environments.PromoteAsync(
             new(from.Application, from.Environment),
             to.Environment,

@@ -16,6 +16,9 @@ public enum SkipReason
     /// <summary>A promotion that names the key removes it from the target.</summary>
     OnlyInTarget,
     Imported,
+
+    /// <summary>The flag is off in the target. A promotion that names it switches it on.</summary>
+    FlagOff,
 }
 
 /// <summary>A column of a comparison. A restricted one may not be read, and is not compared.</summary>

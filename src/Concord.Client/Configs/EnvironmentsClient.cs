@@ -69,6 +69,7 @@ public sealed class EnvironmentsClient
             Keys = { keys },
             Author = options.Author,
             DryRun = options.DryRun,
+            Force = options.Force,
         };
         return DraftedAsync(_client.PromoteSettingsAsync(request, cancellationToken: cancellationToken));
     }

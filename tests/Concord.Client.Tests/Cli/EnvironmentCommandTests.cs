@@ -64,7 +64,7 @@ public sealed class EnvironmentCommandTests : TeamTest
     }
 
     [Fact]
-    public async Task An_imported_audience_holds_a_flag_back_and_a_clone_warns_of_it()
+    public async Task An_imported_audience_holds_a_flag_back_and_a_clone_switches_it_off()
     {
         await RunAsync("flag set shared/dev beta --users ann");
         await RunAsync("flag set shared/default other");
@@ -73,7 +73,77 @@ public sealed class EnvironmentCommandTests : TeamTest
         await RunAsync("flag on shop/dev beta");
 
         Assert.Matches("beta:enabled.*comes from an import", await RunAsync(Promote));
-        Assert.Matches("'beta' will be on for everybody", await RunAsync("config clone shop/dev shop/test"));
+        Assert.Matches("on for everybody", await RunAsync($"{Promote} beta:enabled", 2));
+        Assert.Matches("'beta' is off", await RunAsync("config clone shop/dev shop/test"));
+        Assert.Matches("beta:enabled.*false", await RunAsync("config diff shop/test"));
+    }
+
+    [Theory]
+    [InlineData("", "false")]
+    [InlineData(" *", "false")]
+    [InlineData(" robots", "true")]
+    [InlineData(" robots:enabled", "true")]
+    public async Task A_flag_that_is_off_in_the_target_stays_off_unless_it_is_named(string keys, string enabled)
+    {
+        await ReleaseAsync("shop/dev", "rows=12");
+        await ReleaseAsync("shop/prod", "rows=10");
+        await RunAsync("flag on shop/dev robots");
+        await RunAsync("flag on shop/prod robots");
+        await RunAsync("flag off shop/prod robots");
+
+        var said = await RunAsync(Promote + keys);
+
+        await RunAsync("config publish --all -m x");
+        Assert.Equal(enabled == "false", said.Contains("name it to switch it on", StringComparison.Ordinal));
+        Assert.Matches($"robots.enabled={enabled}", await RunAsync("config get shop/prod/flags -o properties"));
+    }
+
+    [Fact]
+    public async Task A_secret_of_the_target_gives_way_only_to_its_own_name()
+    {
+        await ReleaseAsync("shop/dev", "db:pw=plain");
+        await ReleaseAsync("shop/prod", "db:pw=hunter2 --secret");
+
+        Assert.Matches("(?s)No new drafts.*name its key|name its key.*No new drafts", await RunAsync($"{Promote} db"));
+        await RunAsync($"{Promote} db:pw");
+
+        await RunAsync("config publish --all -m x");
+        Assert.Equal("plain", await ValueAsync("shop/prod", "db:pw"));
+        Assert.DoesNotMatch("plain", await RunAsync("config export shop/prod"));
+    }
+
+    [Fact]
+    public async Task A_promotion_replaces_a_key_that_another_has_drafted_only_by_force()
+    {
+        await ReleaseAsync("shop/dev", "a=2 b=2");
+        await ReleaseAsync("shop/prod", "a=1 b=1");
+        await RunAsync("config put shop/prod a=9 --author bob");
+        await RunAsync("config put shop/prod b=8");
+
+        Assert.Matches(@"bob.* has drafted in shop/prod/application: a\.", await RunAsync(Promote, 3));
+        await RunAsync($"{Promote} a", 3);
+        await RunAsync($"{Promote} b");
+        Assert.Matches("a +1 → 9", await RunAsync("config diff shop/prod"));
+
+        await RunAsync($"{Promote} --force");
+        Assert.Matches("a +1 → 2", await RunAsync("config diff shop/prod"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" --force")]
+    [InlineData(" --base 1")]
+    [InlineData(" --base 2")]
+    public async Task The_mask_of_an_older_export_stands_for_the_present_secret(string option)
+    {
+        await ReleaseAsync("shop/prod", "pw=hunter1 --secret");
+        Write("copy.properties", await RunAsync("config export shop/prod") + "limit=5\n");
+        await ReleaseAsync("shop/prod", "pw=hunter2 --secret");
+
+        await RunAsync($"config put shop/prod --file DIR/copy.properties{option}");
+
+        await RunAsync("config publish --all -m x");
+        Assert.Equal("limit=5\npw=hunter2\n", await RunAsync("config get shop/prod --reveal -o properties"));
     }
 
     [Theory]

@@ -118,7 +118,7 @@ public sealed class ImpactPathTests : ImpactFleet
         ["files: plan"] = Command("BulkConfigs/ApplyConfigs", "plan ~/wanted"),
         ["files: apply"] = Command("BulkConfigs/ApplyConfigs", "apply ~/wanted -m why --commit c --force"),
         ["files: review"] = Command("BulkConfigs/ApplyConfigs", "apply ~/wanted -m why --commit c --force --review"),
-        ["promote"] = Command("ConfigEnvironments/PromoteSettings", "config promote shop/dev shop/prod"),
+        ["promote"] = Command("ConfigEnvironments/PromoteSettings", "config promote shop/dev shop/prod pay *"),
         ["flag"] = Command("Flags/ChangeFlag", "flag on shop/prod pay"),
         ["REST"] = new("Configs/Publish", [Draft], static test => test.RestAsync()),
         ["page: review"] = Page("reviews/1", Draft, Request),

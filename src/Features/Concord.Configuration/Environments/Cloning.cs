@@ -1,4 +1,5 @@
 using Concord.Configuration.Drafts;
+using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
@@ -72,12 +73,24 @@ internal static class Cloning
                     : DraftBatch.Naming(path, () =>
                         Without(state, document, path.Name, skipped.ConvertAll(static one => one.Key))
                     );
-            result.Put(batch, path, null, copy);
             copies.Add((head.Path, new(path, copy)));
         }
 
         var after = state.With(copies.Select(static one => one.Copy));
-        result.Notes.AddRange(copies.SelectMany(one => LostAudiences.Of(state, one.From, after, one.Copy.Path)));
+        foreach (var (origin, (path, copy)) in copies)
+        {
+            var document = copy!;
+            foreach (var flag in LostAudiences.Of(state, origin, after, path))
+            {
+                var off = FlagNodes.Scalar("enabled", "false", ScalarKind.Boolean);
+                document = DraftBatch.Naming(path, () => FlagWriter.Put(document, flag, off, state.Checkpoint));
+                result.Notes.Add(
+                    $"The flag '{flag}' is off in {path}, because its audience in {origin} is not copied."
+                );
+            }
+
+            result.Put(batch, path, null, document);
+        }
 
         if (to.Environment is null)
         {

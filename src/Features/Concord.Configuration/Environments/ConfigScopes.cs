@@ -9,7 +9,7 @@ using Concord.Store;
 
 namespace Concord.Configuration.Environments;
 
-/// <param name="Force">Allows a deletion or a restoration to replace drafts.</param>
+/// <param name="Force">Allows a promotion, a deletion or a restoration to replace drafts.</param>
 /// <param name="IfPlan">The <see cref="ScopeDrafts.Plan"/> of a dry run, or empty.</param>
 public sealed record DraftingRequest(string Author, bool DryRun = false, bool Force = false, string IfPlan = "");
 
@@ -32,7 +32,7 @@ public sealed class ConfigScopes(ConfigStore store)
 
         void Plan(DraftBatch batch, ScopeDrafts result)
         {
-            new Promotion(batch, promotion, result).Plan();
+            new Promotion(batch, promotion, request.Force, result).Plan();
             ChangeSet change = new(store.ActorOf(request.Author), ChangeKind.Publish, result.Documents);
             ReleaseRequest trial = new(request.Author, "", DryRun: true);
             result.Impact = new ChangeContext(batch.State, change, trial, store.Time.GetUtcNow())

@@ -6,7 +6,7 @@ using Concord.Routing;
 
 namespace Concord.Configuration.Environments;
 
-/// <summary>Warns of flags that are limited in the source of a copy, and on for everybody in its target.</summary>
+/// <summary>Finds the flags that are limited in the source of a copy, and on for everybody in its target.</summary>
 internal static class LostAudiences
 {
     public static IEnumerable<string> Of(ConfigState before, ConfigPath origin, ConfigState after, ConfigPath to)
@@ -22,8 +22,7 @@ internal static class LostAudiences
                 IsForEverybody(flag)
                 && !IsForEverybody(old.Find(flag.Name))
                 && source.Find(flag.Name) is { Filters.Count: > 0 }
-            select $"The flag '{flag.Name}' will be on for everybody in {to}, "
-                + $"because its audience in {origin} is not copied.";
+            select flag.Name;
 
         static bool IsForEverybody(Flag? flag) => flag is { IsEnabled: true, Filters.Count: 0 };
 

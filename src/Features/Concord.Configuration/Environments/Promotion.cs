@@ -1,9 +1,11 @@
 using Concord.Configuration.Drafts;
+using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Concord.Routing;
@@ -24,7 +26,8 @@ public sealed record PromotionRequest(
 /// Drafts the published values of one environment in another. It copies them as written, so a reference is filled in
 /// with the values of the target.
 /// </summary>
-internal sealed class Promotion(DraftBatch batch, PromotionRequest request, ScopeDrafts result)
+/// <param name="force">Allows it to replace what others have drafted.</param>
+internal sealed class Promotion(DraftBatch batch, PromotionRequest request, bool force, ScopeDrafts result)
 {
     private readonly ConfigState _state = batch.State;
     private readonly KeyPatterns _named = KeyPatterns.From(request.Keys, "keys");
@@ -130,7 +133,9 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
             .SecretsOf(to, _state.PublishedDocument(to))
             .Select(one => unitOf(one.Key))
             .ToHashSet(KeyText.Identity);
+        var off = FlagsThatStayOff(to, source, target);
         var copied = new HashSet<string>(KeyText.Identity);
+        List<string> nameable = [];
         List<SkippedKey> held = [];
         foreach (var unit in wanted.Concat(present).Select(static one => one.Key).Distinct(KeyText.Identity))
         {
@@ -143,15 +148,25 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
             }
 
             var (sourceSets, targetSets) = (Sets(source, wanted[unit], from), Sets(target, present[unit], to));
+            var isMarked = both.Exists(one => _marked.Includes(one.Key));
+
+            // The secret of the source is never decrypted. That of the target gives way only to its own name.
+            var isSecret = wanted[unit].Any(HasSecret);
+            var keepsSecret = (published.Contains(unit) || present[unit].Any(HasSecret)) && !_named.Names(unit);
             var stays =
                 !sourceSets && !targetSets ? StayReason.Imported
-                : published.Contains(unit) || both.Exists(static one => SecretMask.IsIn(one.Raw.Text))
-                    ? StayReason.Secret
-                : both.Exists(one => _marked.Includes(one.Key)) ? StayReason.EnvironmentKey
-                : sourceSets || isNamed ? StayReason.None
-                : StayReason.OnlyInTarget;
+                : isSecret || keepsSecret ? StayReason.Secret
+                : isMarked ? StayReason.EnvironmentKey
+                : !sourceSets && !isNamed ? StayReason.OnlyInTarget
+                : off.Contains(unit) ? StayReason.FlagOff
+                : StayReason.None;
+            if (keepsSecret && sourceSets && !isSecret && !isMarked)
+            {
+                nameable.Add($"'{ConfigNames.Shorten(unit)}'");
+            }
+
             if (
-                stays is StayReason.Secret or StayReason.EnvironmentKey
+                stays is StayReason.Secret or StayReason.EnvironmentKey or StayReason.FlagOff
                 || (stays == StayReason.Imported && wanted[unit].Any())
             )
             {
@@ -176,12 +191,67 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, Scop
         if (copied.Count > 0)
         {
             var document = DraftBatch.Naming(to, () => Copy(from, start, copied));
+            RequireAudiences(from, to, document);
+            RequireNoDraftOfOthers(to, copied);
             result.Put(batch, to, start, document);
-            result.Notes.AddRange(LostAudiences.Of(_state, from, _state.With([new(to, document)]), to));
         }
+
+        if (nameable.Count > 0)
+        {
+            result.Notes.Add(
+                $"{to} keeps its secrets at {Refusal.Some(nameable)}. "
+                    + $"To replace one by the value of {from.Environment}, name its key without a group or '*'."
+            );
+        }
+
+        static bool HasSecret(ResolvedSetting setting) => SecretMask.IsIn(setting.Raw.Text);
 
         static bool Sets(ResolvedView view, IEnumerable<ResolvedSetting> settings, ConfigPath path) =>
             settings.Any(one => view.Layers.Layers[one.Raw.Layer].Head.Path == path);
+    }
+
+    /// <summary>The switches of the flags that are off in the target, and that the request does not name.</summary>
+    private HashSet<string> FlagsThatStayOff(ConfigPath to, ResolvedView source, ResolvedView target) =>
+        new(
+            from flag in to.Name == FlagDocuments.Name ? FlagSet.Of(target).All : []
+            let key = KeyText.Join(flag.Name, "enabled")
+            where !flag.IsEnabled && FlagSet.Of(source).Find(flag.Name) is { IsEnabled: true }
+            where !_named.Names(flag.Name) && !_named.Names(key)
+            select key,
+            KeyText.Identity
+        );
+
+    private void RequireAudiences(ConfigPath from, ConfigPath to, ConfigDocument document)
+    {
+        if (LostAudiences.Of(_state, from, _state.With([new(to, document)]), to).FirstOrDefault() is { } flag)
+        {
+            throw Refusal.Invalid(
+                $"The flag '{flag}' would be on for everybody in {to}, because its audience in {from} is not copied.",
+                "keys",
+                $"Name the whole flag, or choose its audience with 'concord flag on {to.Application}/{to.Environment}'."
+            );
+        }
+    }
+
+    private void RequireNoDraftOfOthers(ConfigPath to, HashSet<string> copied)
+    {
+        if (force || _state.Draft(to) is not { } draft)
+        {
+            return;
+        }
+
+        var replaced = DocumentMerge.Colliding(copied, DraftAuthors.UnitsOf(_state, draft, batch.Author).Foreign);
+        if (replaced.Count > 0)
+        {
+            var writers = replaced.Select(DraftParts.Finder(draft.Record)).SelectMany(static part => part.Authors);
+            throw Refusal.Of(
+                ConfigErrorCode.Conflict,
+                $"This would replace what {Refusal.Some(People.Others(_state.Rights, writers, batch.Author))} "
+                    + $"has drafted in {to}: {ConfigNames.Shorten(Refusal.Some(replaced))}.",
+                "Promote only the other keys, or wait until that draft is published. To overwrite it, use --force.",
+                "force"
+            );
+        }
     }
 
     /// <summary>A flag that is promoted without its audience would be on for everybody.</summary>

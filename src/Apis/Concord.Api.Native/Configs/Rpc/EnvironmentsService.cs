@@ -51,7 +51,7 @@ public sealed class EnvironmentsService(ConfigAccess access) : ConfigEnvironment
             Name(request.Name),
             request.Keys
         );
-        var drafting = new DraftingRequest(request.Author, request.DryRun, IfPlan: request.IfPlan);
+        var drafting = new DraftingRequest(request.Author, request.DryRun, request.Force, request.IfPlan);
         return Drafted(await For(context).PromoteAsync(promotion, drafting, context.CancellationToken));
     }
 
