@@ -5,7 +5,12 @@ namespace Concord.Cli.AccessFiles;
 internal static class AccessExport
 {
     /// <summary>The text of <see cref="AccessReader.FileName"/>, without the entries of other access files.</summary>
-    public static async Task<string> TextAsync(Invocation call, string root, CancellationToken stop)
+    /// <returns>The text, and the stamps of its entries for the <see cref="Files.Manifest"/>.</returns>
+    public static async Task<(string Text, SortedDictionary<string, string> Stamps)> ReadAsync(
+        Invocation call,
+        string root,
+        CancellationToken stop
+    )
     {
         var cluster = await ClusterAccess.ReadAsync(call.Client, stop);
         var set = cluster.Set;
@@ -28,7 +33,21 @@ internal static class AccessExport
         set.Roles = Without(set.Roles, others.Roles);
         set.Trust = Without(set.Trust, others.Trust);
         set.Policies = Without(set.Policies, others.Policies);
-        return AccessWriter.Write(set);
+        var stamps = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (pattern, policy) in set.Policies ?? [])
+        {
+            Stamp($"policy {pattern}", AccessWriter.Lines(policy));
+        }
+
+        foreach (var (name, rule) in set.Trust ?? [])
+        {
+            Stamp($"trust {name}", AccessWriter.Lines(rule));
+        }
+
+        return (AccessWriter.Write(set), stamps);
+
+        void Stamp(string subject, IEnumerable<string> lines) =>
+            stamps[subject] = cluster.Applied.StampOf(subject, lines);
     }
 
     private static Dictionary<string, T>? Without<T>(Dictionary<string, T>? all, Dictionary<string, T>? others) =>

@@ -37,7 +37,7 @@ internal sealed class AccessOptions
 
         var cluster = await ClusterAccess.ReadAsync(call.Client, stop);
         var applications = directory.Applications.Where(static one => one.Documents.Count > 0);
-        return await new AccessPlanner(call, files, cluster, call.Get(_prune)).PlanAsync(
+        return await new AccessPlanner(call, files, Manifest.Read(directory.Root), cluster, call.Get(_prune)).PlanAsync(
             [.. applications.Select(static one => one.Name)],
             stop
         );

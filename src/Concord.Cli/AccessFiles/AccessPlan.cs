@@ -54,6 +54,14 @@ internal sealed class AccessPlan
     [JsonIgnore]
     public List<string> MixedPolicies { get; } = [];
 
+    /// <summary>Changes by hand that the files would overwrite. They are reported with those of the settings.</summary>
+    [JsonIgnore]
+    public List<ConfigurationDrift> Drift { get; } = [];
+
+    /// <summary>Writes that record an entry that equals its file. See <see cref="AppliedAccess"/>.</summary>
+    [JsonIgnore]
+    public List<Func<CancellationToken, Task>> Matches { get; } = [];
+
     [JsonIgnore]
     public bool HasBegun { get; private set; }
 

@@ -1,3 +1,4 @@
+using Concord.Cli.Files;
 using Concord.Client;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;
@@ -7,7 +8,13 @@ namespace Concord.Cli.AccessFiles;
 
 /// <summary>Compares the access files with a cluster. Each change calls the method of its single command.</summary>
 /// <param name="prune">Removes what the files lack, in the sections that they have.</param>
-internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAccess cluster, bool prune)
+internal sealed class AccessPlanner(
+    Invocation call,
+    AccessSet files,
+    Manifest manifest,
+    ClusterAccess cluster,
+    bool prune
+)
 {
     private readonly AccessPlan _plan = new();
     private readonly ConcordClient _client = call.Client;
@@ -50,7 +57,11 @@ internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAcc
                     {
                         Warning = $"The policy no longer protects {pattern}.",
                         Stage = Stage.AfterRelease,
-                        WriteAsync = stop => _client.Approvals.DeletePolicyAsync(pattern, stop),
+                        WriteAsync = async stop =>
+                        {
+                            await _client.Approvals.DeletePolicyAsync(pattern, stop);
+                            await cluster.Applied.ForgetAsync($"policy {pattern}", stop);
+                        },
                     }
                 );
             }
@@ -61,6 +72,11 @@ internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAcc
     {
         var subject = $"policy {policy.Pattern}";
         var change = Compare(subject, old is null ? null : AccessWriter.Lines(old), AccessWriter.Lines(policy));
+        if (old is not null && cluster.IsRoot)
+        {
+            FindDrift(subject, [.. AccessWriter.Lines(old)], [.. AccessWriter.Lines(policy)]);
+        }
+
         if (change is null || !Permits(cluster.IsRoot, subject))
         {
             return;
@@ -78,10 +94,33 @@ internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAcc
             {
                 Warning = weakenings.Length > 0 ? $"The policy for {policy.Pattern} gets weaker: {weakenings}." : null,
                 Stage = weakenings.Length > 0 ? Stage.AfterRelease : Stage.BeforeSettings,
-                WriteAsync = stop =>
-                    _client.Approvals.SetPolicyAsync(policy.Pattern, PolicyRules.EditFor(policy), stop),
+                WriteAsync = async stop =>
+                {
+                    await _client.Approvals.SetPolicyAsync(policy.Pattern, PolicyRules.EditFor(policy), stop);
+                    await cluster.Applied.RecordAsync(subject, AccessWriter.Lines(policy), stop);
+                },
             }
         );
+    }
+
+    /// <summary>The files know a state that equals them, that was applied, or that was exported to them.</summary>
+    private void FindDrift(string subject, List<string> present, List<string> wanted)
+    {
+        var applied = cluster.Applied;
+        if (present.SequenceEqual(wanted))
+        {
+            if (!applied.IsRecorded(subject, present))
+            {
+                _plan.Matches.Add(stop => applied.RecordAsync(subject, present, stop));
+            }
+        }
+        else if (
+            manifest.Access?.GetValueOrDefault(subject) != applied.StampOf(subject, present)
+            && applied.DriftOf(subject, present, wanted) is [_, ..] fields
+        )
+        {
+            _plan.Drift.Add(new(subject, "somebody", null, "by hand", fields));
+        }
     }
 
     private void Grant(string role, List<RoleRight> rights)
@@ -250,7 +289,12 @@ internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAcc
             if (Permits(cluster.IsRoot, $"trust {name}"))
             {
                 RequireRoles(rule);
-                SetRule(present.GetValueOrDefault(name), rule);
+                if (present.TryGetValue(name, out var old))
+                {
+                    FindDrift($"trust {name}", [.. AccessWriter.Lines(old)], [.. AccessWriter.Lines(rule)]);
+                }
+
+                SetRule(old, rule);
             }
         }
 
@@ -261,7 +305,12 @@ internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAcc
                 {
                     Warning = $"The clients of the trust rule {name} can no longer sign in by it.",
                     Stage = LateStageOf(name),
-                    WriteAsync = stop => _client.Identities.DeleteTrustRuleAsync(name, stop),
+                    WriteAsync = async stop =>
+                    {
+                        // The caller may have signed in by this rule, so it goes last.
+                        await cluster.Applied.ForgetAsync($"trust {name}", stop);
+                        await _client.Identities.DeleteTrustRuleAsync(name, stop);
+                    },
                 }
             );
         }
@@ -309,12 +358,22 @@ internal sealed class AccessPlanner(Invocation call, AccessSet files, ClusterAcc
         var warning =
             (acceptsSame ? "" : $"The trust rule {rule.Name} may refuse present clients, or accept others. ")
             + (lost.Count > 0 ? $"The clients of the trust rule {rule.Name} lose {string.Join(", ", lost)}." : "");
+        var stage = warning.Length > 0 ? LateStageOf(rule.Name) : Stage.BeforeSettings;
         _plan.Changes.Add(
             change with
             {
                 Warning = warning.Length > 0 ? warning.TrimEnd() : Shadowing(old, rule),
-                Stage = warning.Length > 0 ? LateStageOf(rule.Name) : Stage.BeforeSettings,
-                WriteAsync = stop => _client.Identities.AddTrustRuleAsync(rule, replace: old is not null, stop),
+                Stage = stage,
+                WriteAsync = async stop =>
+                {
+                    await _client.Identities.AddTrustRuleAsync(rule, replace: old is not null, stop);
+
+                    // The caller's own rule may no longer allow a write. The next apply records the match.
+                    if (stage != Stage.Last)
+                    {
+                        await cluster.Applied.RecordAsync(subject, AccessWriter.Lines(rule), stop);
+                    }
+                },
             }
         );
     }

@@ -9,11 +9,13 @@ namespace Concord.Cli.AccessFiles;
 /// <summary>
 /// What the caller sees of a cluster's access. Only root sees trust rules, and grants on what it does not own.
 /// </summary>
-internal sealed class ClusterAccess(CallerIdentity caller)
+internal sealed class ClusterAccess(CallerIdentity caller, AppliedAccess applied)
 {
     private List<ConfigurationGrant> _ownGrants = [];
 
     public CallerIdentity Caller => caller;
+
+    public AppliedAccess Applied => applied;
 
     /// <summary>Everybody is root while access control is off.</summary>
     public bool IsRoot => string.IsNullOrEmpty(caller.User) || caller.Roles.Contains(AccessSet.RootRole);
@@ -24,7 +26,7 @@ internal sealed class ClusterAccess(CallerIdentity caller)
 
     public static async Task<ClusterAccess> ReadAsync(ConcordClient client, CancellationToken stop)
     {
-        var cluster = new ClusterAccess(await client.Identities.WhoAmIAsync(stop));
+        var cluster = new ClusterAccess(await client.Identities.WhoAmIAsync(stop), new(client));
         var shares = await client.Sharing.ListAsync(null, stop);
         cluster.Set.Roles = cluster.Roles;
         cluster.Set.Shares = [.. shares.Select(static one => new Share(one.Application, one.With))];
@@ -41,6 +43,7 @@ internal sealed class ClusterAccess(CallerIdentity caller)
 
     private async Task ReadAsRootAsync(ConcordClient client, CancellationToken stop)
     {
+        await applied.ReadAsync(stop);
         Set.Trust = (await client.Identities.ListTrustRulesAsync(stop)).ToDictionary(static one => one.Name);
         foreach (var names in (await client.Users.ListRolesAsync(stop)).Except([AccessSet.RootRole]).Chunk(16))
         {

@@ -55,6 +55,7 @@ internal static class PolicyRules
     public static PolicyEdit EditFor(PublishPolicy policy) =>
         new()
         {
+            Force = true,
             Approvals = policy.Approvals,
             Approvers = policy.Approvers,
             Strategy = policy.Strategy,

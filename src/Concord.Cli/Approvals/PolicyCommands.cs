@@ -77,7 +77,7 @@ internal static class PolicyCommands
             HelpName = "START..END",
             Description =
                 "When nothing is published: '22:00..06:00', 'Fri 16:00..Mon 08:00' or '2027-12-20..2028-01-02'. "
-                + "Repeat it for several windows. They replace the present ones, and 'none' clears them",
+                + "Repeat it for several windows. Give the present ones too; 'none' clears them",
         };
         private readonly Option<string?> _zone = new("--time-zone")
         {
@@ -97,6 +97,11 @@ internal static class PolicyCommands
             Description = "Refuse releases after which instances or roles of services may not read their settings",
         };
 
+        private readonly Option<bool> _force = new("--force")
+        {
+            Description = "Remove the present approvers or freeze windows that the new list lacks",
+        };
+
         public SetCommand()
             : base("set", "Create or change a policy. Settings that you leave out stay as they are.")
         {
@@ -109,6 +114,7 @@ internal static class PolicyCommands
             Add(_zone);
             Add(_flagOff);
             Add(_lockOuts);
+            Add(_force);
             Add(OutputOption.TableOrJson());
         }
 
@@ -142,6 +148,7 @@ internal static class PolicyCommands
                 );
             }
 
+            edit = edit with { Force = call.Get(_force) };
             var policy = await call.Client.Approvals.SetPolicyAsync(call.Get(_pattern), edit, stop);
             if (call.WantsJson)
             {

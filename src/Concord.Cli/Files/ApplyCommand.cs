@@ -64,6 +64,11 @@ internal sealed class ApplyCommand : CliCommand
         };
         var access = await _access.PlanAsync(call, directory, stop);
         access?.RequirePermitted();
+        foreach (var record in access?.Matches ?? [])
+        {
+            await record(stop);
+        }
+
         if (access is not { Changes.Count: > 0 })
         {
             PlanReport.Write(call, await PublishAsync(call, directory, options, access, stop), access);
@@ -155,7 +160,7 @@ internal sealed class ApplyCommand : CliCommand
         }
 
         var plan = await PlanCommand.RequestAsync(call, directory, options with { DryRun = true }, stop);
-        if (plan.Drift.Count > 0 && !options.Force)
+        if (plan.Drift.Count + access.Drift.Count > 0 && !options.Force)
         {
             PlanReport.Write(call, plan, access);
             throw new CommandException(

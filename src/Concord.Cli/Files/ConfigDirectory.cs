@@ -22,6 +22,7 @@ internal sealed class ConfigDirectory
     /// <exception cref="CommandException">A file cannot be used. Skipping it could prune its configuration.</exception>
     public ConfigDirectory(string root, bool withSettings = true, bool withAccess = true)
     {
+        Root = root;
         if (!Directory.Exists(root))
         {
             throw new CommandException(
@@ -82,6 +83,8 @@ internal sealed class ConfigDirectory
 
     /// <summary>Null without access files.</summary>
     public AccessSet? Access { get; }
+
+    public string Root { get; }
 
     public int Count => _sources.Count;
 

@@ -35,8 +35,8 @@ internal sealed class DirectoryExport(string root)
             );
         }
 
-        var access = withAccess ? await AccessExport.TextAsync(call, root, stop) : null;
-        var done = new DirectoryExport(root).Write(export, access);
+        var (access, stamps) = withAccess ? await AccessExport.ReadAsync(call, root, stop) : default;
+        var done = new DirectoryExport(root).Write(export, access, stamps);
         if (call.WantsJson)
         {
             call.WriteJson(done, OutputJson.Pretty.ExportedDirectory);
@@ -50,7 +50,11 @@ internal sealed class DirectoryExport(string root)
         return ExitCode.Ok;
     }
 
-    private ExportedDirectory Write(ConfigurationExport export, string? access)
+    private ExportedDirectory Write(
+        ConfigurationExport export,
+        string? access,
+        SortedDictionary<string, string>? stamps
+    )
     {
         try
         {
@@ -69,6 +73,7 @@ internal sealed class DirectoryExport(string root)
             if (access is not null)
             {
                 Save(Path.Join(root, AccessReader.FileName), access);
+                manifest = manifest with { Access = stamps?.Count > 0 ? stamps : null };
             }
 
             // It comes last, because its stamps say that the files have everything up to them.

@@ -12,6 +12,9 @@ internal sealed record Manifest(int Version, SortedDictionary<string, ManifestEn
 {
     public const string FileName = "concord.json";
 
+    /// <summary>The stamps of the exported policies and trust rules, by a name such as "policy */prod".</summary>
+    public SortedDictionary<string, string>? Access { get; init; }
+
     public static Manifest Read(string root)
     {
         var file = Path.Join(root, FileName);

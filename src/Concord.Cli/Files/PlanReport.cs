@@ -22,7 +22,11 @@ internal static class PlanReport
     {
         if (access is not null)
         {
-            plan = plan with { Warnings = [.. plan.Warnings, .. AccessNotes(plan, access, outcome)] };
+            plan = plan with
+            {
+                Drift = [.. plan.Drift, .. access.Drift],
+                Warnings = [.. plan.Warnings, .. AccessNotes(plan, access, outcome)],
+            };
         }
 
         if (OutputOption.Of(call.Parsed) == OutputFormat.Markdown)

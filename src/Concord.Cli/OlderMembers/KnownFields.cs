@@ -14,6 +14,8 @@ internal sealed class KnownFields
         "concord.v1.Target.or_older",
         // The member's --wait ends before the watch time.
         "concord.v1.WatchConfigRequest.Report.is_watched",
+        // Commands only send "*", and the member replaces the lists of a policy anyway.
+        "concord.v1.SetPolicyRequest.if_match",
         // The response has no preview.
         "concord.v1.PublishRequest.with_preview",
         "concord.v1.RollbackRequest.with_preview",

@@ -31,6 +31,7 @@ public sealed class ApprovalsClient
             Rollout = edit.Rollout?.ToMessage(),
             Approvers = edit.Approvers is null ? null : new() { Items = { edit.Approvers } },
             Freezes = edit.Freezes is null ? null : new() { Items = { edit.Freezes } },
+            IfMatch = edit.Force ? "*" : "",
         };
         if (edit.Approvals is { } approvals)
         {

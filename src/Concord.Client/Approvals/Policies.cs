@@ -47,4 +47,7 @@ public sealed record PolicyEdit
     public bool? AllowsFlagOff { get; init; }
 
     public bool? RefusesLockOuts { get; init; }
+
+    /// <summary>Allows a list of approvers or freezes that is not empty to lack present entries.</summary>
+    public bool Force { get; init; }
 }

@@ -149,7 +149,7 @@ public sealed class AccessFilesTests : TeamTest
     [Fact]
     public void The_files_know_every_field_of_a_policy()
     {
-        var fields = typeof(PolicyEdit).GetProperties().Length - 1;
+        var fields = typeof(PolicyEdit).GetProperties().Count(static one => one.Name is not ("Rollout" or "Force"));
 
         Assert.Equal(fields + typeof(RolloutSettings).GetProperties().Length, PolicyRules.Fields.Length);
     }
@@ -250,6 +250,64 @@ public sealed class AccessFilesTests : TeamTest
         WriteAccess($"trust: {{cart: {{{issuer}, claims: {{sub: '{sub}'}}, roles: [{roles}]}}}}");
 
         Assert.Equal(warns, (await RunAsync("plan DIR")).Contains("may lose a", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_freeze_that_was_set_by_hand_is_drift_until_the_files_have_had_it()
+    {
+        const string Freeze = "2000-01-01..2000-02-01";
+        WriteAccess("policies: {shop/prod: {approvals: 1}}");
+        await RunAsync(Apply);
+        await RunAsync($"policy set shop/prod --freeze {Freeze}");
+
+        Assert.Matches("drift: .*policy shop/prod.*: freezes", await RunAsync("plan DIR"));
+        await RunAsync(Apply, 3);
+        Assert.Matches(Freeze, await RunAsync("policy list"));
+
+        WriteAccess($"policies: {{shop/prod: {{approvals: 2, freezes: [{Freeze}]}}}}");
+        await RunAsync(Apply);
+        WriteAccess("policies: {shop/prod: {approvals: 1}}");
+        await RunAsync(Apply);
+        Assert.DoesNotMatch(Freeze, await RunAsync("policy list"));
+    }
+
+    [Fact]
+    public async Task An_export_knows_a_policy_until_the_files_have_changed_it()
+    {
+        await RunAsync("policy set shop/prod --approvals 2");
+        await RunAsync(Export);
+        WriteAccess("policies: {shop/prod: {approvals: 1}}");
+        await RunAsync(Apply);
+
+        await RunAsync("policy set shop/prod --approvals 2");
+
+        await RunAsync(Apply, 3);
+        await RunAsync($"{Apply} --force");
+        Assert.Equal("No changes.\n", await RunAsync("plan DIR"));
+    }
+
+    [Fact]
+    public async Task A_trust_rule_that_was_replaced_by_hand_is_drift()
+    {
+        Write(".jwks", Jwks());
+        await RunAsync("trust add pods --issuer i --claim sub=narrow --role r --jwks-file DIR/.jwks");
+        WriteAccess($"trust: {{pods: {{issuer: i, claims: {{sub: '*'}}, roles: [r], jwks: '{Jwks().Trim()}'}}}}");
+
+        Assert.Matches("drift: .*trust pods.*claims", await RunAsync(Apply, 3));
+    }
+
+    [Theory]
+    [InlineData("--freeze", "22:00..06:00", "12:00..13:00")]
+    [InlineData("--approvers", "ann", "bob")]
+    public async Task A_list_of_a_policy_loses_an_entry_only_on_purpose(string option, string first, string second)
+    {
+        await RunAsync($"policy set shop/prod {option} {first}");
+
+        Assert.Matches($"would remove {first}", await RunAsync($"policy set shop/prod {option} {second}", 3));
+
+        Assert.Matches($"{first}, {second}", await RunAsync($"policy set shop/prod {option} {first},{second}"));
+        Assert.DoesNotMatch(first, await RunAsync($"policy set shop/prod {option} {second} --force"));
+        Assert.DoesNotMatch(second, await RunAsync($"policy set shop/prod {option} none"));
     }
 
     [Fact]

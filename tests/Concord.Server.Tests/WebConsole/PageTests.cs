@@ -109,7 +109,7 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
     }
 
     [Fact]
-    public async Task A_choice_in_a_list_shows_every_element_that_it_decides()
+    public async Task A_list_is_shown_and_chosen_as_a_whole()
     {
         await server.ReleaseAsync("listed/dev", "yaml", "l:\n- a\n- b\n- c\n");
         const string Place = "apps/listed/dev/documents/application/edit";
@@ -118,16 +118,59 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
         var (mine, theirs) = (await _visitor.OpenAsync(Place), await other.OpenAsync(Place));
         theirs = await other.SubmitAsync(theirs.Form(Place), null, HttpStatusCode.OK, ("text", "l:\n- a\n- t\n- c\n"));
         mine = await _visitor.SubmitAsync(mine.Form(Place), null, Refused, ("text", "l:\n- m\n- b\n- c\n"));
-        Assert.Equal(["l:0", "l:1"], Keys());
+        Assert.Equal(["l", "[a, b, c]", "[a, t, c]", "[m, b, c]"], Cells());
 
         await other.SubmitAsync(theirs.Form(Place), null, HttpStatusCode.OK, ("text", "l:\n- a\n- t\n- u\n"));
         mine = await _visitor.SubmitAsync(mine.Form(Place), null, Refused);
-        Assert.Equal(["l:0", "l:1", "l:2"], Keys());
+        Assert.Equal(["l", "[a, b, c]", "[a, t, u]", "[m, b, c]"], Cells());
 
-        mine = await _visitor.SubmitAsync(mine.Form(Place), null, HttpStatusCode.OK, ("side:l:2", "theirs"));
-        Assert.Equal("l:\n- m\n- b\n- u\n", Text(mine));
+        mine = await _visitor.SubmitAsync(mine.Form(Place), null, HttpStatusCode.OK, ("side:l", "theirs"));
+        Assert.Equal("l:\n- a\n- t\n- u\n", Text(mine));
 
-        List<string> Keys() => [.. mine.QuerySelectorAll("fieldset td.key").Select(static td => td.TextContent.Trim())];
+        List<string> Cells() => [.. mine.QuerySelectorAll("fieldset td").Select(static td => td.TextContent.Trim())];
+    }
+
+    [Fact]
+    public async Task An_element_is_not_set_by_its_index_after_the_list_has_changed()
+    {
+        await server.ReleaseAsync("moved/dev", "yaml", "l:\n- a\n- b\n");
+        const string Place = "apps/moved/dev/documents/application/edit";
+        var key = await _visitor.OpenAsync("apps/moved/dev/key?key=l:1");
+        var editor = await _visitor.OpenAsync(Place);
+        await _visitor.SubmitAsync(editor.Form(Place), null, HttpStatusCode.OK, ("text", "l:\n- new\n- a\n- b\n"));
+
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var form = key.Forms.First(static one => one.QuerySelector("[name=value]") is not null);
+            key = await _visitor.SubmitAsync(form, null, HttpStatusCode.UnprocessableEntity, ("value", "c"));
+        }
+
+        Assert.Equal("l:\n- new\n- a\n- b\n", Text(await _visitor.OpenAsync(Place)));
+    }
+
+    [Fact]
+    public async Task The_form_of_a_policy_replaces_only_what_it_has_shown()
+    {
+        const string Edit = "policies?edit=guarded/prod";
+        const HttpStatusCode Refused = HttpStatusCode.UnprocessableEntity;
+        var (first, second) = (await _visitor.OpenAsync("policies"), await _visitor.OpenAsync("policies"));
+        await SaveAsync(first, HttpStatusCode.OK, ("pattern", "guarded/prod"), ("approvals", "2"));
+
+        second = await SaveAsync(second, Refused, ("pattern", "guarded/prod"));
+        await SaveAsync(second, Refused);
+        Assert.Contains("Open the policy for guarded/prod", second.Body!.TextContent, StringComparison.Ordinal);
+
+        (first, second) = (await _visitor.OpenAsync(Edit), await _visitor.OpenAsync(Edit));
+        await SaveAsync(first, HttpStatusCode.OK, ("freezes", "22:00..06:00"));
+        await SaveAsync(second, Refused, ("approvals", "3"));
+
+        var stored = await _visitor.OpenAsync(Edit);
+        Assert.Equal(("2", "22:00..06:00"), (Value("#approvals"), Value("#freezes")));
+
+        string? Value(string field) => stored.QuerySelector(field)!.GetAttribute("value");
+
+        Task<IHtmlDocument> SaveAsync(IHtmlDocument page, HttpStatusCode status, params (string, string)[] fields) =>
+            _visitor.SubmitAsync(page.Form("policies"), null, status, fields);
     }
 
     [Fact]

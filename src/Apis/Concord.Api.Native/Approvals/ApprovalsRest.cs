@@ -66,7 +66,11 @@ internal static class ApprovalsRest
     {
         var edit = await RestRequests.JsonAsync(http.Request, ApprovalsJson.Default.PolicyEdit, http.RequestAborted);
         return TypedResults.Ok(
-            PublishPolicy.Of(await access.Policies(http).SetAsync($"{app}/{env}", edit, http.RequestAborted))
+            PublishPolicy.Of(
+                await access
+                    .Policies(http)
+                    .SetAsync($"{app}/{env}", edit, http.RequestAborted, ConfigRequests.Match(http.Request))
+            )
         );
     }
 

@@ -28,7 +28,10 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             request.HasRefusesLockOuts ? request.RefusesLockOuts : null,
             Rollout: RolloutMessages.Settings(request.Rollout)
         );
-        return Message(await Policies(context).SetAsync(request.Pattern, edit, context.CancellationToken));
+        return Message(
+            await Policies(context)
+                .SetAsync(request.Pattern, edit, context.CancellationToken, Requests.Match(request.IfMatch))
+        );
     }
 
     public override async Task<V1.DeletePolicyResponse> DeletePolicy(
@@ -123,6 +126,7 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
             TimeZone = policy.TimeZone,
             AllowsFlagOff = policy.AllowsFlagOff,
             RefusesLockOuts = policy.RefusesLockOuts,
+            Etag = policy.ETag(),
         };
 
     internal static V1.PolicyRequirements Message(PolicyRequirements requirements) =>

@@ -235,6 +235,11 @@ internal static class RestDescription
             );
         }
 
+        if (operation.OperationId is "SetPolicy")
+        {
+            AddHeader(operation, "If-Match", "* allows the lists of approvers and freezes to lack present entries.");
+        }
+
         var inOrder = operation.Responses!.OrderBy(static response => response.Key, StringComparer.Ordinal).ToList();
         operation.Responses!.Clear();
         inOrder.ForEach(response => operation.Responses.Add(response.Key, response.Value));

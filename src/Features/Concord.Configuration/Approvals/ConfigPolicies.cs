@@ -1,4 +1,5 @@
 using Concord.Admission;
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
@@ -22,10 +23,57 @@ public sealed class ConfigPolicies(ConfigStore store)
             cancellation
         );
 
-    public async Task<PublishPolicy> SetAsync(string pattern, PolicyEdit edit, CancellationToken cancellation)
+    /// <param name="match">The <see cref="PublishPolicy.ETag()"/> that was read, or as for a draft.</param>
+    public async Task<PublishPolicy> SetAsync(
+        string pattern,
+        PolicyEdit edit,
+        CancellationToken cancellation,
+        string? match = null
+    )
     {
         var name = ScopePattern.Parse(pattern, "pattern").ToString();
-        return (await UpdateAsync(name, old => (old ?? new(name, 0, [], "", [], "UTC")).With(edit), cancellation))!;
+        return (await UpdateAsync(name, Change, cancellation))!;
+
+        PublishPolicy Change(PublishPolicy? old)
+        {
+            if (
+                match is not (null or DraftWriter.Anything or DraftWriter.Overwrite)
+                && match != (old?.ETag() ?? DraftWriter.Nothing)
+            )
+            {
+                throw Refusal.Of(
+                    ConfigErrorCode.Conflict,
+                    match == DraftWriter.Nothing
+                        ? $"There is a policy for {name} already."
+                        : $"The policy for {name} has changed since it was read.",
+                    "Open it as it is now, and make your change there.",
+                    DraftWriter.MatchField
+                );
+            }
+
+            var next = (old ?? new(name, 0, [], "", [], "UTC")).With(edit);
+            if (match is null && old is not null)
+            {
+                RequireKept(old.Approvers, next.Approvers, "approvers");
+                RequireKept(old.Freezes, next.Freezes, "freezes");
+            }
+
+            return next;
+        }
+
+        // Whoever gives a new entry may not know of the present ones. An empty list can only mean their removal.
+        void RequireKept(IReadOnlyList<string> present, IReadOnlyList<string> given, string field)
+        {
+            if (given.Count > 0 && present.Except(given).ToList() is [_, ..] lost)
+            {
+                throw Refusal.Of(
+                    ConfigErrorCode.Conflict,
+                    $"This would remove {Refusal.Some(lost)} from the {field} of {name}.",
+                    "To keep them, give them too. To remove them, use --force (If-Match: *).",
+                    field
+                );
+            }
+        }
     }
 
     public Task DeleteAsync(string pattern, CancellationToken cancellation) =>

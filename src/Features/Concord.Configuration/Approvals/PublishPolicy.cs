@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Serialization;
 using Concord.Configuration.Model;
 using Concord.Documents.Model;
@@ -57,6 +59,8 @@ public sealed record PublishPolicy(
         next.Check();
         return next with { Rollout = EditedRollout(next.Strategy, edit.Rollout ?? RolloutSettings.None) };
     }
+
+    public string ETag() => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(ToString())), 0, 8);
 
     public override string ToString() =>
         $"approvals {Approvals}; approvers [{string.Join(", ", Approvers)}]; "

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Concord.Protocol.V1;
 using Concord.WebConsole.Hosting;
+using Concord.WebConsole.Pages.Documents;
 using Concord.WebConsole.Pages.Rollouts;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -43,6 +44,7 @@ internal static class PoliciesPage
             TimeZone = visit.Form("zone").Trim(),
             AllowsFlagOff = visit.Form("flag-off") == "on",
             RefusesLockOuts = visit.Form("lock-outs") == "on",
+            Etag = visit.Form("etag"),
         };
         try
         {
@@ -89,5 +91,6 @@ internal static class PoliciesPage
             TimeZone = policy.TimeZone,
             AllowsFlagOff = policy.AllowsFlagOff,
             RefusesLockOuts = policy.RefusesLockOuts,
+            IfMatch = policy.Etag.Length > 0 ? policy.Etag : EditorModel.Missing,
         };
 }
