@@ -76,10 +76,10 @@ internal sealed class AdapterHost(TestCluster cluster) : IAsyncDisposable
         return run.Out.Trim();
     }
 
-    public async Task PublishAsync(string path, string json)
+    public async Task PublishAsync(string path, string json, params string[] options)
     {
         await PipeAsync(json, "config", "put", path, "--format", "json", "--file", "-");
-        await CliAsync("config", "publish", path, "-m", "test");
+        await CliAsync(["config", "publish", path, "-m", "test", .. options]);
     }
 
     /// <param name="request">The method and the path, such as "GET /v1/kv/a".</param>

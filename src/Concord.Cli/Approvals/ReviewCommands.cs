@@ -3,6 +3,7 @@ using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Cli.Rollouts;
 using Concord.Client.Approvals;
+using Harms = Concord.Protocol.V1.Harms;
 
 namespace Concord.Cli.Approvals;
 
@@ -59,12 +60,16 @@ internal static class ReviewCommands
             min: 1
         );
 
+        private readonly ConfirmOption _confirm = new([.. Harms.All]);
+
         public RequestCommand()
-            : base("request", "Ask for a review of drafts. It replaces an earlier review of the same drafts.")
+            : base("request", "Ask for a review of your drafted changes. It replaces an earlier review of them.")
         {
             _targets.AddTo(this);
             Add(_message);
             Add(_rollbackTo);
+            Add(_confirm);
+            Add(ConfirmOption.YesOption());
             Add(OutputOption.TableOrJson());
         }
 
@@ -79,13 +84,22 @@ internal static class ReviewCommands
                 Message = call.Get(_message)!,
                 RollbackTo = call.Get(_rollbackTo),
             };
-            return ReviewPrinter.Write(
+            var (approvals, targets) = (_targets.Client(call).Approvals, await _targets.FindAsync(call, stop));
+            var review = await _confirm.SendAsync(
                 call,
-                await _targets
-                    .Client(call)
-                    .Approvals.RequestReviewAsync(await _targets.FindAsync(call, stop), request, stop),
-                isFull: true
+                given =>
+                    approvals.RequestReviewAsync(
+                        targets,
+                        request with
+                        {
+                            Confirm = given.Words,
+                            IfPlan = given.Plan,
+                        },
+                        stop
+                    ),
+                stop
             );
+            return ReviewPrinter.Write(call, review, isFull: true);
         }
     }
 
@@ -198,6 +212,7 @@ internal static class ReviewCommands
         };
         private readonly RolloutSettingsArguments _rollout = new();
         private readonly ReleaseWait _wait = new();
+        private readonly ConfirmOption _confirm = new(Harms.LockOut, Harms.Delete);
 
         public ActionCommand(ReviewAction action, string description, string example)
             : base(action.ToString().ToLowerInvariant(), description)
@@ -206,14 +221,7 @@ internal static class ReviewCommands
             Examples = [$"concord review {Name} 7{example}"];
             List<Option> options = action switch
             {
-                ReviewAction.Publish =>
-                [
-                    _at,
-                    _strategy,
-                    .. _rollout.All,
-                    _plan,
-                    Question.YesOption("Do not ask before services are locked out, or offer the strategy 'restart'"),
-                ],
+                ReviewAction.Publish => [_at, _strategy, .. _rollout.All, _plan, _confirm, ConfirmOption.YesOption()],
                 ReviewAction.Approve => [_comment, _plan],
                 _ => [_comment],
             };
@@ -251,19 +259,27 @@ internal static class ReviewCommands
 
             if (_action == ReviewAction.Publish && Question.CanAsk(call))
             {
-                options = await ConfirmAsync(call, options, stop);
+                options = await OfferRestartsAsync(call, options, stop);
             }
 
             var action = options.At is null ? _action : ReviewAction.Schedule;
-            var done = await call.Client.Approvals.ActOnReviewAsync(call.Get(_number)!.Value, action, options, stop);
+            var (approvals, number) = (call.Client.Approvals, call.Get(_number)!.Value);
+            var done = await _confirm.SendAsync(
+                call,
+                given => approvals.ActOnReviewAsync(number, action, options with { Confirm = given.Words }, stop),
+                stop
+            );
             var exit = ReviewPrinter.Write(call, done, isFull: false);
             return _wait.IsSet(call) ? await _wait.AfterAsync(call, done.Review.Release!.Value, stop) : exit;
         }
 
-        private async Task<ReviewOptions> ConfirmAsync(Invocation call, ReviewOptions options, CancellationToken stop)
+        private async Task<ReviewOptions> OfferRestartsAsync(
+            Invocation call,
+            ReviewOptions options,
+            CancellationToken stop
+        )
         {
             var shown = await call.Client.Approvals.GetReviewAsync(call.Get(_number)!.Value, call.Author, stop);
-            await ImpactReport.ConfirmAsync(call, shown.Impact, stop);
             return options.Strategy.Length > 0 || shown.Review.Strategy is not null
                 ? options
                 : options with

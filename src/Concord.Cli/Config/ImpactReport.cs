@@ -1,15 +1,12 @@
-using System.CommandLine;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Config;
 
-/// <summary>Prints the impact of a change in the same form for every command, and asks before a lock-out.</summary>
+/// <summary>Prints the impact of a change in the same form for every command.</summary>
 internal static class ImpactReport
 {
     private const string RestartStrategy = "restart";
-
-    public static Option<bool> YesOption() => Question.YesOption("Do not ask before services are locked out");
 
     /// <summary>It goes to standard error, as warnings do. What a question has shown is not repeated.</summary>
     /// <param name="impact">Null from an older server.</param>
@@ -30,31 +27,19 @@ internal static class ImpactReport
                 call.ErrorScreen.Line("         ", Ink.Dim(Visible.Of(line.Remedy)));
             }
         }
+
+        if (impact?.Unconfirmed is [_, ..] words && NeedsText(words) is var needs && call.Told.Add(needs))
+        {
+            PublishReport.Warn(call, [needs]);
+        }
     }
+
+    public static string NeedsText(IEnumerable<string> words) =>
+        $"Publishing this needs --confirm {string.Join(',', words)}.";
 
     /// <summary>The warnings that are no part of the impact.</summary>
     public static IEnumerable<string> Others(ChangeImpact? impact, IEnumerable<string> warnings) =>
         warnings.Where(one => impact?.Lines.Any(line => one.StartsWith(line.Text, StringComparison.Ordinal)) != true);
-
-    /// <summary>Call it only if <see cref="Question.CanAsk"/>.</summary>
-    /// <exception cref="CommandException">The person does not want the lock-out.</exception>
-    public static async Task ConfirmAsync(Invocation call, ChangeImpact? impact, CancellationToken stop)
-    {
-        if (impact?.LockOuts.Any(static one => one.IsNew) != true)
-        {
-            return;
-        }
-
-        Write(call, impact, []);
-        if (!await Question.AskAsync(call, "Lock these services out?", stop))
-        {
-            throw new CommandException(
-                ExitCode.Conflict,
-                "Nothing is published.",
-                "Share the import or grant the right first, and repeat the command."
-            );
-        }
-    }
 
     /// <summary>The strategy for keys that need a restart, if there are such keys and the person wants it.</summary>
     public static async Task<string?> OfferRestartsAsync(Invocation call, ChangeImpact? impact, CancellationToken stop)

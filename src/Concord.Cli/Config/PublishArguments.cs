@@ -1,13 +1,16 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Concord.Client.Configs;
+using Harms = Concord.Protocol.V1.Harms;
 
 namespace Concord.Cli.Config;
 
 /// <summary>What publish and rollback have in common.</summary>
+/// <param name="harms">Those that the command can do.</param>
 /// <param name="optionalWith">A further option of the command with which it needs no message.</param>
-internal sealed class PublishArguments(bool needsMessage = true, string? optionalWith = null)
+internal sealed class PublishArguments(string[] harms, bool needsMessage = true, string? optionalWith = null)
 {
+    private readonly ConfirmOption _confirm = new(harms);
     private readonly Option<string?> _message = new("--message", "-m")
     {
         HelpName = "TEXT",
@@ -21,11 +24,16 @@ internal sealed class PublishArguments(bool needsMessage = true, string? optiona
         Description = "Skip approvals, freezes and required rollouts. The release stays marked",
     };
 
+    /// <summary>For a command that publishes drafts.</summary>
+    public static string[] HarmsOfDrafts => [Harms.LockOut, Harms.Delete, Harms.Others];
+
     public void AddTo(Command command)
     {
         command.Add(_message);
         command.Add(_dryRun);
         command.Add(_emergency);
+        command.Add(_confirm);
+        command.Add(ConfirmOption.YesOption());
         command.Validators.Add(result =>
         {
             var hasMessage = result.GetResult(_message)?.Tokens is [var text] && !string.IsNullOrWhiteSpace(text.Value);
@@ -46,5 +54,30 @@ internal sealed class PublishArguments(bool needsMessage = true, string? optiona
             Emergency = call.Get(_emergency) ?? "",
             DryRun = call.Get(_dryRun),
             WithPreview = call.Get(_dryRun),
+            Confirm = _confirm.Words(call),
+        };
+
+    /// <inheritdoc cref="ConfirmOption.SendAsync"/>
+    public Task<T> SendAsync<T>(Invocation call, Func<PublishOptions, Task<T>> send, CancellationToken stop) =>
+        _confirm.SendAsync(call, given => send(Options(call, given)), stop);
+
+    /// <summary>As <see cref="SendAsync"/>, and shows the drafts of others before it asks about them.</summary>
+    public Task<PublishResult> PublishAsync(
+        Invocation call,
+        Func<PublishOptions, Task<PublishResult>> send,
+        CancellationToken stop
+    ) =>
+        _confirm.SendAsync(
+            call,
+            given => send(Options(call, given)),
+            stop,
+            () => send(Options(call) with { DryRun = true })
+        );
+
+    private PublishOptions Options(Invocation call, Confirmed given) =>
+        Options(call) with
+        {
+            Confirm = given.Words,
+            IfPlan = given.Plan,
         };
 }

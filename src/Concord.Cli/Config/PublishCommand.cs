@@ -13,7 +13,7 @@ namespace Concord.Cli.Config;
 internal sealed class PublishCommand : CliCommand
 {
     private readonly DraftTargets _targets = new();
-    private readonly PublishArguments _publish = new();
+    private readonly PublishArguments _publish = new(PublishArguments.HarmsOfDrafts);
     private readonly ScheduleOption _at = new();
     private readonly ReleaseWait _wait = new();
     private readonly Option<long?> _expect = NumberOption.Create(
@@ -26,14 +26,13 @@ internal sealed class PublishCommand : CliCommand
     private readonly Option<bool> _own = new("--own")
     {
         Description =
-            "Publish only your own edits. "
-            + "If a draft contains edits by others, nothing is published and the exit code is 3",
+            "If others have drafted changes too, publish nothing and exit with 3, instead of leaving them out",
     };
 
     private readonly AllRegionsOption _allRegions = new();
 
     public PublishCommand()
-        : base("publish", "Publish drafts as one release: all of them or none. Running services get it at once.")
+        : base("publish", "Publish your drafted changes as one release. Running services get it at once.")
     {
         _targets.AddTo(this);
         _publish.AddTo(this);
@@ -41,7 +40,6 @@ internal sealed class PublishCommand : CliCommand
         Add(_at);
         Add(_expect);
         Add(_own);
-        Add(Question.YesOption("Do not ask before drafts by others are published, or services are locked out"));
         Add(_allRegions);
         Add(OutputOption.TableOrJson());
     }
@@ -57,22 +55,17 @@ internal sealed class PublishCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var targets = await _targets.FindAsync(call, stop);
-        var options = _publish.Options(call) with { OwnOnly = call.Get(_own) };
+        var options = _publish.Options(call);
         if (_at.Of(call) is { } at)
         {
-            return await ScheduleAsync(call, targets, options, at, stop);
+            return await ScheduleAsync(call, targets, at, stop);
         }
 
         var isForAll = await _allRegions.IsSetAsync(call, stop);
         PublishResult result;
         try
         {
-            if (!options.DryRun && Question.CanAsk(call))
-            {
-                options = await ConfirmAsync(call, targets, options, stop);
-            }
-
-            result = await PublishAsync(call, targets, options, stop);
+            result = await _publish.PublishAsync(call, given => PublishAsync(call, targets, given, stop), stop);
         }
         catch (ConcordServerException nothing)
             when (isForAll && !options.DryRun && nothing.Code == "nothing_to_publish")
@@ -92,7 +85,6 @@ internal sealed class PublishCommand : CliCommand
     private async Task<ExitCode> ScheduleAsync(
         Invocation call,
         ReleaseTarget[] targets,
-        PublishOptions options,
         DateTimeOffset at,
         CancellationToken stop
     )
@@ -110,57 +102,24 @@ internal sealed class PublishCommand : CliCommand
             );
         }
 
-        var planned = await PublishAsync(call, targets, options with { DryRun = true }, stop);
-        NoteOthers(call, planned);
-        if (Question.CanAsk(call))
-        {
-            await ImpactReport.ConfirmAsync(call, planned.Impact, stop);
-        }
+        return ReviewPrinter.Write(call, await _publish.SendAsync(call, RequestAsync, stop), isFull: true);
 
-        var request = new ReviewRequest
+        async Task<ReviewDetails> RequestAsync(PublishOptions options)
         {
-            Author = options.Author,
-            Message = options.Message,
-            At = at,
-            IfPlan = planned.Plan,
-        };
-        return ReviewPrinter.Write(
-            call,
-            await _targets.Client(call).Approvals.RequestReviewAsync(targets, request, stop),
-            isFull: true
-        );
-    }
-
-    /// <summary>
-    /// Asks before drafts by others are published, and before a lock-out. The returned options refuse what others
-    /// draft in the meantime.
-    /// </summary>
-    private async Task<PublishOptions> ConfirmAsync(
-        Invocation call,
-        ReleaseTarget[] targets,
-        PublishOptions options,
-        CancellationToken stop
-    )
-    {
-        var trial = options with { DryRun = true };
-        var planned = await PublishAsync(call, targets, trial, stop);
-        if (planned.Others.Count > 0)
-        {
-            ChangeList.Write(call.Screen, planned.Diff);
-            await call.Host.Out.FlushAsync(stop);
-            NoteOthers(call, planned);
-            if (!await Question.AskAsync(call, "Publish their changes too?", stop))
+            var planned = await PublishAsync(call, targets, options with { DryRun = true }, stop);
+            var request = new ReviewRequest
             {
-                throw new CommandException(
-                    ExitCode.Conflict,
-                    "Nothing is published.",
-                    "Name only your own keys with --key, or publish when the others are ready."
-                );
-            }
+                Author = options.Author,
+                Message = options.Message,
+                At = at,
+                IfPlan = planned.Plan,
+                Confirm = options.Confirm,
+            };
+            var review = await _targets.Client(call).Approvals.RequestReviewAsync(targets, request, stop);
+            NoteOthers(call, planned);
+            PublishReport.Warn(call, ImpactReport.Others(planned.Impact, planned.Warnings));
+            return review;
         }
-
-        await ImpactReport.ConfirmAsync(call, planned.Impact, stop);
-        return options with { IfPlan = planned.Plan };
     }
 
     internal static void NoteOthers(Invocation call, PublishResult result)
@@ -184,6 +143,7 @@ internal sealed class PublishCommand : CliCommand
     )
     {
         var (configs, expected) = (_targets.Client(call).Configs, call.Get(_expect));
+        options = options with { OwnOnly = call.Get(_own) };
         try
         {
             return await SendAsync([

@@ -43,7 +43,7 @@ internal sealed class RollbackCommand : CliCommand
     [
         "concord config rollback orders/prod --dry-run",
         "concord config rollback orders/prod --to 11 -m 'Discount was wrong'",
-        "concord config rollback orders/prod --to 9 --keep-secrets --keep-flags -m 'As on Monday'",
+        "concord config rollback orders/prod --to 9 --confirm secrets,flags -m 'As on Monday'",
     ];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)

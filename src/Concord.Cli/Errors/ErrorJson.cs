@@ -26,6 +26,8 @@ internal sealed record ErrorJson
 
     public string? Path { get; init; }
 
+    public IReadOnlyList<string>? Confirm { get; init; }
+
     public static ErrorJson Of(ErrorReport report)
     {
         var conflict = report.ExpectedRelease != report.ActualRelease;
@@ -41,6 +43,7 @@ internal sealed record ErrorJson
             ExpectedRelease = conflict ? report.ExpectedRelease : null,
             ActualRelease = conflict ? report.ActualRelease : null,
             Path = report.Path?.ToString(),
+            Confirm = report.Confirm.Count > 0 ? report.Confirm : null,
         };
     }
 }

@@ -42,6 +42,9 @@ internal sealed record ErrorReport
 
     public long ActualRelease { get; init; }
 
+    /// <summary>The words that would confirm the refused harms.</summary>
+    public IReadOnlyList<string> Confirm { get; init; } = [];
+
     /// <summary>The configuration that the error is about, if the server named one.</summary>
     public ConfigurationPath? Path { get; init; }
 
@@ -169,6 +172,7 @@ internal sealed record ErrorReport
             Column = detail.Column,
             ExpectedRelease = detail.ExpectedRelease,
             ActualRelease = detail.ActualRelease,
+            Confirm = detail.Confirm,
             Path = detail.Id is { Application.Length: > 0, Environment.Length: > 0 } id
                 ? new(id.Application, id.Environment, id.Name, id.Selector.ToDictionary())
                 : null,

@@ -22,7 +22,7 @@ internal sealed class FlagChangeCommand : CliCommand
     private readonly Argument<ConfigurationPath> _path = FlagCommands.Path();
     private readonly Argument<string> _flag = new("FLAG") { Description = "The flag, such as new-checkout" };
     private readonly FlagOptions? _definition;
-    private readonly PublishArguments _publish = new(needsMessage: false);
+    private readonly PublishArguments _publish = new([Protocol.V1.Harms.LockOut], needsMessage: false);
     private readonly Option<bool> _draft = new("--draft")
     {
         Description = "Only save a draft, for a review or a rollout",
@@ -38,7 +38,6 @@ internal sealed class FlagChangeCommand : CliCommand
         _definition?.AddTo(this);
         _publish.AddTo(this);
         Add(_draft);
-        Add(Question.YesOption("Do not ask before services are locked out"));
         Add(OutputOption.TableOrJson());
     }
 
@@ -58,8 +57,11 @@ internal sealed class FlagChangeCommand : CliCommand
             AsDraft = call.Get(_draft) && !options.DryRun,
         };
         change = _definition?.ApplyTo(change, call) ?? change;
-        await ConfirmAsync(call, path, change, stop);
-        var result = await call.Client.Flags.ChangeAsync(path, change, stop);
+        var result = await _publish.SendAsync(
+            call,
+            given => call.Client.Flags.ChangeAsync(path, change with { Confirm = given.Confirm }, stop),
+            stop
+        );
         var (flag, created, release, draft) = result;
         PublishReport.Warn(
             call,
@@ -127,22 +129,6 @@ internal sealed class FlagChangeCommand : CliCommand
         {
             var value = variant.Value.Length == 0 ? "" : $", with the value {variant.Value}";
             screen.Line(Visible.Of($"While it is off, everybody gets the variant {variant.Name}{value}."));
-        }
-    }
-
-    /// <summary>Asks a person before a release locks services out. A kill switch waits for nothing.</summary>
-    /// <exception cref="CommandException">The answer is no.</exception>
-    private static async Task ConfirmAsync(
-        Invocation call,
-        ConfigurationPath path,
-        FlagChange change,
-        CancellationToken stop
-    )
-    {
-        if (change is { DryRun: false, AsDraft: false, Enabled: not false } && Question.CanAsk(call))
-        {
-            var trial = await call.Client.Flags.ChangeAsync(path, change with { DryRun = true }, stop);
-            await ImpactReport.ConfirmAsync(call, trial.Release?.Impact, stop);
         }
     }
 }

@@ -4,6 +4,7 @@ using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
+using Harms = Concord.Protocol.V1.Harms;
 
 namespace Concord.Cli.Files;
 
@@ -34,6 +35,8 @@ internal sealed class ApplyCommand : CliCommand
         Description = "Request a review even if no policy requires one",
     };
 
+    private readonly ConfirmOption _confirm = new(Harms.LockOut, Harms.Delete);
+
     public ApplyCommand()
         : base("apply", "Publish a directory as one release, or request one review if that is required.")
     {
@@ -44,7 +47,8 @@ internal sealed class ApplyCommand : CliCommand
         _access.AddTo(this);
         Add(_force);
         Add(_review);
-        Add(ImpactReport.YesOption());
+        Add(_confirm);
+        Add(ConfirmOption.YesOption());
         Add(new OutputOption(OutputFormat.Table, OutputFormat.Json, OutputFormat.Markdown));
     }
 
@@ -177,7 +181,7 @@ internal sealed class ApplyCommand : CliCommand
     }
 
     /// <param name="access">If it has changes, the caller prints the report of a failure.</param>
-    private static async Task<ApplyResult> PublishAsync(
+    private async Task<ApplyResult> PublishAsync(
         Invocation call,
         ConfigDirectory directory,
         ApplyOptions options,
@@ -185,15 +189,13 @@ internal sealed class ApplyCommand : CliCommand
         CancellationToken stop
     )
     {
-        if (!options.Review && Question.CanAsk(call))
-        {
-            var plan = await PlanCommand.RequestAsync(call, directory, options with { DryRun = true }, stop);
-            await ImpactReport.ConfirmAsync(call, plan.NeedsReview ? null : plan.Impact, stop);
-        }
-
         try
         {
-            return await PlanCommand.RequestAsync(call, directory, options, stop);
+            return await _confirm.SendAsync(
+                call,
+                given => PlanCommand.RequestAsync(call, directory, options with { Confirm = given.Words }, stop),
+                stop
+            );
         }
         catch (ConcordServerException drift) when (drift.Detail.Field == "force" && access?.Changes.Count is null or 0)
         {

@@ -9,7 +9,7 @@ internal sealed class RolloutStartCommand : CliCommand
 {
     private readonly Argument<ReleaseTarget[]> _targets = ConfigArguments.Targets(required: true);
     private readonly DraftedKeysOption _keys = new();
-    private readonly PublishArguments _publish = new();
+    private readonly PublishArguments _publish = new(PublishArguments.HarmsOfDrafts);
     private readonly RolloutArguments _rollout = new();
     private readonly Option<bool> _wait = RolloutWait.Option();
 
@@ -21,7 +21,6 @@ internal sealed class RolloutStartCommand : CliCommand
         _publish.AddTo(this);
         _rollout.AddTo(this);
         Add(_wait);
-        Add(Question.YesOption("Do not ask before services are locked out, or offer the strategy 'restart'"));
         Add(OutputOption.TableOrJson());
     }
 
@@ -39,17 +38,13 @@ internal sealed class RolloutStartCommand : CliCommand
             _publish.Options(call),
             _rollout.Options(call)
         );
-        if (!options.DryRun && Question.CanAsk(call))
+        if (!options.DryRun && plan.Strategy.Length == 0 && Question.CanAsk(call))
         {
             var impact = (await rollouts.StartAsync(targets, options with { DryRun = true }, plan, stop)).Impact;
-            await ImpactReport.ConfirmAsync(call, impact, stop);
-            if (plan.Strategy.Length == 0)
-            {
-                plan = plan with { Strategy = await ImpactReport.OfferRestartsAsync(call, impact, stop) ?? "" };
-            }
+            plan = plan with { Strategy = await ImpactReport.OfferRestartsAsync(call, impact, stop) ?? "" };
         }
 
-        var result = await rollouts.StartAsync(targets, options, plan, stop);
+        var result = await _publish.PublishAsync(call, given => rollouts.StartAsync(targets, given, plan, stop), stop);
         var waits = call.Get(_wait) && !result.DryRun;
         PublishCommand.NoteOthers(call, result);
         if (waits && call.WantsJson)

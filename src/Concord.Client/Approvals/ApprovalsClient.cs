@@ -79,6 +79,7 @@ public sealed class ApprovalsClient
             RollbackTo = request.RollbackTo ?? 0,
             AtUnixMs = request.At?.ToUnixTimeMilliseconds() ?? 0,
             IfPlan = request.IfPlan,
+            Confirm = { request.Confirm },
         };
         targets.AddTo(message.Targets, message.Selections);
         return DetailsAsync(_api.RequestReviewAsync(message, cancellationToken: cancellationToken));
@@ -124,6 +125,7 @@ public sealed class ApprovalsClient
             AtUnixMs = options.At?.ToUnixTimeMilliseconds() ?? 0,
             Strategy = options.Strategy,
             Rollout = options.Rollout?.ToMessage(),
+            Confirm = { options.Confirm },
         };
         return DetailsAsync(_api.ActOnReviewAsync(request, cancellationToken: cancellationToken));
     }

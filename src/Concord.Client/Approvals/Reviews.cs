@@ -87,6 +87,9 @@ public sealed record ReviewRequest
 
     /// <inheritdoc cref="PublishOptions.IfPlan"/>
     public string IfPlan { get; init; } = "";
+
+    /// <inheritdoc cref="PublishOptions.Confirm"/>
+    public IReadOnlyList<string> Confirm { get; init; } = [];
 }
 
 public enum ReviewAction
@@ -117,4 +120,7 @@ public sealed record ReviewOptions
 
     /// <summary>To publish or schedule. Settings start a rollout, also without a strategy.</summary>
     public RolloutSettings? Rollout { get; init; }
+
+    /// <inheritdoc cref="PublishOptions.Confirm"/>
+    public IReadOnlyList<string> Confirm { get; init; } = [];
 }

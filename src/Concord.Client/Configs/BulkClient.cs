@@ -94,6 +94,7 @@ public sealed class BulkClient
             Prune = options.Prune,
             Force = options.Force,
             Review = options.Review,
+            Confirm = { options.Confirm },
         };
         var response = await _client
             .ApplyConfigsAsync(request, cancellationToken: cancellationToken)

@@ -74,6 +74,9 @@ public sealed record ApplyOptions
 
     /// <summary>Request a review even if no policy requires one.</summary>
     public bool Review { get; init; }
+
+    /// <inheritdoc cref="PublishOptions.Confirm"/>
+    public IReadOnlyList<string> Confirm { get; init; } = [];
 }
 
 /// <summary>A configuration or a schema that differs from its file.</summary>

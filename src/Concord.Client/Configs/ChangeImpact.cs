@@ -38,6 +38,21 @@ public sealed record ChangeImpact
     /// <summary>The keys that get an older secret, or lose theirs in a rollback.</summary>
     public required ImpactTally RestoredSecrets { get; init; }
 
+    /// <summary>The secrets that a rollback or revert leaves as they are.</summary>
+    public ImpactTally KeptSecrets { get; init; } = new(0, []);
+
+    /// <summary>The flags that a rollback or revert leaves off.</summary>
+    public ImpactTally KeptFlags { get; init; } = new(0, []);
+
+    /// <summary>The instances and mirrors that get other values because a configuration is deleted.</summary>
+    public ImpactTally DeletedFor { get; init; } = new(0, []);
+
+    /// <summary>The mirrors that would no longer be updated.</summary>
+    public ImpactTally StoppedMirrors { get; init; } = new(0, []);
+
+    /// <summary>For a plan or a review: what publishing it needs in <see cref="PublishOptions.Confirm"/>.</summary>
+    public IReadOnlyList<string> Unconfirmed { get; init; } = [];
+
     /// <summary>The instances that a rollout cannot choose.</summary>
     public required ImpactTally WithoutCanary { get; init; }
 
@@ -70,6 +85,11 @@ public sealed record ChangeImpact
                 FlagsOn = From(impact.FlagsOn),
                 KilledFlags = [.. impact.KilledFlags.Select(static one => new KilledFlag(one.Name, one.Release))],
                 RestoredSecrets = From(impact.RestoredSecrets),
+                KeptSecrets = From(impact.KeptSecrets),
+                KeptFlags = From(impact.KeptFlags),
+                DeletedFor = From(impact.DeletedFor),
+                StoppedMirrors = From(impact.StoppedMirrors),
+                Unconfirmed = [.. impact.Unconfirmed],
                 WithoutCanary = From(impact.WithoutCanary),
                 Pinned = From(impact.Pinned),
                 Silent = [.. impact.Silent],
@@ -120,6 +140,6 @@ public sealed record RestartKey(string Key, int Instances);
 public sealed record KilledFlag(string Name, long Release);
 
 /// <summary>One part of an impact, for people.</summary>
-/// <param name="Kind">reach, lock-out, pinned, restart, flags, secrets, canaries or incomplete.</param>
+/// <param name="Kind">reach, lock-out, delete, pinned, restart, flags, secrets, kept, canaries or incomplete.</param>
 /// <param name="Remedy">Empty if there is none.</param>
 public sealed record ImpactLine(string Kind, bool IsWarning, string Text, string Remedy);

@@ -74,6 +74,7 @@ public sealed class HistoryClient
             WithPreview = options.WithPreview,
             IfPlan = options.IfPlan,
             Emergency = options.Emergency,
+            Confirm = { options.Confirm },
         };
     }
 

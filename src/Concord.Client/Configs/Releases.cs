@@ -85,12 +85,18 @@ public sealed record PublishOptions
     public bool WithPreview { get; init; }
 
     /// <summary>
-    /// Refuse a release that would contain drafts by others. This has no effect on a rollback, which has no drafts.
+    /// Refuse the release instead of leaving out what others have drafted. This has no effect on a rollback.
     /// </summary>
     public bool OwnOnly { get; init; }
 
     /// <summary>Skips approvals, freezes and required rollouts for this reason. It needs its own right.</summary>
     public string Emergency { get; init; } = "";
+
+    /// <summary>
+    /// The harms that you accept: <c>lock-out</c>, <c>delete</c>, <c>others</c>, <c>secrets</c> or <c>flags</c>. Any
+    /// other harm is refused with the code <c>unconfirmed</c>.
+    /// </summary>
+    public IReadOnlyList<string> Confirm { get; init; } = [];
 
     /// <summary>
     /// The <see cref="PublishResult.Plan"/> of a dry run. The release is refused with the code <c>conflict</c> unless

@@ -15,10 +15,10 @@ public sealed record UndoOptions
     /// <summary>For <see cref="Revert"/>: only these keys or groups. A list counts as one value.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 
-    /// <summary>Secrets keep their present values.</summary>
+    /// <summary>Not even a secret that was removed since comes back. Present ones stay by default.</summary>
     public bool KeepSecrets { get; init; }
 
-    /// <summary>Feature flags stay as they are.</summary>
+    /// <summary>Feature flags do not change at all. By default, none is switched on.</summary>
     public bool KeepFlags { get; init; }
 
     /// <summary>Saves drafts instead of publishing. The result then reads like that of a dry run.</summary>

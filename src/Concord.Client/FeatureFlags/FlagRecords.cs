@@ -91,6 +91,9 @@ public sealed record FlagChange(string Name)
 
     /// <inheritdoc cref="PublishOptions.Emergency"/>
     public string Emergency { get; init; } = "";
+
+    /// <inheritdoc cref="PublishOptions.Confirm"/>
+    public IReadOnlyList<string> Confirm { get; init; } = [];
 }
 
 /// <summary>It has neither a release nor a draft if nothing had to change.</summary>

@@ -91,6 +91,7 @@ public sealed class FlagsClient
             Message = change.Message,
             DryRun = change.DryRun,
             Emergency = change.Emergency,
+            Confirm = { change.Confirm },
         };
         var answer = await _flags
             .ChangeFlagAsync(request, cancellationToken: cancellationToken)

@@ -1,4 +1,5 @@
 using System.Text;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Connectors;
 using Concord.Mvcc;
 
@@ -17,6 +18,10 @@ public static class StoredMirrors
             }
         }
     }
+
+    public static IEnumerable<MirroredView> Views(KeySpaceView view) =>
+        from one in Records(view)
+        select new MirroredView(one.Key, MirrorWriter.KeyOf(one.Value.Record), one.Value.Record.WithSecrets);
 
     public static Dictionary<string, (MirrorRecord Record, long Revision)> Records(KeySpaceView view)
     {

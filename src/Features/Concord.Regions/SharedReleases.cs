@@ -426,8 +426,8 @@ public sealed class SharedReleases(
             ConfigErrorCode.ReviewRequired =>
                 "Have it approved in the first region, or publish the same documents here after a review.",
             ConfigErrorCode.Frozen => "It is published when the freeze ends.",
-            ConfigErrorCode.LocksOut =>
-                $"{refusal.Error.Remedy} Only a publish of the same documents in this region can confirm it.",
+            ConfigErrorCode.Unconfirmed =>
+                "A confirmation counts only in its own region. Remove the cause, or publish the same documents here.",
             _ => refusal.Error.Remedy,
         };
 

@@ -54,12 +54,8 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await DeniedAsync(() => Alice.Configs.ListConfigurationsAsync("orders"));
         await DeniedAsync(() => Alice.Configs.GetConfigurationAsync(Path("orders/prod")));
         await DeniedAsync(() => PutAsync(Alice, "orders/prod", "b=4"));
-        await DeniedAsync(() =>
-            Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], new() { Author = "x", Message = "m" })
-        );
-        await DeniedAsync(() =>
-            Alice.Configs.RollbackAsync(1, [new ReleaseTarget("orders", "prod")], new() { Author = "x", Message = "m" })
-        );
+        await DeniedAsync(() => Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], By("x")));
+        await DeniedAsync(() => Alice.Configs.RollbackAsync(1, [new ReleaseTarget("orders", "prod")], By("x")));
         Assert.All((await Alice.Configs.ListReleasesAsync()).Releases, release =>
             Assert.Equal((0, "", ""), (release.Items.Count, release.Author, release.Message))
         );
@@ -88,9 +84,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     {
         await GrantAsync(KeyAccess.ReadWrite, Drafts + "orders/prod/");
         await PutAsync(Alice, "orders/prod", "b=5");
-        await DeniedAsync(() =>
-            Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], new() { Author = "x", Message = "m" })
-        );
+        await DeniedAsync(() => Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], By("x")));
         await DeniedAsync(() => PutAsync(Alice, "orders/default", "a=5"));
 
         await Root.Users.AddUserAsync("bob", "bob");
@@ -102,10 +96,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         );
         await using var bob = Server.Client("bob", "bob");
         await DeniedAsync(() => PutAsync(bob, "orders/prod", "b=6"));
-        var done = await bob.Configs.PublishAsync(
-            [new ReleaseTarget("orders", "prod")],
-            new() { Author = "someone", Message = "m" }
-        );
+        var done = await bob.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], By("someone"));
         Assert.Empty(done.Diff.Changes);
         var release = await Root.Configs.GetReleaseAsync(done.Release);
         Assert.Equal("someone (as bob)", release!.Release.Author);
@@ -207,7 +198,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
 
         Assert.Equal("conflict", refused.Code);
         Assert.DoesNotContain("limits", refused.Message, StringComparison.Ordinal);
-        Assert.Empty((await Alice.Configs.PublishAsync(targets, new() { Author = "test" })).Others);
+        Assert.Empty((await Alice.Configs.PublishAsync(targets, By("test"))).Others);
     }
 
     [Fact]
@@ -250,11 +241,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     public async Task The_list_of_an_earlier_release_has_what_was_withdrawn_since()
     {
         await PublishAsync(Root, "orders/prod/limits", "c=1");
-        await Root.Configs.RollbackAsync(
-            3,
-            [new ReleaseTarget("orders", "prod")],
-            new() { Author = "x", Message = "m" }
-        );
+        await Root.Configs.RollbackAsync(3, [new ReleaseTarget("orders", "prod")], By("x"));
 
         var then = await Root.Configs.ListConfigurationsAsync("orders", "prod", release: 4);
         var now = await Root.Configs.ListConfigurationsAsync("orders", "prod");
@@ -310,10 +297,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
 
         Assert.Single(answers.Distinct());
         await PutAsync(Alice, "shop/prod/web", "a=${b}\nb=1");
-        await Alice.Configs.PublishAsync(
-            [new ReleaseTarget("shop", "prod") { Name = "web" }],
-            new() { Author = "x", Message = "m" }
-        );
+        await Alice.Configs.PublishAsync([new ReleaseTarget("shop", "prod") { Name = "web" }], By("x"));
     }
 
     /// <summary>The reference is published while a key of the publisher covers the hidden one.</summary>
@@ -329,7 +313,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         var kept = holder == "web" ? reference : "";
         await PutAsync(Alice, $"shop/prod/{holder}", reference);
         await PutAsync(Alice, "shop/prod/web", $"password=x\nguess-x=1\n{kept}");
-        await Root.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], new() { Author = "x", Message = "m" });
+        await Root.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], By("x"));
 
         Assert.Equal(await RefusalAsync("wrong"), await RefusalAsync("hunter2"));
 
@@ -465,7 +449,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
         await PutAsync(Alice, "shop/prod/web", "a=${guess-${password}}");
         await PutAsync(Alice, "shop/prod/web2", "password=x\nguess-x=1");
-        await Root.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], new() { Author = "x", Message = "m" });
+        await Root.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], By("x"));
         await PublishAsync(Alice, "shop/prod/web@zone=eu", $"guess-{guess}=1");
 
         await PublishAsync(Alice, "shop/prod/web@zone=eu", "other=1");
@@ -512,7 +496,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
 
         await GrantAsync(KeyAccess.Read, Heads + "billing/");
         await PutAsync(Alice, "orders/prod/imports", "- billing", DocumentFormat.Yaml);
-        await Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], new() { Author = "x", Message = "m" });
+        await Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], By("x"));
     }
 
     [Fact]
@@ -540,7 +524,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await PutAsync(Alice, "shared/default", "other=1");
 
         var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
-            Alice.Configs.PublishAsync([new ReleaseTarget("shared", "default")], new() { Author = "x", Message = "m" })
+            Alice.Configs.PublishAsync([new ReleaseTarget("shared", "default")], By("x"))
         );
 
         Assert.Equal("unresolved_reference", error.Code);
@@ -565,14 +549,14 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await PutAsync(Alice, "shared/default", "host=h:${port}");
 
         var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
-            Alice.Configs.PublishAsync([new ReleaseTarget("shared", "default")], new() { Author = "x", Message = "m" })
+            Alice.Configs.PublishAsync([new ReleaseTarget("shared", "default")], By("x"))
         );
 
         Assert.Contains("'port'", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("vault", TextOf(error), StringComparison.Ordinal);
         await GrantAsync(KeyAccess.Read, Heads + "vault/");
         error = await Assert.ThrowsAsync<ConcordServerException>(() =>
-            Alice.Configs.PublishAsync([new ReleaseTarget("shared", "default")], new() { Author = "x", Message = "m" })
+            Alice.Configs.PublishAsync([new ReleaseTarget("shared", "default")], By("x"))
         );
         Assert.Contains("vault/prod", error.Message, StringComparison.Ordinal);
     }
@@ -607,15 +591,11 @@ public sealed class ConfigAccessTests : IAsyncLifetime
             var call in (Func<Task>[])
                 [
                     () => Alice.Configs.GetEffectiveAsync(new ConfigurationView("shop", "prod") { Names = ["wep"] }),
-                    () =>
-                        Alice.Configs.PublishAsync(
-                            [new ReleaseTarget("shop", "prod")],
-                            new() { Author = "x", Message = "m" }
-                        ),
+                    () => Alice.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], By("x")),
                     () =>
                         Alice.Configs.PublishAsync(
                             [new ReleaseTarget("shop", "prod") { Name = "web", ExpectedRelease = 4 }],
-                            new() { Author = "x", Message = "m" }
+                            By("x")
                         ),
                 ]
         )
@@ -633,16 +613,13 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await GrantAsync(KeyAccess.ReadWrite, Drafts + "shop/prod/web");
         await PublishAsync(Root, "shop/prod/web", "b=1");
         await PutAsync(Root, "shop/prod/hidden", "a=1");
-        await Root.Configs.PublishAsync(
-            [new ReleaseTarget("shop", "prod")],
-            new() { Author = "carol", Message = "rotated the key" }
-        );
+        await Root.Configs.PublishAsync([new ReleaseTarget("shop", "prod")], By("carol", "rotated the key"));
         await PutAsync(Alice, "shop/prod/web", "b=2");
 
         var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
             Alice.Configs.PublishAsync(
                 [new ReleaseTarget("shop", "prod") { Name = "web", ExpectedRelease = 4 }],
-                new() { Author = "x", Message = "m" }
+                By("x")
             )
         );
 
@@ -661,7 +638,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await DeniedAsync(() => Alice.Kv.DeleteAsync(KeyRange.Prefix("/concord/")));
         Assert.NotNull(await Alice.Kv.GetAsync(Heads + "orders/prod/application"));
         await PutAsync(Alice, "orders/prod", "b=7");
-        await Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], new() { Author = "x", Message = "m" });
+        await Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], By("x"));
         await Root.Kv.PutAsync("/concord/test", "1");
     }
 
@@ -766,6 +743,15 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     private Task GrantAsync(KeyAccess access, string prefix) =>
         Root.Users.GrantPermissionAsync("r", new(access, KeyRange.Prefix(prefix)));
 
+    /// <summary>Only the rights decide here, so the release confirms its harms.</summary>
+    private static PublishOptions By(string author, string message = "m") =>
+        new()
+        {
+            Author = author,
+            Message = message,
+            Confirm = ["others", "lock-out"],
+        };
+
     private static async Task PublishAsync(
         ConcordClient client,
         string path,
@@ -776,7 +762,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await PutAsync(client, path, content, format);
         await client.Configs.PublishAsync(
             [new ReleaseTarget(Path(path).Application, Path(path).Environment)],
-            new() { Author = "test", Message = "m" }
+            By("test")
         );
     }
 

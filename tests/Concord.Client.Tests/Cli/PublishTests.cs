@@ -278,42 +278,6 @@ public sealed class PublishTests : CliTests
         Assert.Equal(exitCode, (await RunAsync("config", "publish", "orders/prod", "-m", "x")).ExitCode);
     }
 
-    [Fact]
-    public async Task Rollback_says_where_it_went_back_to()
-    {
-        Server.Configs.On<RollbackRequest>(_ => new PublishResponse
-        {
-            Release = 14,
-            Revision = 60,
-            Changes = { Changed("orders/prod", "discount", "15", "10") },
-        });
-
-        var run = await RunAsync("config", "rollback", "orders/prod", "--to", "11", "-m", "Too cheap");
-
-        Printed(
-            """
-            Release 14 is published: back to the state of release 11.  revision 60
-            orders/prod/application
-              ~ discount  15 → 10
-            1 changed
-            """,
-            run
-        );
-        Assert.Equal(
-            new RollbackRequest
-            {
-                ToRelease = 11,
-                Targets =
-                {
-                    new Target { Application = "orders", Environment = "prod" },
-                },
-                Author = "ada@desk",
-                Message = "Too cheap",
-            },
-            Server.Configs.Last<RollbackRequest>()
-        );
-    }
-
     private static RpcException Conflict() =>
         FakeConcord.Refusal(
             StatusCode.Aborted,

@@ -119,7 +119,7 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
     [InlineData(true, "true")]
     [InlineData(true, "", "--yes")]
     [InlineData(true, "", "-o", "json")]
-    public async Task Scripts_are_not_asked(bool isTyped, string ci, params string[] options)
+    public async Task Scripts_are_not_asked_and_confirm_nothing(bool isTyped, string ci, params string[] options)
     {
         await server.ReleaseAsync(_path, "json", """{"a": 1}""");
         using var directory = new TemporaryDirectory();
@@ -135,7 +135,29 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
 
         Assert.DoesNotContain(Prompt, put.Error + publish.Error, StringComparison.Ordinal);
         Assert.Contains("bob", publish.Error, StringComparison.Ordinal);
-        Assert.Equal("2", await PublishedAsync());
+        Assert.Equal((1, "1"), (publish.ExitCode, await PublishedAsync()));
+    }
+
+    [Theory]
+    [InlineData("y\n", 0)]
+    [InlineData("\n", 3)]
+    public async Task A_rollback_says_where_it_went_and_asks_before_it_only_switches_a_flag_on(
+        string answer,
+        int exitCode
+    )
+    {
+        await server.ReleaseAsync(_path, "json", """{"a": 1}""");
+        await Script.RunAsync("flag", "on", _path, "pay");
+        await Script.RunAsync("flag", "off", _path, "pay");
+
+        var run = await Person(answer).RunAsync("config", "rollback", _path, "-m", "x");
+
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Contains($"Switch the flags on? {Prompt}", run.Error, StringComparison.Ordinal);
+        Assert.Equal(
+            exitCode == 0,
+            run.Out.Contains("is published: back to the state of release", StringComparison.Ordinal)
+        );
     }
 
     [Fact]

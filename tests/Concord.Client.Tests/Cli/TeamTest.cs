@@ -38,7 +38,7 @@ public abstract class TeamTest : IAsyncLifetime
     protected async Task ReleaseAsync(string target, string settings)
     {
         await RunAsync($"config put {target} {settings}");
-        await RunAsync($"config publish {target} -m by-hand");
+        await RunAsync($"config publish {target} -m by-hand --confirm others");
     }
 
     protected Task ReleaseFileAsync(string target, string extension, string text, string options = "")

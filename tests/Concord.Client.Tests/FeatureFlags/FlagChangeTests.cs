@@ -245,6 +245,7 @@ public sealed class FlagChangeTests : IAsyncDisposable
             new()
             {
                 Flag = flag,
+                Author = "ann",
                 Fields = { fields.Split(' ') },
                 Create = true,
                 Draft = draft,

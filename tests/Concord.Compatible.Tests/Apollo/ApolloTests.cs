@@ -36,7 +36,7 @@ public sealed class ApolloTests
         await host.PublishAsync("team/prod/team.db", """{"host":"public"}""");
         await host.PublishAsync("team/dev/team.db", """{"host":"other"}""");
         await host.PublishAsync("orders/default", """{"a":1}""");
-        await host.PublishAsync("orders/default/imports", """["team/team.db"]""");
+        await host.PublishAsync("orders/default/imports", """["team/team.db"]""", "--confirm", "lock-out");
         (await GetAsync($"{Configs}team.db")).Is(403);
 
         await host.CliAsync("config", "share", "team", "--with", "orders");

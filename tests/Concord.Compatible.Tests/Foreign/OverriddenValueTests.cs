@@ -182,6 +182,7 @@ public sealed class OverriddenValueTests
         {
             targets = new[] { new { application = names[0], environment = names[1] } },
             message = "test",
+            confirm = (string[])["others"],
             dryRun = isPreview,
             withPreview = isPreview,
         };

@@ -59,10 +59,10 @@ public sealed class ReviewTests : IAsyncLifetime
     [Fact]
     public async Task Neither_an_earlier_author_nor_the_requester_can_approve()
     {
-        await _team.OkAsync("max", Request);
+        await _team.OkAsync("max", $"{Request} --confirm others");
         await _team.RefusedAsync("max", "review approve 1 --author amy", "Authors cannot approve");
         await _team.OkAsync("max", "config put orders/prod a=1 --author \"x (as eve)\"");
-        await _team.OkAsync("eve", "config put orders/prod b=1", Request);
+        await _team.OkAsync("eve", "config put orders/prod b=1", $"{Request} --confirm others");
         await _team.RefusedAsync("max", "review approve 2", "Authors cannot approve");
         await _team.RefusedAsync("amy", "review approve 1", "was withdrawn");
         await _team.RefusedAsync("pat", "review approve 2", "may not approve");
@@ -173,7 +173,7 @@ public sealed class ReviewTests : IAsyncLifetime
         await _team.RefusedAsync("pat", Publish, "frozen: Mon..Sun UTC");
         await _team.RefusedAsync("pat", $"review publish 1 --at {_tomorrow:O}", "frozen");
         await _team.RefusedAsync("sam", $"{Publish} --emergency \" \"", "needs a reason");
-        await _team.OkAsync("sam", $"{Publish} --emergency Outage");
+        await _team.OkAsync("sam", $"{Publish} --emergency Outage --confirm others");
         await _team.OkAsync(
             "pat",
             "config rollback orders/prod --to 3 -m m",
@@ -317,7 +317,7 @@ public sealed class ReviewTests : IAsyncLifetime
     public async Task A_scheduled_release_is_made_once_at_its_time_even_by_two_leaders()
     {
         await _team.RefusedAsync("eve", $"{Publish} --at {_tomorrow:O}", "may not publish");
-        await _team.OkAsync("pat", $"{Publish} --at {_tomorrow:O}");
+        await _team.OkAsync("pat", $"{Publish} --at {_tomorrow:O} --confirm others");
         await _team.ShowsAsync("amy", "review approve 1", "is scheduled");
         await TickAsync(minutesLate: -1);
         Assert.Equal("3", await _team.LimitAsync());
@@ -369,7 +369,7 @@ public sealed class ReviewTests : IAsyncLifetime
     [InlineData(true, "published as release 4")]
     public async Task A_restored_schedule_is_kept_only_if_it_is_set_again(bool isSetAgain, string shown)
     {
-        await _team.OkAsync("pat", $"{Publish} --at {_tomorrow:O}");
+        await _team.OkAsync("pat", $"{Publish} --at {_tomorrow:O} --confirm others");
         var store = _team.Service<IStore>();
         await store.RecordAsync(new(AuditLog.RestoreAction, ""), default);
         Assert.Contains(
@@ -388,7 +388,7 @@ public sealed class ReviewTests : IAsyncLifetime
     [Fact]
     public async Task A_release_can_be_stopped_in_a_full_store()
     {
-        await _team.OkAsync("pat", $"{Publish} --at {_tomorrow:O}");
+        await _team.OkAsync("pat", $"{Publish} --at {_tomorrow:O} --confirm others");
         _team.Server.Server.Replica.RefusesGrowth = true;
 
         await _team.OkAsync("pat", "review unschedule 1", "review withdraw 1");

@@ -47,6 +47,8 @@ public sealed class SeparateChangesTests : IAsyncLifetime
         Assert.Equal("host eve, pool pat", await DraftedAsync());
         Assert.Equal(["eve", "pat"], Draft!.Authors.Order(StringComparer.Ordinal));
         await PublishAsync("eve");
+        Assert.Equal("pool pat", await DraftedAsync());
+        await PublishAsync("pat");
         Assert.Equal("host=new password=new pool=5", Published);
         Assert.Null(Draft);
     }
@@ -96,7 +98,7 @@ public sealed class SeparateChangesTests : IAsyncLifetime
         var plan = (await _centre.Releases.PublishAsync([Target(Prod)], new("eve", "", DryRun: true), default)).Plan;
         await RequestAsync("eve");
 
-        await _centre.Releases.PublishAsync([Target(Prod)], new("pat", "", IfPlan: plan.Mark), default);
+        await _centre.Releases.PublishAsync([Target(Prod)], new("eve", "", IfPlan: plan.Mark), default);
 
         Assert.Equal("published", await StateAsync(1));
     }
@@ -125,8 +127,8 @@ public sealed class SeparateChangesTests : IAsyncLifetime
         await RequestAsync("eve");
 
         Assert.Equal(("withdrawn", "ready", "ready"), (await StateAsync(1), await StateAsync(2), await StateAsync(3)));
-        Assert.Equal(ConfigErrorCode.Conflict, await RefusedAsync("sam"));
-        await PublishAsync("sam", "password");
+        Assert.Equal(ConfigErrorCode.Conflict, await RefusedAsync("pat"));
+        await PublishAsync("sam");
         Assert.Equal(("host=old password=new", "published"), (Published, await StateAsync(2)));
     }
 
@@ -150,8 +152,7 @@ public sealed class SeparateChangesTests : IAsyncLifetime
         _centre.Bare.Level = Concord.Mvcc.FeatureLevel.Fourth;
         await SetAsync("sam", "password", "new");
 
-        Assert.Equal(ConfigErrorCode.Conflict, await RefusedAsync("sam"));
-        await PublishAsync("sam", "password");
+        await PublishAsync("sam");
         Assert.Equal(("host=old password=new", "ready"), (Published, await StateAsync(1)));
 
         await SetAsync("eve", "host", "other");

@@ -55,7 +55,7 @@ public sealed class OverlappingRoutesTests
         Assert.InRange(steps, Routes - 1, int.MaxValue);
 
         steps = 0;
-        var change = PublishPlanner.Plan(state, [ConfigCentre.Target("gateway/prod")], new("", "ann"));
+        var change = PublishPlanner.Plan(state, [ConfigCentre.Target("gateway/prod")], new("", "ann"), new());
         new ViewValidator().Validate(new(state, change, new("ann", ""), default));
         Assert.InRange(steps, Routes - 1, int.MaxValue);
     }

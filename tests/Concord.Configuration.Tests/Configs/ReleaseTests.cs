@@ -74,7 +74,7 @@ public sealed class ReleaseTests
         Task<ReleaseOutcome> PublishAsync(bool isDry, string mark) =>
             centre.Releases.PublishAsync(
                 [ConfigCentre.Target("orders/prod")],
-                new("bob", "", isDry, IfPlan: mark),
+                new("ann", "", isDry, IfPlan: mark),
                 default
             );
     }
@@ -184,7 +184,7 @@ public sealed class ReleaseTests
         Assert.Contains("by ann", error.Message, StringComparison.Ordinal);
         Assert.Equal(
             3,
-            (await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod", 2)], new("bob", ""), default))
+            (await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod", 2)], new("ann", ""), default))
                 .Plan
                 .Number
         );
@@ -822,7 +822,7 @@ public sealed class ReleaseTests
         {
             var state = centre.Store.State();
             var before = GC.GetAllocatedBytesForCurrentThread();
-            var change = PublishPlanner.Plan(state, [ConfigCentre.Target("orders/prod")], new("", "ann"));
+            var change = PublishPlanner.Plan(state, [ConfigCentre.Target("orders/prod")], new("", "ann"), new());
             ChangePipeline.Default.Run(new(state, change, new("ann", ""), default), []);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }

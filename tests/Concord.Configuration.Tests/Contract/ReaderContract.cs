@@ -138,6 +138,15 @@ public abstract class ReaderContract : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
+    /// <summary>The contract says what readers get when they are locked out, or lose a configuration.</summary>
+    private static PublishOptions Harmful =>
+        new()
+        {
+            Author = "ann",
+            Message = "test",
+            Confirm = ["lock-out", "delete"],
+        };
+
     protected abstract Task<string> ReadAsync(string user = "root");
 
     /// <summary>The present settings, then those after each change.</summary>
@@ -159,7 +168,7 @@ public abstract class ReaderContract : IAsyncLifetime
             new(DocumentFormat.Properties, $"a={value}") { SecretKeys = ["a"] },
             "ann"
         );
-        await Root.Configs.PublishAsync([new(application, "prod")], new() { Author = "ann", Message = "test" });
+        await Root.Configs.PublishAsync([new(application, "prod")], Harmful);
     }
 
     protected Task ImportSharedAsync() => PublishAsync("orders/default/imports", "shared", DocumentFormat.Text);
@@ -167,10 +176,7 @@ public abstract class ReaderContract : IAsyncLifetime
     protected async Task PublishAsync(string path, string? content, DocumentFormat format = DocumentFormat.Properties)
     {
         var drafted = await DraftAsync(path, content, format);
-        await Root.Configs.PublishAsync(
-            [new(drafted.Application, drafted.Environment)],
-            new() { Author = "ann", Message = "test" }
-        );
+        await Root.Configs.PublishAsync([new(drafted.Application, drafted.Environment)], Harmful);
     }
 
     protected async Task WriteAsync(Operation operation)

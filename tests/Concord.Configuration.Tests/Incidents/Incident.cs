@@ -54,8 +54,12 @@ internal static class Incident
                 default
             );
 
-        public Task<UndoOutcome> UndoAsync(UndoOrder order) =>
-            new ConfigUndo(centre.Releases).ApplyAsync(order, new("ann", ""), default);
+        public Task<UndoOutcome> UndoAsync(UndoOrder order, params string[] confirmed) =>
+            new ConfigUndo(centre.Releases).ApplyAsync(
+                order,
+                new("ann", "") { Confirmed = Confirmations.Of(confirmed) },
+                default
+            );
 
         public Task<UndoOutcome> UndoAsync(string target) =>
             centre.UndoAsync(new UndoOrder([ConfigCentre.Target(target)]));

@@ -1,8 +1,8 @@
 using System.Text;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
-using Concord.Configuration.Undo;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Tests.Configs;
@@ -21,6 +21,9 @@ public enum IncidentBug
     ImpactLacksInstances,
     UnshareLacksInstances,
     ShareIsAGrant,
+    OthersRideAlong,
+    LockOutNeedsNoWord,
+    RollbackRevives,
 }
 
 internal sealed class IncidentViolationException(string message) : Exception(message);
@@ -43,6 +46,8 @@ internal sealed class StepFacts
     public bool MustTurnOff { get; set; }
 
     public bool MustNotRelease { get; set; }
+
+    public List<string> Confirmed { get; } = [];
 
     public Restored Keeps { get; set; }
 
@@ -188,6 +193,20 @@ internal sealed class IncidentChecks(
                 || !changed.Exists(static one => one is { Key: "pay:enabled", Value: "true" }),
             "an undo switches a flag on without a word"
         );
+        var named = step.Revert?.Keys ?? [];
+        var takesSecrets = step.Confirmed.Contains("secrets") || named.Contains("password");
+        var takesFlags = step.Confirmed.Contains("flags") || named.Contains("pay:enabled");
+        Check(
+            takesSecrets || !changed.Exists(one => IsSecret(_before.Stable[one]) && one.Value is not null),
+            "an undo replaces a secret that nobody has named"
+        );
+        Check(
+            takesFlags
+                || !changed.Exists(one =>
+                    one is { Key: "pay:enabled", Value: "true" } && _before.Stable[one] is not null
+                ),
+            "an undo switches on a flag that nobody has named"
+        );
         var edited = _now.Documents.Since(_before.Documents);
         Check(
             !step.Keeps.HasFlag(Restored.Secrets) || edited.TrueForAll(static one => one.Key != "password"),
@@ -200,16 +219,18 @@ internal sealed class IncidentChecks(
                 .Where(one =>
                     (keys.Length == 0 || keys.Any(key => UnitOf(key) == UnitOf(one.Key)))
                     && _before.Documents[one] == written[one]
+                    && (takesSecrets || one.Key != "password" || written[one] is null)
                 );
 
-            // An emptied group or list is a key of its own.
+            // An emptied group or list is a key of its own. The check above says which flags may go back.
             Check(
                 edited.Where(IsValue).ToHashSet().SetEquals(expected.Where(IsValue)),
                 $"a revert changes other keys than its own: {string.Join(", ", edited)}"
             );
         }
 
-        static bool IsValue(Fact fact) => fact.Key != "db";
+        bool IsValue(Fact fact) =>
+            fact.Key != "db" && (takesFlags || !fact.Key.StartsWith("pay:", StringComparison.Ordinal));
 
         // A list is reverted as a whole.
         static string UnitOf(string key) => key.StartsWith("imports:", StringComparison.Ordinal) ? "imports" : key;
@@ -231,9 +252,6 @@ internal sealed class IncidentChecks(
     private async Task CheckHistoryAsync(IncidentLedger next)
     {
         var state = centre.Store.State();
-
-        // Once earlier lists of imports are pruned, nothing says that the releases before the oldest one reached shop.
-        var importsSince = state.Versions(ConfigCentre.Path("shop/default/imports")).First();
         foreach (var environment in (string[])["prod", "dev"])
         {
             // Older entries were checked before. Only a prune can change them.
@@ -247,10 +265,7 @@ internal sealed class IncidentChecks(
                 .Where(release =>
                     state
                         .Release(release)
-                        ?.Record.Items.All(item =>
-                            StoredTexts.Find(state, item.ConfigPath, release) is not null
-                            && (item.ConfigPath.Application == "shop" || release >= importsSince)
-                        )
+                        ?.Record.Items.All(item => StoredTexts.Find(state, item.ConfigPath, release) is not null)
                         is true
                 );
             foreach (var release in origins)

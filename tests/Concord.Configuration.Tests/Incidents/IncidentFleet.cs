@@ -8,7 +8,7 @@ using Concord.Tests.Configs;
 
 namespace Concord.Tests.Incidents;
 
-/// <summary>What somebody was told before instances were locked out.</summary>
+/// <summary>The lock-outs that somebody was told of, and has confirmed or asked for.</summary>
 /// <param name="Users">Null if the names were hidden.</param>
 internal sealed record LockOutWarning(int Instances, IReadOnlyList<string>? Users)
 {
@@ -114,7 +114,7 @@ internal sealed class IncidentFleet(
         )
         {
             var names = lockedOut.Select(static one => one.Query.Instance!.Id);
-            throw violation($"a subscriber is locked out without a warning: {string.Join(", ", names)}");
+            throw violation($"a subscriber is locked out without a confirmation: {string.Join(", ", names)}");
         }
     }
 

@@ -106,6 +106,11 @@ internal sealed record IncidentLedger(Observed Now, Values Previous)
     /// <summary>The release that gave each key of a view its value.</summary>
     public ImmutableDictionary<(string View, string Key), long> Origins { get; init; } = [];
 
+    public IncidentAuthors Authors { get; init; } = new([]);
+
+    /// <summary>The reviews whose request or schedule has confirmed lock-outs.</summary>
+    public ImmutableHashSet<long> ConfirmLockOuts { get; init; } = [];
+
     /// <summary>The schedules that a backup has brought back.</summary>
     public ImmutableHashSet<long> Restored { get; init; } = [];
 }

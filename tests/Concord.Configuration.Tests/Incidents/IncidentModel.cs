@@ -12,6 +12,7 @@ using Concord.Mvcc;
 using Concord.Mvcc.Audit;
 using Concord.Tests.Configs;
 using Microsoft.Extensions.Logging.Abstractions;
+using Harms = Concord.Protocol.V1.Harms;
 
 namespace Concord.Tests.Incidents;
 
@@ -19,7 +20,7 @@ namespace Concord.Tests.Incidents;
 /// Two developers, an approver and on-call work on one application with defaults, an import, an overlay and flags. Its
 /// production needs an approval. <see cref="IncidentChecks"/> looks at what services receive after each step.
 /// Grants and shares come and go: <see cref="IncidentFleet"/> checks who is locked out, and <see cref="IncidentReads"/>
-/// what is revealed.
+/// what is revealed. Requests confirm some harms by chance. <see cref="IncidentAuthors"/> knows who has drafted what.
 /// </summary>
 internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposable
 {
@@ -105,6 +106,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             catch (ConfigException refusal)
             {
                 _step.Refusal = refusal.Error;
+                Done.AddRange(refusal.Error.Confirm.Select(static word => $"{word} is refused"));
                 Note($"refused: {refusal.Error.Message}");
             }
 
@@ -232,6 +234,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             default,
             marks: kind == 0 && bug != IncidentBug.SecretIsNotMarked ? new([key], []) : null
         );
+        _ledger = _ledger with { Authors = _ledger.Authors.Written(path, key, isRemoval: kind == 1, author) };
         return ($"{path.Application}/{path.Environment}", key, author);
     }
 
@@ -251,7 +254,9 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
 
     private async Task PublishAsync()
     {
+        // Somebody may publish without having drafted anything.
         var (name, key, author) = await EditAsync();
+        author = _random.Next(5) == 0 ? Any(["ann", "bob"]) : author;
         var (target, isRollout) = (ConfigCentre.Target(name), _random.Next(3) == 0);
         target = target with
         {
@@ -264,7 +269,20 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         var request = Request(author) with { Rollout = isRollout ? RolloutPlan.Named("canary") : null };
         var publisher = author == "bob" && target.Application == "common" ? author : null;
         Note($"keys [{string.Join(' ', target.Keys)}]{(isRollout ? " as a rollout" : "")}");
-        await AfterReleaseAsync(await Releases(publisher).PublishAsync([target], request, default));
+        var outcome = await Releases(publisher).PublishAsync([target], request, default);
+        RequireOwn(IncidentAuthors.KeysOf(_centre.Store.State(), outcome.Plan.Number), author, target.Keys);
+        await AfterReleaseAsync(outcome);
+    }
+
+    private void RequireOwn(List<(ConfigPath Path, string Key)> taken, string author, IReadOnlyList<string> named)
+    {
+        var foreign = taken.FindAll(one => !named.Contains(one.Key) && !_ledger.Authors.Has(one.Path, one.Key, author));
+        if (foreign.Count > 0 && !_step.Confirmed.Contains(Harms.Others))
+        {
+            throw Violation($"{author} has neither written, named nor confirmed {string.Join(", ", foreign)}");
+        }
+
+        Done.AddRange(foreign.Count > 0 ? ["keys of others are confirmed"] : []);
     }
 
     private string[] DraftedKeys(ReleaseTarget target) =>
@@ -280,7 +298,12 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
     private async Task RequestAsync()
     {
         var (name, _, author) = await EditAsync();
-        var report = await Reviews(null).RequestAsync([ConfigCentre.Target(name)], 0, new(author), default);
+        ReviewAction request = new(author) { Confirmed = Confirm() };
+        var report = await Reviews(null).RequestAsync([ConfigCentre.Target(name)], 0, request, default);
+        var keys = (report.Change?.Changes ?? []).Select(static one => (one.Path, one.Key)).ToList();
+        RequireOwn(keys, author, []);
+        _ledger = _ledger with { Authors = _ledger.Authors.Adopted(keys, author) };
+        KeepConfirmations(report.Review.Number);
         var asked = NewValues(report);
         Note($"review {report.Review.Number}");
         _ledger = _ledger with
@@ -317,9 +340,10 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
                 .ActAsync(
                     number,
                     "schedule",
-                    new("ann", Plan: plan, At: _centre.Time.GetUtcNow().AddMinutes(1)),
+                    new("ann", Plan: plan, At: _centre.Time.GetUtcNow().AddMinutes(1)) { Confirmed = Confirm() },
                     default
                 );
+            KeepConfirmations(number);
             _ledger = _ledger with
             {
                 Held = _ledger.Held.SetItem(number, NewValues(seen)),
@@ -329,7 +353,24 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         else if (choice > 2)
         {
             var outcome = await Reviews("ann")
-                .PublishAsync(number, new("ann", Plan: plan, Strategy: choice == 3 ? "canary" : ""), null, default);
+                .PublishAsync(
+                    number,
+                    new("ann", Plan: plan, Strategy: choice == 3 ? "canary" : "") { Confirmed = Confirm() },
+                    null,
+                    default
+                );
+            UseConfirmations(number);
+
+            // Naming a review names the keys that it has shown.
+            var shown = seen.Change!.Changes.Select(static one => (one.Path, one.Key));
+            if (
+                IncidentAuthors.KeysOf(_centre.Store.State(), outcome.Plan.Number).Except(shown).ToList()
+                is [_, ..] more
+            )
+            {
+                throw Violation($"a review publishes keys that it has not shown: {string.Join(", ", more)}");
+            }
+
             _ledger = _ledger with { Held = _ledger.Held.Remove(number) };
             await AfterReleaseAsync(outcome);
         }
@@ -349,7 +390,8 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         foreach (var number in due.Take(1))
         {
             // Nobody is there when it is published, but its review shows the present impact until then.
-            _step.Warnings.AddRange(LockOutWarning.Of((await Reviews("max").GetAsync(number, "max", default)).Impact));
+            UseConfirmations(number);
+            Warned((await Reviews("max").GetAsync(number, "max", default)).Impact);
         }
 
         _centre.Time.Advance(TimeSpan.FromMinutes(1));
@@ -359,7 +401,10 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             static _ => false,
             _centre.Time,
             NullLogger<ConfigReleases>.Instance
-        );
+        )
+        {
+            Pipeline = Pipeline,
+        };
         await scheduler.PublishDueAsync(default);
         _step.MustNotRelease = due is [var first, ..] && _ledger.Restored.Contains(first);
         _ledger = _ledger with { Held = _ledger.Held.RemoveRange(due) };
@@ -409,7 +454,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             new([ConfigCentre.Target(Any(Layers).Split('@')[0])])
             {
                 ToRelease = _random.Next(2) == 0 ? 0 : _random.NextInt64(1, _ledger.Now.Release + 1),
-                Keeps = (Restored)_random.Next(4),
+                Keeps = _random.Next(3) == 0 ? (Restored)_random.Next(4) : Restored.None,
             }
         );
 
@@ -423,6 +468,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         );
         var outcome = await new ConfigUndo(Releases(null)).ApplyAsync(order, Request("oncall"), default);
         _step.Restores = outcome.Restores;
+        Done.AddRange(outcome.Release.Plan.Impact.KeptSecrets.Count > 0 ? ["a secret is kept"] : []);
         await AfterReleaseAsync(outcome.Release);
     }
 
@@ -481,13 +527,45 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
     {
         _step.IsEmergency = _random.Next(2) == 0;
         Note(_step.IsEmergency ? "emergency" : "");
-        return new(author, "") { Emergency = _step.IsEmergency ? "It cannot wait" : "" };
+        return new(author, "") { Emergency = _step.IsEmergency ? "It cannot wait" : "", Confirmed = Confirm() };
     }
+
+    private Confirmations Confirm()
+    {
+        _step.Confirmed.AddRange(
+            Harms.All.Where(word => _random.Next(4) < (word is Harms.LockOut or Harms.Delete ? 3 : 1))
+        );
+        Note($"confirms [{string.Join(' ', _step.Confirmed)}]");
+        return Confirmations.Of(
+            bug switch
+            {
+                IncidentBug.OthersRideAlong => _step.Confirmed.Append(Harms.Others),
+                IncidentBug.LockOutNeedsNoWord => _step.Confirmed.Append(Harms.LockOut),
+                IncidentBug.RollbackRevives => _step.Confirmed.Append(Harms.Secrets),
+                _ => _step.Confirmed,
+            }
+        );
+    }
+
+    private void KeepConfirmations(long review) =>
+        _ledger = _step.Confirmed.Contains(Harms.LockOut)
+            ? _ledger with
+            {
+                ConfirmLockOuts = _ledger.ConfirmLockOuts.Add(review),
+            }
+            : _ledger;
+
+    private void UseConfirmations(long review) =>
+        _step.Confirmed.AddRange(_ledger.ConfirmLockOuts.Contains(review) ? [Harms.LockOut] : []);
+
+    /// <summary>A warning alone allows no lock-out.</summary>
+    private void Warned(ChangeImpact? impact) =>
+        _step.Warnings.AddRange(_step.Confirmed.Contains(Harms.LockOut) ? LockOutWarning.Of(impact) : []);
 
     private async Task AfterReleaseAsync(ReleaseOutcome outcome)
     {
         Note($"release {outcome.Plan.Number}");
-        _step.Warnings.AddRange(LockOutWarning.Of(outcome.Plan.Impact));
+        Warned(outcome.Plan.Impact);
         _step.Said.AddRange(outcome.Warnings.Concat(outcome.Plan.Changes.Select(static one => $"{one.Old} {one.New}")));
         if (_centre.Store.State().Rollout(outcome.Plan.Number) is not null)
         {

@@ -8,7 +8,7 @@ public sealed class IncidentModelTests
     [Fact]
     public async Task Features_keep_their_promises_together()
     {
-        var done = await RunAsync(0, 30, IncidentBug.None);
+        var done = await RunAsync(0, 60, IncidentBug.None);
 
         // A model whose steps are all refused would pass too.
         string[] kinds =
@@ -29,6 +29,10 @@ public sealed class IncidentModelTests
             "decide locks out",
             "unshare locks out",
             "end locks out",
+            "keys of others are confirmed",
+            "others is refused",
+            "lock-out is refused",
+            "a secret is kept",
             "passed and Completed",
             "passed and Aborted",
         ];
@@ -50,8 +54,11 @@ public sealed class IncidentModelTests
     [InlineData(IncidentBug.RevertRollsBack, "a revert changes other keys")]
     [InlineData(IncidentBug.SecretIsNotMarked, "a secret is in clear text")]
     [InlineData(IncidentBug.HistoryLacksInherited, "the history does not explain")]
-    [InlineData(IncidentBug.ImpactLacksInstances, "a subscriber is locked out without a warning")]
-    [InlineData(IncidentBug.UnshareLacksInstances, "a subscriber is locked out without a warning")]
+    [InlineData(IncidentBug.ImpactLacksInstances, "a subscriber is locked out without a confirmation")]
+    [InlineData(IncidentBug.UnshareLacksInstances, "a subscriber is locked out without a confirmation")]
+    [InlineData(IncidentBug.LockOutNeedsNoWord, "a subscriber is locked out without a confirmation")]
+    [InlineData(IncidentBug.OthersRideAlong, "has neither written, named nor confirmed")]
+    [InlineData(IncidentBug.RollbackRevives, "an undo replaces a secret that nobody has named")]
     [InlineData(IncidentBug.ShareIsAGrant, "sharing reveals")]
     public async Task A_deliberate_bug_is_found(IncidentBug bug, string violation)
     {

@@ -159,48 +159,6 @@ public sealed class UndoTests : HistoryTest
         await ConfigErrors.Of(() => Centre.UndoAsync(Prod), ConfigErrorCode.Conflict, "targets");
     }
 
-    [Theory]
-    [InlineData(Restored.None, "a=1 password=old pay:enabled=true")]
-    [InlineData(Restored.Secrets, "a=1 password=new pay:enabled=true token=new")]
-    [InlineData(Restored.Secrets | Restored.Flags, "a=1 password=new pay:enabled=false token=new")]
-    public async Task A_rollback_tells_of_secrets_and_flags_and_can_keep_them(Restored keeps, string expected)
-    {
-        await Centre.PutAsync(Prod, "a=1\n");
-        await Centre.PutSecretAsync(Prod, "password", "old");
-        await Centre.PublishAsync(Prod);
-        await Centre.SwitchAsync(Prod, "pay", true);
-        await Centre.Drafts.EditAsync(Shop, [new("a", "2")], [], null, "ann", Cancellation);
-        await Centre.PutSecretAsync(Prod, "password", "new");
-        await Centre.PutSecretAsync(Prod, "token", "new");
-        await Centre.PublishAsync(Prod);
-        await Centre.SwitchAsync(Prod, "pay", false);
-
-        var outcome = await Centre.UndoAsync(
-            new UndoOrder([ConfigCentre.Target(Prod)]) { ToRelease = 2, Keeps = keeps }
-        );
-        Assert.Equal(((Restored.Secrets | Restored.Flags) & ~keeps, expected), (outcome.Restores, Centre.Line(Prod)));
-        Assert.Equal(int.PopCount((int)outcome.Restores), outcome.Release.Warnings.Count);
-    }
-
-    [Theory]
-    [InlineData("dbs:0:host", "dbs:0:host=good dbs:0:password=new")]
-    [InlineData("dbs:1:host", null)]
-    public async Task A_rollback_keeps_a_secret_in_a_list_only_if_no_element_has_moved(string key, string? expected)
-    {
-        await Centre.PutAsync(Prod, "dbs[0].host=good\n");
-        await Centre.PutSecretAsync(Prod, "dbs:0:password", "old");
-        await Centre.PublishAsync(Prod);
-        await Centre.Drafts.EditAsync(Shop, [new(key, "bad")], [], null, "ann", Cancellation);
-        await Centre.PutSecretAsync(Prod, "dbs:0:password", "new");
-        await Centre.PublishAsync(Prod);
-
-        var refusal = await Record.ExceptionAsync(() =>
-            Centre.UndoAsync(new UndoOrder([ConfigCentre.Target(Prod)]) { ToRelease = 1, Keeps = Restored.Secrets })
-        );
-
-        Assert.Equal(expected ?? "keep_secrets", (refusal as ConfigException)?.Error.Field ?? Centre.Line(Prod));
-    }
-
     [Fact]
     public async Task Going_back_is_exempt_only_to_the_settings_just_before()
     {

@@ -28,7 +28,12 @@ public sealed class AgeTests : SecretFixture
         Assert.Equal("", Secrets(olderThanDays: 90));
         Assert.Equal("a 5 ann", Secrets(olderThanDays: 1));
 
-        await Centre.Releases.RollbackAsync(1, [], new("bob", ""), default);
+        await Centre.Releases.RollbackAsync(
+            1,
+            [],
+            new("bob", "") { Confirmed = Configuration.Model.Confirmations.Of("secrets") },
+            default
+        );
         var keys = DataKeys.Of(Centre.Keys)! with { Pending = Centre.Store.Keyring.Create() };
         await Centre.WriteAsync(SecretRecords.Keys, keys.Put().Value);
         while (KeyRotation.Steps(Centre.Store.State(), []).FirstOrDefault() is { } step)

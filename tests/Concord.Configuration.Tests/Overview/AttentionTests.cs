@@ -63,7 +63,7 @@ public sealed class AttentionTests
     {
         await using var team = await Team.StartAsync();
         await team.OkAsync("pat", "flag set cart/default dark --percent 25 --draft");
-        await team.OkAsync("sam", "config publish cart/default -m m --emergency set-up");
+        await team.OkAsync("sam", "config publish cart/default -m m --emergency set-up --confirm others");
         await team.OkAsync("pat", "flag on cart/dev dark", "flag set cart/dev dark --owner shop");
 
         var feed = await team.OkAsync("eve", "config changes cart");

@@ -273,6 +273,7 @@ public sealed class OverviewTests
                     Name = "imports",
                 },
                 Document = new() { Format = Format.Yaml, Content = "- platform" },
+                Author = "ada",
             };
             await new Protocol.V1.Configs.ConfigsClient(server).PutDraftAsync(draft, cancellationToken: Cancellation);
         }

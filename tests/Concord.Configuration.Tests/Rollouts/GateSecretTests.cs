@@ -45,7 +45,8 @@ public sealed class GateSecretTests : IAsyncLifetime
                 Secrets = new() { Key = LocalMasterKey.Generate() },
             }
         );
-        await _team.OkAsync("root", "config put orders/dev a=1", "config put monitoring/dev Plain=1");
+        await _team.OkAsync("pat", "config put orders/dev a=1");
+        await _team.OkAsync("root", "config put monitoring/dev Plain=1");
         await PublishAsync("Bearer t0ken");
     }
 

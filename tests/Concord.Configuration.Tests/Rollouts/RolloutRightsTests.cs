@@ -161,7 +161,7 @@ public sealed class RolloutRightsTests
             "it is listed"
         );
 
-        await team.OkAsync("root", "rollout start shop/dev -m m --steps 100 --tolerate 50");
+        await team.OkAsync("root", "rollout start shop/dev -m m --steps 100 --tolerate 50 --confirm lock-out");
 
         await Wait.UntilAsync(
             async () => (await AskAsync("rollout status 5")).Contains("is aborted", StringComparison.Ordinal),

@@ -193,7 +193,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
             [new("other", $"{_others.Count}")],
             [],
             null,
-            "bob",
+            "ann",
             default
         );
         _others.Add(((await _centre.PublishAsync(layer)).Revision, _others.Count));

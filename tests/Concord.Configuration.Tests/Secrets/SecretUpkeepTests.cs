@@ -95,7 +95,12 @@ public sealed class SecretUpkeepTests : SecretFixture
         Assert.DoesNotContain("hunter", Stored, StringComparison.Ordinal);
         Assert.Empty(Centre.Store.State().Items(SecretRecords.AllUnprotected));
         Assert.Empty((await Centre.History.GetAsync(3, default)).Changes);
-        await Centre.Releases.RollbackAsync(1, [], new("ann", ""), default);
+        await Centre.Releases.RollbackAsync(
+            1,
+            [],
+            new("ann", "") { Confirmed = Configuration.Model.Confirmations.Of("secrets") },
+            default
+        );
         Assert.Equal("a=hunter-1x b=x", Delivered());
         Assert.DoesNotContain("hunter", Centre.Settings("orders", "prod"), StringComparison.Ordinal);
 

@@ -72,9 +72,11 @@ public abstract class ImpactFleet : SecretServers, IAsyncLifetime
         }.RunAsync([.. line.Replace("~", Files.Path, StringComparison.Ordinal).Split(' '), "--timeout", "30s"]);
 
     /// <summary>The impact in a command's JSON. Each of its warnings must also be printed, once.</summary>
-    private protected async Task<JsonNode> ImpactAsync(string line, string user = "root")
+    private protected async Task<JsonNode> ImpactAsync(string line, string user = "root") =>
+        ImpactOf(line, await AsAsync(user, $"{line} -o json"));
+
+    private protected static JsonNode ImpactOf(string line, CliRun run)
     {
-        var run = await AsAsync(user, $"{line} -o json");
         Assert.True(run.ExitCode == 0, $"{line}: {run}");
         var impact = JsonNode.Parse(run.Out)!["impact"]!;
         Assert.All(impact["lines"]!.AsArray().Where(static one => (bool)one!["isWarning"]!), one =>

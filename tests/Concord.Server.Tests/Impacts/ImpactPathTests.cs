@@ -1,6 +1,9 @@
+using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using AngleSharp.Dom;
+using AngleSharp.Html.Dom;
 using Concord.Client.Configs;
 using Concord.Protocol.V1;
 using Google.Protobuf.Reflection;
@@ -10,11 +13,13 @@ namespace Concord.Tests.Impacts;
 /// <summary>
 /// Makes a change of each kind of impact in every way, and compares the results. Release 3 is the wanted state, and
 /// release 4 has left it. So a draft, a file, a promotion, a revert and a rollback can all make the same change.
+/// Each way that publishes or requests a review must refuse it without any one of its words, and change nothing.
 /// </summary>
 public sealed class ImpactPathTests : ImpactFleet
 {
-    private const string Draft = "config revert 4 --draft";
+    private const string Draft = "config revert 4 --draft --confirm secrets,flags";
     private const string Request = "review request --all -m why";
+    private const string Confirmed = " --confirm lock-out,delete";
     private const string Publish = "config publish --all";
 
     private const string LockedOut = "They will get no new settings, and cannot start.";
@@ -37,7 +42,8 @@ public sealed class ImpactPathTests : ImpactFleet
                 Program,
                 Workload,
                 "This switches flags on: 'pay'. Release 2 has turned 'pay' off.",
-            ]
+            ],
+            Harms: ["flags", "lock-out"]
         ),
         ["restart"] = new(
             Wanted: ["config put shop/prod Db:Host=one", "config put shop/dev Db:Host=one"],
@@ -52,6 +58,7 @@ public sealed class ImpactPathTests : ImpactFleet
                 Program,
                 Workload,
             ],
+            Harms: ["lock-out"],
             NotBy: ["flag"]
         ),
         ["import"] = new(
@@ -65,6 +72,7 @@ public sealed class ImpactPathTests : ImpactFleet
                     + LockedOut,
                 Pinned,
             ],
+            Harms: ["lock-out"],
             NotBy: ["flag", "promote"]
         ),
         ["new secret"] = new(
@@ -78,6 +86,7 @@ public sealed class ImpactPathTests : ImpactFleet
                     + LockedOut,
                 Pinned,
             ],
+            Harms: ["lock-out"],
             NotBy: ["flag", "promote", "files"]
         ),
         ["older secret"] = new(
@@ -92,40 +101,71 @@ public sealed class ImpactPathTests : ImpactFleet
                 Workload,
                 "This takes back secrets: 'Password'.",
             ],
+            Harms: ["secrets"],
             NotBy: ["flag", "promote", "files"]
+        ),
+        ["deletion"] = new(
+            Wanted: ["config put shop/dev Limit=3"],
+            Left: ["config put shop/prod/application Limit=2"],
+            Lines:
+            [
+                "The change reaches 4 connected instances.",
+                "This deletes settings that are in use by 4 connected instances: box, service, starting, web.team.",
+                Pinned,
+                NoCanary,
+                Program,
+                Workload,
+            ],
+            Harms: ["delete"],
+            NotBy: ["flag", "promote"]
         ),
     };
 
     private static readonly Dictionary<string, Way> Ways = new()
     {
         ["dry run"] = Command("Configs/Publish", Draft, $"{Publish} --dry-run"),
-        ["publish"] = Command("Configs/Publish", Draft, $"{Publish} -m why"),
-        ["rollout"] = Command("Rollouts/StartRollout", Draft, "rollout start TARGET -m why"),
-        ["schedule"] = Command("Approvals/RequestReview", Draft, $"{Publish} -m why --at TOMORROW"),
-        ["review request"] = Command("Approvals/RequestReview", Draft, Request),
-        ["review show"] = Command("Approvals/GetReview", Draft, Request, "review show 1"),
-        ["review approve"] = new("Approvals/ActOnReview", [Draft, Request], static test =>
+        ["publish"] = Change("Configs/Publish", Draft, $"{Publish} -m why"),
+        ["emergency"] = Change("Configs/Publish", Draft, $"{Publish} -m why --emergency now"),
+        ["rollout"] = Change("Rollouts/StartRollout", Draft, "rollout start TARGET -m why"),
+        ["schedule"] = Change("Approvals/RequestReview", Draft, $"{Publish} -m why --at TOMORROW"),
+        ["review request"] = Change("Approvals/RequestReview", Draft, Request),
+        ["review of a rollback"] = Change(
+            "Approvals/RequestReview",
+            "review request DOCUMENT --rollback-to 3 -m why"
+        ) with
+        {
+            IsUndo = true,
+        },
+        ["review show"] = Command("Approvals/GetReview", Draft, Request + Confirmed, "review show 1"),
+        ["review approve"] = new("Approvals/ActOnReview", [Draft, Request + Confirmed], static (test, _) =>
             test.ImpactAsync("review approve 1", "lead")
         ),
-        ["review publish"] = Command("Approvals/ActOnReview", Draft, Request, "review publish 1"),
-        ["editor's dry run"] = new("Configs/Publish", [Draft], static test =>
+        ["review publish"] = Command("Approvals/ActOnReview", Draft, Request + Confirmed, "review publish 1"),
+        ["editor's dry run"] = new("Configs/Publish", [Draft], static (test, _) =>
             test.ImpactAsync($"config publish {test._target} --dry-run", "dev")
         ),
-        ["revert"] = Command("History/Undo", "config revert 4 -m why"),
+        ["revert"] = Change("History/Undo", "config revert 4 -m why") with { IsUndo = true },
         ["revert as a draft"] = Command("History/Undo", Draft),
-        ["rollback"] = Command("History/Undo", "config rollback DOCUMENT --to 3 -m why"),
-        ["rollback by the library"] = new("Configs/Rollback", [], static test => test.RollbackAsync()),
-        ["files: plan"] = Command("BulkConfigs/ApplyConfigs", "plan ~/wanted"),
-        ["files: apply"] = Command("BulkConfigs/ApplyConfigs", "apply ~/wanted -m why --commit c --force"),
-        ["files: review"] = Command("BulkConfigs/ApplyConfigs", "apply ~/wanted -m why --commit c --force --review"),
+        ["rollback"] = Change("History/Undo", "config rollback DOCUMENT --to 3 -m why") with { IsUndo = true },
+        ["rollback by the library"] = new("Configs/Rollback", [], static (test, words) => test.RollbackAsync(words))
+        {
+            Writes = true,
+            IsUndo = true,
+        },
+        ["files: plan"] = Command("BulkConfigs/ApplyConfigs", "plan ~/wanted --prune"),
+        ["files: apply"] = Change("BulkConfigs/ApplyConfigs", "apply ~/wanted -m why --commit c --force --prune"),
+        ["files: review"] = Change(
+            "BulkConfigs/ApplyConfigs",
+            "apply ~/wanted -m why --commit c --force --prune --review"
+        ),
         ["promote"] = Command("ConfigEnvironments/PromoteSettings", "config promote shop/dev shop/prod pay *"),
-        ["flag"] = Command("Flags/ChangeFlag", "flag on shop/prod pay"),
-        ["REST"] = new("Configs/Publish", [Draft], static test => test.RestAsync()),
-        ["page: review"] = Page("reviews/1", Draft, Request),
-        ["page: drafts"] = Page("drafts", Draft),
-        ["page: undo"] = Page("releases/4/undo"),
-        ["webhook: release"] = Webhook("release.published", Draft, $"{Publish} -m why"),
-        ["webhook: review"] = Webhook("review.requested", Draft, Request),
+        ["flag"] = Change("Flags/ChangeFlag", "flag on shop/prod pay"),
+        ["REST"] = new("Configs/Publish", [Draft], static (test, words) => test.RestAsync(words)) { Writes = true },
+        ["page: review"] = Page("reviews/1", Draft, Request + Confirmed),
+        ["page: drafts"] = Page("drafts", Draft) with { Writes = true },
+        ["page: undo"] = Page("releases/4/undo?confirm=secrets&confirm=flags") with { Writes = true },
+        ["webhook: release"] = Webhook("release.published", Draft, $"{Publish} -m why{Confirmed}"),
+        ["webhook: review"] = Webhook("review.requested", Draft, Request + Confirmed),
     };
 
     /// <summary>Methods that look like changes, and why no way above calls them.</summary>
@@ -162,7 +202,7 @@ public sealed class ImpactPathTests : ImpactFleet
     [Theory]
     [MemberData(nameof(Cases))]
     [SystemTest]
-    public async Task Every_way_shows_the_same_impact(string kindName, string wayName)
+    public async Task Every_way_shows_the_same_impact_and_needs_the_same_words(string kindName, string wayName)
     {
         var (kind, way) = (Kinds[kindName], Ways[wayName]);
         await ArrangeAsync(kind);
@@ -172,8 +212,20 @@ public sealed class ImpactPathTests : ImpactFleet
         Assert.Equal(kind.Lines, TextsOf(expected));
 
         await DoAsync([.. way.Before.Select(Filled)]);
-        var found = await way.Impact(this);
 
+        // Secrets and flags are confirmed when an undo is planned, which for a draft was before.
+        var words = Array.FindAll(kind.Harms, word => way.IsUndo || word is not (Harms.Secrets or Harms.Flags));
+        var stored = await StoredAsync();
+        foreach (var word in way.Writes ? words : [])
+        {
+            var refusal = await way.Impact(this, [.. words.Except([word])]);
+            Assert.Equal($"[\"{word}\"]", refusal["confirm"]?.ToJsonString());
+            Assert.Equal(stored, await StoredAsync());
+        }
+
+        var found = await way.Impact(this, words);
+
+        Assert.True(!way.Writes || stored != await StoredAsync(), "The confirmed change is not stored.");
         switch (wayName.Split(':')[0])
         {
             case "webhook":
@@ -214,6 +266,9 @@ public sealed class ImpactPathTests : ImpactFleet
 
         Assert.Equal("", string.Join(' ', methods.Keys.Except(covered).Except(Exempt)));
         Assert.All(covered, name => Assert.True(Has(methods[name].OutputType, "impact"), name));
+        Assert.All(methods.Values.Where(static one => Has(one.InputType, "emergency", "message")), one =>
+            Assert.True(Has(one.InputType, "confirm"), one.Name)
+        );
 
         static bool Has(MessageDescriptor message, params string[] names) =>
             message
@@ -228,17 +283,27 @@ public sealed class ImpactPathTests : ImpactFleet
     }
 
     private static Way Command(string method, params string[] lines) =>
-        new(method, lines[..^1], test => test.ImpactAsync(test.Filled(lines[^1])));
+        new(method, lines[..^1], (test, _) => test.ImpactAsync(test.Filled(lines[^1])));
 
-    private static Way Page(string place, params string[] before) => new("", before, test => test.PageAsync(place));
+    private static Way Change(string method, params string[] lines) =>
+        new(method, lines[..^1], (test, words) => test.ChangeAsync(test.Filled(lines[^1]), words)) { Writes = true };
+
+    private static Way Page(string place, params string[] before) =>
+        new("", before, (test, words) => test.PageAsync(place, words));
 
     private static Way Webhook(string type, params string[] lines) =>
-        new("", [$"webhook add hook SERVER/nowhere --events {type}", .. lines], static test => test.DeliveryAsync());
+        new("", [$"webhook add hook SERVER/nowhere --events {type}", .. lines], static (test, _) =>
+            test.DeliveryAsync()
+        );
+
+    private static JsonObject Refusal(IEnumerable<string> words) =>
+        new() { ["confirm"] = JsonSerializer.SerializeToNode(words) };
 
     private static string Records(JsonNode impact)
     {
         var copy = impact.DeepClone().AsObject();
         copy.Remove("lines");
+        copy.Remove("unconfirmed");
         return copy.ToJsonString();
     }
 
@@ -295,36 +360,80 @@ public sealed class ImpactPathTests : ImpactFleet
         await ConnectAsync("shop", new() { Host = "web.team", Client = "concord-sync/1" }, view);
         await ConnectAsync("shop", new() { Host = "box", ProgramRestarts = ProgramRestarts.AtOnce }, view);
         await ConnectAsync("shop", new() { Host = "job" }, view with { Release = 1 });
-        await ConnectAsync("narrow", new() { Host = "limited" }, view);
+
+        // This user may read only the defaults.
+        if (kind.Harms is not [Harms.Delete])
+        {
+            await ConnectAsync("narrow", new() { Host = "limited" }, view);
+        }
     }
 
-    private async Task<JsonNode> RollbackAsync()
+    /// <summary>The releases, drafts and reviews.</summary>
+    private async Task<string> StoredAsync() =>
+        (await AsAsync("root", "kv get /concord/config/ --prefix")).Out
+        + (await AsAsync("root", "review list --all")).Out;
+
+    /// <returns>The impact, or the error.</returns>
+    private async Task<JsonNode> ChangeAsync(string line, string[] words)
+    {
+        // No terminal never means yes, and neither does --yes.
+        line += string.Concat(words.Select(static word => $" --confirm {word}")) + " --yes";
+        var run = await AsAsync("root", $"{line} -o json");
+        return run.ExitCode == 1 ? JsonNode.Parse(run.Error)!["error"]! : ImpactOf(line, run);
+    }
+
+    private async Task<JsonNode> RollbackAsync(string[] words)
     {
         var parts = _document.Split('/');
         var target = new ReleaseTarget(parts[0], parts[1]) { Name = parts[2] };
-        var result = await ClientOf("root").Configs.RollbackAsync(3, [target], new() { Author = "ann" });
+        PublishResult result;
+        try
+        {
+            result = await ClientOf("root")
+                .Configs.RollbackAsync(3, [target], new() { Author = "ann", Confirm = words });
+        }
+        catch (Concord.Client.ConcordServerException refused) when (refused.Code == "unconfirmed")
+        {
+            return Refusal(refused.Detail.Confirm);
+        }
+
         Assert.All(result.Impact!.Lines.Where(static one => one.IsWarning), line =>
             Assert.Single(result.Warnings, one => one.StartsWith(line.Text, StringComparison.Ordinal))
         );
         return JsonSerializer.SerializeToNode(result.Impact, JsonSerializerOptions.Web)!;
     }
 
-    private async Task<JsonNode> RestAsync()
+    private async Task<JsonNode> RestAsync(string[] words)
     {
         using var http = new HttpClient { BaseAddress = Server.ClientUrls[0] };
         http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("root:root"u8));
         var parts = _target.Split('/');
         using var response = await http.PostAsJsonAsync(
             "v1/releases",
-            new { targets = new[] { new { application = parts[0], environment = parts[1] } } }
+            new { targets = new[] { new { application = parts[0], environment = parts[1] } }, confirm = words }
         );
-        return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>())!["impact"]!;
+        var body = (await response.Content.ReadFromJsonAsync<JsonNode>())!;
+        return response.IsSuccessStatusCode ? body["impact"]! : body;
     }
 
-    private async Task<JsonNode> PageAsync(string place)
+    /// <summary>Ticks the boxes of the words, and sends the form that publishes, if the page has one.</summary>
+    private async Task<JsonNode> PageAsync(string place, string[] words)
     {
         using var visitor = await SignInAsync("root");
         var page = await visitor.OpenAsync(place == "drafts" ? $"apps/{_target}/changes" : place);
+        if (page.QuerySelector<IHtmlFormElement>("form.publish") is { } form)
+        {
+            var boxes = form.QuerySelectorAll<IHtmlInputElement>("[type=checkbox][name=confirm]").ToList();
+            boxes.ForEach(box => box.IsChecked = words.Contains(box.Value));
+            if (boxes.Where(static box => !box.IsChecked).Select(static box => box.Value).ToList() is [_, ..] lacking)
+            {
+                await visitor.SubmitAsync(form, expected: HttpStatusCode.UnprocessableEntity);
+                return Refusal(lacking);
+            }
+
+            await visitor.SubmitAsync(form);
+        }
+
         var lines = page.QuerySelectorAll(".impact li > span:last-child")
             .Select(static one => new JsonObject { ["text"] = one.FirstChild!.TextContent.Trim() });
         return new JsonObject { ["lines"] = new JsonArray([.. lines]) };
@@ -345,8 +454,15 @@ public sealed class ImpactPathTests : ImpactFleet
 
     /// <param name="Left">The first command names the document that changes.</param>
     /// <param name="NotBy">The ways that cannot express the change.</param>
-    private sealed record Kind(string[] Wanted, string[] Left, string[] Lines, string[]? NotBy = null);
+    private sealed record Kind(string[] Wanted, string[] Left, string[] Lines, string[] Harms, string[]? NotBy = null);
 
     /// <param name="Method">The method of the API that it calls, if it is a command.</param>
-    private sealed record Way(string Method, string[] Before, Func<ImpactPathTests, Task<JsonNode>> Impact);
+    /// <param name="Impact">Gets the words to confirm. Returns the impact, or the refusal.</param>
+    private sealed record Way(string Method, string[] Before, Func<ImpactPathTests, string[], Task<JsonNode>> Impact)
+    {
+        /// <summary>It publishes, or requests a review.</summary>
+        public bool Writes { get; init; }
+
+        public bool IsUndo { get; init; }
+    }
 }

@@ -10,6 +10,9 @@ public sealed class LockOutTests : ImpactFleet
     private const string Secret = "config put platform/prod Token=one --secret";
     private const string Publish = "config publish platform/prod -m why";
     private const string DryRun = "config publish platform/prod --dry-run";
+    private const string Request = "review request platform/prod -m why";
+    private const string Grant = "role grant-config shop read-secrets platform/prod";
+    private const string Revoke = "role revoke-config shop platform/prod";
     private const string Question = "Lock these services out?";
 
     [Theory]
@@ -27,6 +30,7 @@ public sealed class LockOutTests : ImpactFleet
             impact:  The change reaches 1 connected instance.
             warning: Lock-out: 1 connected instance of the user shop, and services with the role shop may not read the secrets of platform/prod. They will get no new settings, and cannot start.
                      Share the import: 'concord config share platform --with shop', with read-secrets on the importer. Or grant the right: 'concord role grant-config shop read-secrets platform/prod'.
+            warning: Publishing this needs --confirm lock-out.
 
             """,
             warned.Error
@@ -89,7 +93,7 @@ public sealed class LockOutTests : ImpactFleet
     [Fact]
     public async Task A_review_shows_the_present_fleet()
     {
-        await ArrangeAsync(Secret, "review request platform/prod -m why");
+        await ArrangeAsync(Secret, $"{Request} --confirm lock-out");
         await ConnectAsync("shop", new() { Host = "web-2" });
 
         Assert.Equal(2, (int)(await ImpactAsync("review show 1"))["lockOuts"]![0]!["instances"]!["count"]!);
@@ -101,7 +105,7 @@ public sealed class LockOutTests : ImpactFleet
     [InlineData("review publish 1")]
     public async Task A_person_is_asked(string command)
     {
-        await ArrangeAsync(Secret, "review request platform/prod -m why");
+        await ArrangeAsync(Secret, Grant, Request, Revoke, "role grant-config shop read platform/prod");
 
         var (declined, accepted) = (await AsAsync("root", command, "n\n"), await AsAsync("root", command, "y\n"));
 
@@ -130,26 +134,28 @@ public sealed class LockOutTests : ImpactFleet
     [InlineData("reviews/1", "Publish")]
     public async Task The_console_needs_a_tick(string place, string button)
     {
-        await ArrangeAsync(Secret, "review request platform/prod -m why");
+        await ArrangeAsync(Secret, Grant, Request, Revoke, "role grant-config shop read platform/prod");
         using var visitor = await SignInAsync("root");
-        var form = (await visitor.OpenAsync(place)).Form(place, "[name=lock-out]");
+        var form = (await visitor.OpenAsync(place)).Form(place, "[name=confirm]");
 
         var refused = await visitor.SubmitAsync(form, button, HttpStatusCode.UnprocessableEntity);
-        await visitor.SubmitAsync(refused.Form(place, "[name=lock-out]"), button, fields: ("lock-out", "on"));
+        await visitor.SubmitAsync(refused.Form(place, "[name=confirm]"), button, fields: ("confirm", "lock-out"));
 
         Assert.EndsWith("/releases/2", visitor.Place.AbsolutePath, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_policy_refuses_a_lock_out_of_its_environments_except_in_an_emergency()
+    [Theory]
+    [InlineData(Publish)]
+    [InlineData($"{Publish} --emergency leak")]
+    [InlineData(Request)]
+    public async Task Under_a_policy_nobody_may_confirm_a_lock_out_of_its_environments(string command)
     {
         await ArrangeAsync(Secret, "policy set shop/prod --refuse-lock-outs");
 
-        var refused = await AsAsync("root", Publish);
+        var refused = await AsAsync("root", $"{command} --confirm lock-out");
 
-        Assert.NotEqual(0, refused.ExitCode);
+        Assert.Equal(1, refused.ExitCode);
         Assert.Contains("A policy refuses releases that lock services out", refused.Error, StringComparison.Ordinal);
-        Assert.Equal(0, (await AsAsync("root", $"{Publish} --emergency leak")).ExitCode);
     }
 
     [Fact]
@@ -157,7 +163,26 @@ public sealed class LockOutTests : ImpactFleet
     {
         await ArrangeAsync(Secret, "policy set platform/prod --refuse-lock-outs");
 
-        Assert.Equal(0, (await AsAsync("root", Publish)).ExitCode);
+        Assert.Equal(0, (await AsAsync("root", $"{Publish} --confirm lock-out")).ExitCode);
+        Assert.Contains(
+            "confirmed: lock-out",
+            (await AsAsync("root", "audit list -o json")).Out,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_review_stops_at_a_role_that_its_request_has_not_confirmed()
+    {
+        await ArrangeAsync(Secret, $"{Request} --confirm lock-out", "role add job");
+        await DoAsync("role grant-config job read shop/prod", "role grant-config job read platform/prod");
+
+        var (refused, confirmed) = (
+            await AsAsync("root", "review publish 1"),
+            await AsAsync("root", "review publish 1 --confirm lock-out")
+        );
+
+        Assert.Equal((1, 0), (refused.ExitCode, confirmed.ExitCode));
     }
 
     [Fact]
@@ -183,7 +208,7 @@ public sealed class LockOutTests : ImpactFleet
     {
         await ArrangeAsync();
         var flags = await ConnectAsync("shop", new() { Host = "web-2" }, new("shop", "prod") { Names = ["flags"] });
-        await DoAsync(Secret, Publish);
+        await DoAsync(Secret, $"{Publish} --confirm lock-out");
         await Wait.UntilAsync(() => flags.State.Refusal is not null, "the instance is refused");
 
         var off = await AsAsync("root", "flag off shop/prod pay", answer: "");

@@ -149,7 +149,7 @@ public sealed class MasterKeyTests : SecretServers
 
         Assert.Contains(
             "1 connected instance of applications that you cannot see",
-            await RunAsync(server, "config publish shared/prod -m secret"),
+            await RunAsync(server, "config publish shared/prod -m secret", exitCode: 1),
             StringComparison.Ordinal
         );
     }

@@ -105,7 +105,8 @@ public sealed class SecretLeakTests : SecretServers
         const string Put = "config put orders/prod --file - --format properties --base 1";
         await RunAsync(server, Put, 3, $"Db.Password={Secret}3");
         await RunAsync(server, Put + " -o json", 3, $"Db.Password={Secret}3");
-        await RunAsync(server, "config rollback orders/prod --to 1 -m back");
+        await RunAsync(server, "config rollback orders/prod --to 1 -m back", 1);
+        await RunAsync(server, "config rollback orders/prod --to 1 -m back --confirm secrets");
         await RunAsync(server, "secrets rotate");
         await RunAsync(server, $"config put orders/prod Db:Password={Secret}4 -o json");
         await RunAsync(server, "config get orders/prod Db:Password -o value", 2);

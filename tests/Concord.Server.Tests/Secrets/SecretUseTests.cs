@@ -66,7 +66,7 @@ public sealed class SecretUseTests : SecretServers
         var form = (await visitor.OpenAsync(Page)).Form(Page);
         await visitor.SubmitAsync(form, null, HttpStatusCode.OK, ("key", "a"), ("value", "hunter"), ("secret", "yes"));
         await visitor.SubmitAsync((await visitor.OpenAsync(Page + "?key=a")).Form(Page));
-        await RunAsync(server, "config publish orders/prod -m first");
+        await RunAsync(server, "config publish orders/prod -m first --confirm others");
 
         var masked = await visitor.OpenAsync(Page + "?key=a");
         var revealed = await visitor.SubmitAsync(masked.Form(Page, "[value=reveal]"));

@@ -333,7 +333,7 @@ public sealed class PageTests(RestServer server) : IClassFixture<RestServer>, ID
         await server.OkAsync(
             HttpMethod.Post,
             "/v1/releases",
-            $$"""{"targets": [{"application": "planted", "environment": "prod"}], "author": "<i id=planted>", "message": {{System.Text.Json.JsonSerializer.Serialize(Markup)}}}"""
+            $$"""{"targets": [{"application": "planted", "environment": "prod"}], "author": "<i id=planted>", "confirm": ["others"], "message": {{System.Text.Json.JsonSerializer.Serialize(Markup)}}}"""
         );
         await PatchAsync("planted", "third", Markup, "prod");
         var seen = new HashSet<string>();

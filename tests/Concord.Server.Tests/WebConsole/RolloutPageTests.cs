@@ -68,6 +68,7 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
             (IHtmlFormElement)page.GetElementById("publish")!,
             "Publish 2 changes",
             HttpStatusCode.OK,
+            ("confirm", "others"),
             ("canary-hosts", "10.0.0.7, web-9"),
             ("canary-labels", "gray, zone=a"),
             ("steps", "60"),

@@ -34,13 +34,29 @@ public sealed class SingleKeyPageTests(RestServer server) : IClassFixture<RestSe
         await SaveAsync("picks", "ann", "host", "b");
         var page = await SaveAsync("picks", "bob", "pool", "2");
         Assert.Equal(["ann", "bob"], Texts(page, ".diff .who"));
-        page.QuerySelector<IHtmlInputElement>("[data-pick=host]")!.IsChecked = false;
+        Assert.Equal("pool", Assert.Single(page.QuerySelectorAll("[data-pick][checked]")).GetAttribute("data-pick"));
+        page.QuerySelector<IHtmlInputElement>("[data-pick=host]")!.IsChecked = true;
 
-        page = await _visitor.SubmitAsync(page.Form(Place), "Publish 2 changes");
         page = await _visitor.SubmitAsync(page.Form(Place), "Publish 1 change");
+        page = await _visitor.SubmitAsync(page.Form(Place), "Publish 2 changes");
 
-        Assert.Equal(["pool"], Texts(page, "td.key"));
-        Assert.Equal(["ann"], Texts(await _visitor.OpenAsync(Place), ".diff .who"));
+        Assert.Equal(["host", "pool"], Texts(page, "td.key"));
+    }
+
+    [Fact]
+    public async Task No_box_is_preset_for_the_changes_of_others()
+    {
+        await server.ReleaseAsync("theirs/prod", "yaml", "host: a\npool: 1");
+        await SaveAsync("theirs", "ann", "host", "b");
+        await SaveAsync("theirs", "bob", "pool", "2");
+        using var stranger = new Visitor(server.Url);
+
+        var page = await stranger.OpenAsync("apps/theirs/prod/changes");
+
+        Assert.Equal(
+            (2, 0),
+            (page.QuerySelectorAll("[data-pick]").Length, page.QuerySelectorAll("[data-pick][checked]").Length)
+        );
     }
 
     [Fact]

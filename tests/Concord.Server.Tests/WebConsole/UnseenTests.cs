@@ -330,7 +330,7 @@ public sealed class UnseenTests(RestServer server) : IClassFixture<RestServer>, 
 
         var whole = await _visitor.OpenAsync(page.QuerySelector(".note.good a")!.GetAttribute("href")!);
         Assert.Contains(
-            "switches a flag on",
+            "switches flags on",
             whole.QuerySelector("[role=alert]")!.TextContent,
             StringComparison.Ordinal
         );

@@ -77,10 +77,10 @@ internal sealed class Team(AuthServer server) : IAsyncDisposable
         );
     }
 
-    /// <summary>Pat requests a review and Amy approves it. Returns its number.</summary>
+    /// <summary>Pat requests a review of everybody's drafts, and Amy approves it. Returns its number.</summary>
     public async Task<string> ApproveAsync(string targets = "orders/prod")
     {
-        var number = (await OkAsync("pat", $"review request {targets} -m m")).Split(' ')[1];
+        var number = (await OkAsync("pat", $"review request {targets} -m m --confirm others")).Split(' ')[1];
         await OkAsync("amy", $"review approve {number}");
         return number;
     }

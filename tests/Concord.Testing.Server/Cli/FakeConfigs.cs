@@ -54,9 +54,6 @@ internal sealed class FakeConfigs : Protocol.V1.Configs.ConfigsBase
     public override Task<PublishResponse> Publish(PublishRequest request, ServerCallContext context) =>
         Answer<PublishResponse>(request);
 
-    public override Task<PublishResponse> Rollback(RollbackRequest request, ServerCallContext context) =>
-        Answer<PublishResponse>(request);
-
     public override Task<ListReleasesResponse> ListReleases(ListReleasesRequest request, ServerCallContext context) =>
         Answer<ListReleasesResponse>(request);
 

@@ -6,6 +6,7 @@ using Concord.Api.Native.Rest;
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Reviews;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Confirmations = Concord.Configuration.Model.Confirmations;
 using PublishPolicy = Concord.Api.Native.Rest.Released.PublishPolicy;
 using RolloutSettings = Concord.Configuration.Model.RolloutSettings;
 
@@ -102,7 +103,10 @@ internal static class ApprovalsRest
             ApprovalsJson.Default.ReviewRequestBody,
             http.RequestAborted
         );
-        var request = new ReviewAction(RestRequests.Author(http.Request, body.Author), body.Message ?? "", At: body.At);
+        var request = new ReviewAction(RestRequests.Author(http.Request, body.Author), body.Message ?? "", At: body.At)
+        {
+            Confirmed = Confirmations.Of(body.Confirm),
+        };
         return Answer(
             await access
                 .Reviews(http)
@@ -127,6 +131,7 @@ internal static class ApprovalsRest
         )
         {
             Rollout = body.Rollout,
+            Confirmed = Confirmations.Of(body.Confirm),
         };
         return Answer(await access.Reviews(http).ActAsync(review, step, action, http.RequestAborted));
     }
@@ -152,7 +157,8 @@ internal sealed record ReviewRequestBody(
     string? Message = null,
     string? Author = null,
     [property: Description("Review a rollback to this release instead of the drafts.")] long RollbackTo = 0,
-    [property: Description("Also schedule it, such as 2027-03-01T06:00:00Z.")] DateTimeOffset? At = null
+    [property: Description("Also schedule it, such as 2027-03-01T06:00:00Z.")] DateTimeOffset? At = null,
+    [property: Description(RestDescription.Confirm)] IReadOnlyList<string>? Confirm = null
 );
 
 internal sealed record ReviewActionBody(
@@ -162,7 +168,8 @@ internal sealed record ReviewActionBody(
     [property: Description("To schedule, such as 2027-03-01T06:00:00Z.")] DateTimeOffset? At = null,
     [property: Description("A rollout strategy. Default: the required one, if any.")] string? Strategy = null,
     [property: Description("Changes the strategy. Default: the settings of the policies.")]
-        RolloutSettings? Rollout = null
+        RolloutSettings? Rollout = null,
+    [property: Description(RestDescription.Confirm)] IReadOnlyList<string>? Confirm = null
 );
 
 internal sealed record ReviewBody(

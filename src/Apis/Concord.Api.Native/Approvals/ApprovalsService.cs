@@ -5,6 +5,7 @@ using Concord.Configuration.Approvals;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Reviews;
 using Grpc.Core;
+using Confirmations = Concord.Configuration.Model.Confirmations;
 using V1 = Concord.Protocol.V1;
 
 namespace Concord.Api.Native.Approvals;
@@ -61,7 +62,10 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
         ServerCallContext context
     )
     {
-        var action = new ReviewAction(request.Author, request.Message, request.IfPlan, Time(request.AtUnixMs));
+        var action = new ReviewAction(request.Author, request.Message, request.IfPlan, Time(request.AtUnixMs))
+        {
+            Confirmed = Confirmations.Of(request.Confirm),
+        };
         return Message(
             await Reviews(context)
                 .RequestAsync(
@@ -96,6 +100,7 @@ public sealed class ApprovalsService(ConfigAccess access) : V1.Approvals.Approva
         )
         {
             Rollout = RolloutMessages.Settings(request.Rollout),
+            Confirmed = Confirmations.Of(request.Confirm),
         };
         return Message(
             await Reviews(context).ActAsync(request.Number, request.Action, action, context.CancellationToken)

@@ -4,6 +4,7 @@ using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
+using Concord.Mirrors;
 using Concord.Regions;
 using Concord.Regions.Rollouts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -20,7 +21,11 @@ public static class ConfigsSlice
         services.AddSingleton(static all =>
             ChangePipeline.Default.With(new RegionDriftPolicy()).With(new UnprovenChangePolicy()) with
             {
-                Census = all.GetRequiredService<FleetInstances>().TakeCensusAsync,
+                Census = async () =>
+                    await all.GetRequiredService<FleetInstances>().TakeCensusAsync() with
+                    {
+                        Mirrors = StoredMirrors.Views,
+                    },
             }
         );
         services.AddSingleton<ConfigAccess>();

@@ -15,6 +15,8 @@ internal static class RestDescription
     /// </summary>
     public const string AnyType = "*/*";
 
+    public const string Confirm = "The harms that you accept: lock-out, delete, others, secrets or flags.";
+
     private static readonly Dictionary<string, string> Parameters = new(StringComparer.Ordinal)
     {
         ["app"] = "The application, such as orders.",

@@ -88,7 +88,15 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
             _ => ProblemKind.Failed,
         };
         var message = detail?.Message is { Length: > 0 } told ? told : error.Status.Detail;
-        return new(kind, InWords(message), detail?.Remedy ?? "", detail);
+        return new(kind, InWords(message), detail is null ? "" : RemedyOf(detail), detail);
+    }
+
+    /// <summary>A page has boxes where the command has an option.</summary>
+    private static string RemedyOf(ErrorDetail detail)
+    {
+        var boxes = string.Join(" and ", detail.Confirm.Select(static one => $"'{Harms.ActionOf(one)}'"));
+        var option = Harms.HowToConfirm(detail.Confirm);
+        return detail.Remedy.Replace(option, $"To do it anyway, choose {boxes}.", StringComparison.Ordinal);
     }
 
     /// <summary>The errors of the etcd API begin with a name that readers of a page do not know.</summary>

@@ -7,6 +7,8 @@ namespace Concord.WebConsole.Shared;
 /// <summary>Reads what <see cref="PublishActions"/> shows, and what it posts.</summary>
 internal static class PublishForm
 {
+    public const string ConfirmField = "confirm";
+
     /// <summary>Null if the change cannot be planned. The page's own preview says why.</summary>
     public static async Task<PolicyRequirements?> RequirementsAsync(
         Visit visit,
@@ -36,6 +38,9 @@ internal static class PublishForm
 
     public static bool AsksForReview(Visit visit) => visit.Form("way") == "review";
 
+    /// <summary>The harms whose boxes are ticked.</summary>
+    public static IEnumerable<string> Confirmed(Visit visit) => visit.Http.Request.Form[ConfirmField].OfType<string>();
+
     /// <summary>A missing reason is sent as a blank one, so that the server asks for it.</summary>
     public static string Emergency(Visit visit) =>
         visit.Form("way") == "emergency" ? visit.Form("reason").PadRight(1) : "";
@@ -56,6 +61,7 @@ internal static class PublishForm
             Author = Authors.Of(visit),
             Message = visit.Form("message"),
             IfPlan = visit.Form("seen"),
+            Confirm = { Confirmed(visit) },
         };
         var report = await visit.Approvals.RequestReviewAsync(request, cancellationToken: visit.Aborted);
         return Link.Review(report.Review.Number);

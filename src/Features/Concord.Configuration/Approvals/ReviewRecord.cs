@@ -30,6 +30,10 @@ internal sealed record ReviewRecord(
     /// </summary>
     public bool HasKeys { get; init; }
 
+    /// <summary>The <see cref="Harm.Mark"/> of each harm that its request or a schedule has confirmed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Confirmed { get; init; }
+
     [JsonIgnore]
     public bool IsOpen => !ReviewStep.All.Any(step => step.Closes && step.Done == Timeline[^1].Step);
 

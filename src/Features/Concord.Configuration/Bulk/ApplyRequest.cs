@@ -21,6 +21,8 @@ public sealed record ApplyRequest(
 
     /// <summary>Requests a review even if no policy requires one.</summary>
     public bool Review { get; init; }
+
+    public Confirmations Confirmed { get; init; } = Confirmations.None;
 }
 
 /// <param name="Path">A configuration or a schema.</param>

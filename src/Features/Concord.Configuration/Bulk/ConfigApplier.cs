@@ -15,7 +15,7 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
     public async Task<ApplyReport> ApplyAsync(ApplyRequest request, CancellationToken cancellation)
     {
         Check(request);
-        var census = request.DryRun ? await releases.Pipeline.TakeCensusAsync(store) : null;
+        var census = await releases.Pipeline.TakeCensusAsync(store);
         var ((report, targets), _) = await store.UpdateAsync(
             DraftBatch.Options(request.DryRun),
             state => Prepare(state, request, census),
@@ -26,7 +26,12 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
             var release = new DirectRelease(store, request);
             var outcome = await releases
                 .With(release)
-                .ReleaseAsync(release.Plan, [], new(request.Author, request.Message), cancellation);
+                .ReleaseAsync(
+                    release.Plan,
+                    [],
+                    new(request.Author, request.Message) { Confirmed = request.Confirmed },
+                    cancellation
+                );
             return release.Report! with
             {
                 Release = outcome.Plan.Number,
@@ -44,7 +49,7 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
         var review = await reviews.RequestAsync(
             targets,
             rollbackTo: 0,
-            new(request.Author, request.Message) { IsFromFiles = true },
+            new(request.Author, request.Message) { IsFromFiles = true, Confirmed = request.Confirmed },
             cancellation
         );
         return report with { Review = review.Review.Number, Impact = review.Impact ?? ChangeImpact.None };
@@ -87,7 +92,7 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
         var context = new ChangeContext(
             state,
             plan.Change,
-            new(request.Author, request.Message, DryRun: true),
+            new(request.Author, request.Message, DryRun: true) { Confirmed = request.Confirmed },
             store.Time.GetUtcNow()
         )
         {
@@ -125,6 +130,12 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
         }
 
         releases.Pipeline.Validate(context);
+        if (needsReview && !request.DryRun)
+        {
+            // The request of the review would refuse the same, but after the drafts are written.
+            HarmPolicy.RequireOfPlan(context);
+        }
+
         var report = plan.Report(context) with
         {
             NeedsReview = needsReview,

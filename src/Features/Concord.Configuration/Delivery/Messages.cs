@@ -196,6 +196,8 @@ public static class Messages
             Column = error.Column,
             ExpectedRelease = error.ExpectedRelease,
             ActualRelease = error.ActualRelease,
+            Confirm = { error.Confirm },
+            Plan = error.Plan,
             Id = error.Path is null ? null : Id(error.Path),
             Collisions = { Collisions([.. error.Collisions.Take(ConfigLimits.ProblemsListed)]) },
         };

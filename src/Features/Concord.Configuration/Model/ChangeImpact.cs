@@ -38,6 +38,16 @@ public sealed record ChangeImpact
 
     public Tally RestoredSecrets { get; init; } = Tally.None;
 
+    public Tally KeptSecrets { get; init; } = Tally.None;
+
+    public Tally KeptFlags { get; init; } = Tally.None;
+
+    public Tally DeletedFor { get; init; } = Tally.None;
+
+    public Tally StoppedMirrors { get; init; } = Tally.None;
+
+    public IReadOnlyList<string> Unconfirmed { get; init; } = [];
+
     public Tally WithoutCanary { get; init; } = Tally.None;
 
     public Tally Pinned { get; init; } = Tally.None;
@@ -66,6 +76,10 @@ public sealed record ChangeImpact
             FlagsOn = FlagsOn.WithoutNames(),
             KilledFlags = [.. KilledFlags.Select(static one => one with { Name = "" })],
             RestoredSecrets = RestoredSecrets.WithoutNames(),
+            KeptSecrets = KeptSecrets.WithoutNames(),
+            KeptFlags = KeptFlags.WithoutNames(),
+            DeletedFor = DeletedFor.WithoutNames(),
+            StoppedMirrors = StoppedMirrors.WithoutNames(),
             WithoutCanary = WithoutCanary.WithoutNames(),
             Pinned = Pinned.WithoutNames(),
             Lines = [],

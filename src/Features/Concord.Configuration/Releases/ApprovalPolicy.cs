@@ -166,5 +166,7 @@ public sealed class ApprovalPolicy : IChangePolicy
                 is { Count: <= 20 } few
                 ? string.Join(' ', few)
                 : "APP/ENV…"
-        ) + (change.RollbackTo > 0 ? $" --rollback-to {change.RollbackTo}" : "");
+        )
+        + (change.RollbackTo > 0 ? $" --rollback-to {change.RollbackTo}" : "")
+        + string.Concat(HarmPolicy.OfRequest(change).Select(static one => $" --confirm {one.Word}"));
 }

@@ -118,6 +118,12 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
         set => (field, _analysis, _followed) = (value, null, null);
     }
 
+    /// <summary>The other members are still counting their instances.</summary>
+    internal bool IsCensusPending { get; init; }
+
+    /// <summary>A stage cannot decide without the pending census. The change is planned again with it.</summary>
+    internal bool NeedsCensus { get; set; }
+
     /// <summary>What the change does to the running fleet, as far as the actor may see it.</summary>
     public ChangeImpact Impact => Analysis.Impact;
 

@@ -46,7 +46,7 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
                 new ApprovalPolicy(),
                 new HeldChangesPolicy(),
                 new RolloutPolicy(),
-                new LockOutPolicy(),
+                new HarmPolicy(),
                 new RestorePolicy(),
                 new NotificationPolicy(),
             ]

@@ -49,6 +49,10 @@ public sealed record DocumentChange(
     public bool StoresText => After is not null && RestoredFrom is null;
 }
 
+/// <param name="Word">The harm that would take it back.</param>
+/// <param name="Name">A key or a flag.</param>
+internal sealed record KeptValue(string Word, ConfigPath Path, string Name);
+
 /// <summary>The result of a planner. It is not yet validated, and says nothing about how it is stored.</summary>
 /// <param name="Documents">At least one, ordered by path.</param>
 public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<DocumentChange> Documents)
@@ -62,10 +66,14 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     /// <summary>The rollout that it aborts; otherwise 0.</summary>
     public long Aborts { get; init; }
 
-    /// <summary>
-    /// A rollback that does not simply return to <see cref="RollbackTo"/>, so no review describes it.
-    /// </summary>
+    /// <summary>A revert, or a rollback with options that no review can have.</summary>
     public bool IsPartialUndo { get; init; }
+
+    /// <summary>The secrets and flags that a rollback or revert leaves as they are.</summary>
+    internal IReadOnlyList<KeptValue> Kept { get; init; } = [];
+
+    /// <summary>The confirmed words by which it takes secrets back or switches flags on.</summary>
+    internal IReadOnlyList<string> TakenBack { get; init; } = [];
 
     /// <summary>It edits one flag that the request has named.</summary>
     public bool EditsFlag { get; init; }

@@ -1,5 +1,4 @@
 using Concord.Admission;
-using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
@@ -36,7 +35,13 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         IReadOnlyList<ReleaseTarget> targets,
         ReleaseRequest request,
         CancellationToken cancellation
-    ) => ReleaseAsync(PublishPlanner.Plan, targets, request, cancellation);
+    ) =>
+        ReleaseAsync(
+            (state, spelled, actor) => PublishPlanner.Plan(state, spelled, actor, DraftSelection.For(request)),
+            targets,
+            request,
+            cancellation
+        );
 
     public Task<ReleaseOutcome> RollbackAsync(
         long toRelease,
@@ -45,7 +50,10 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         CancellationToken cancellation
     ) =>
         ReleaseAsync(
-            (state, spelled, actor) => RollbackPlanner.Plan(state, toRelease, spelled, actor),
+            (state, spelled, actor) =>
+                new KeptValues(state, request.Confirmed).LeaveOut(
+                    RollbackPlanner.Plan(state, toRelease, spelled, actor)
+                ),
             targets,
             request,
             cancellation
@@ -78,11 +86,18 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         var isPreviewed = request is { DryRun: true, WithPreview: true };
 
         // Instances get a release as soon as it is committed, so it waits for its impact only if a stage needs that.
-        var waits = request.DryRun || (!request.IsKillSwitch && StagesNeedImpact(store.State()));
+        var waits = request.DryRun || (!request.IsKillSwitch && Outbox.Webhooks(store.View()).Any());
         var later = waits ? null : Pipeline.Census?.Invoke();
         var census = later is null ? await Pipeline.TakeCensusAsync(store) : null;
         ChangeContext? last = null;
         var (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);
+        if (last!.NeedsCensus)
+        {
+            store.Context?.ReleasePermit();
+            (census, later) = (await later!, null);
+            (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);
+        }
+
         if (!request.DryRun)
         {
             new ConfigsLog(logger).Released(plan.Number, actor.Author, plan.Paths.Count, plan.Changes.Count);
@@ -90,10 +105,10 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
 
         if (later is not null)
         {
-            plan = plan with { Impact = await ImpactAfterCommitAsync(last!, later, revision, cancellation) };
+            plan = plan with { Impact = await ImpactAfterCommitAsync(last, later, revision, cancellation) };
         }
 
-        var outcome = new ReleaseOutcome(plan, revision) { Notes = last!.Warnings };
+        var outcome = new ReleaseOutcome(plan, revision) { Notes = last.Warnings };
         return !last.ReachesSecrets || WarnOfSecrets is null
             ? outcome
             : outcome with
@@ -119,6 +134,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             var context = last = new ChangeContext(state, change, request.WithDefaults(state, change), time.GetUtcNow())
             {
                 Census = census,
+                IsCensusPending = later is not null,
                 MayPassRollouts = store.Has(Feature.PassingRollouts),
             };
             if (context.Change.Selected is null && spelled.Any(static one => one.Keys.Count > 0))
@@ -159,16 +175,13 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             {
                 Preview = isPreviewed ? ReleasePreview.Of(context) : null,
             };
-            return new(planned, transaction, ConfigRights.ToPublish(context.Change.Paths))
+            return new(planned, context.NeedsCensus ? null : transaction, ConfigRights.ToPublish(context.Change.Paths))
             {
                 Audit = context.Audit,
                 Quota = context.Change.MayExceedQuota ? QuotaRule.Overdraft : QuotaRule.Enforced,
             };
         }
     }
-
-    private static bool StagesNeedImpact(ConfigState state) =>
-        Outbox.Webhooks(state.Store).Any() || ApprovalRecords.Policies(state).Any(static one => one.RefusesLockOuts);
 
     /// <summary>The release is made, so a failure only leaves the impact incomplete.</summary>
     private async Task<ChangeImpact> ImpactAfterCommitAsync(

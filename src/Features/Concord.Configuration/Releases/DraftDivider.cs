@@ -91,7 +91,7 @@ internal sealed class DraftDivider(ConfigState state, IReadOnlyList<ReleaseTarge
                     ConfigErrorCode.CannotEdit,
                     $"These changes of {change.Path} cannot be published without the others of its draft.",
                     rule.Review is null
-                        ? "Name all keys of the draft with --key, or revert the others first."
+                        ? "Publish the whole draft (no --key, and --confirm others), or revert the other changes."
                         : "Request the review again.",
                     Field
                 ),

@@ -156,6 +156,7 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
                 new(request.Author, message, request.DryRun)
                 {
                     Emergency = request.Emergency,
+                    Confirmed = Confirmations.Of(request.Confirm),
                     WithPreview = request.DryRun,
                     IsKillSwitch = TurnsOff(request),
                 },

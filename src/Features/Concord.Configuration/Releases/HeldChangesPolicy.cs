@@ -1,14 +1,13 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
-using Concord.Documents.Merging;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Releases;
 
 /// <summary>
-/// Says what a release leaves to reviews. If there was nothing else, the release may publish one open review, but no
-/// change that has to wait or was rejected. A preview passes, because a change is previewed before it is scheduled.
+/// Says what a release leaves to reviews and to others. If there was nothing else, it may publish one open review, but
+/// no change that has to wait or was rejected. A preview passes, because a change is previewed before it is scheduled.
 /// </summary>
 public sealed class HeldChangesPolicy : IChangePolicy
 {
@@ -20,10 +19,11 @@ public sealed class HeldChangesPolicy : IChangePolicy
         }
 
         foreach (
-            var held in selected.LeftOut.GroupBy(static one => one.Holder!.Number).Take(ConfigLimits.ProblemsListed)
+            var left in selected.LeftOut.GroupBy(static one => one.Holder?.Number).Take(ConfigLimits.ProblemsListed)
         )
         {
-            context.Warn($"Left out and still drafted: {Describe(context, [.. held])}.");
+            var what = left.Key is null ? DraftedUnit.WithAuthors(context, [.. left]) : Describe(context, [.. left]);
+            context.Warn($"Left out and still drafted: {what}.");
         }
 
         var holds = selected
@@ -76,15 +76,7 @@ public sealed class HeldChangesPolicy : IChangePolicy
 
     private static string Describe(ChangeContext context, List<DraftedUnit> held)
     {
-        var names = held.Where(one => context.Before.Rights.MayReadDraft(one.Path))
-            .Select(static one =>
-                one.Unit is null or ChangeUnits.Document
-                    ? $"the draft of {one.Path}"
-                    : $"'{ConfigNames.Shorten(one.Unit)}' of {one.Path}"
-            )
-            .ToList();
         var review = held[0].Holder!;
-        var what = names.Count > 0 ? Refusal.Some(names) : "a draft";
-        return $"{what} (review {review.Number} is {ReviewHolds.StateOf(review)})";
+        return $"{DraftedUnit.Names(context, held)} (review {review.Number} is {ReviewHolds.StateOf(review)})";
     }
 }

@@ -45,6 +45,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
             .Documents.Where(one => one is { Draft: not null, Rest: null } || change.Kind != ChangeKind.Publish)
             .Select(static one => one.Path)
             .Concat(change.UnchangedDrafts.Select(static draft => draft.Path))
+            .Concat(change.Kept.Select(static one => one.Path))
             .ToHashSet();
         return change.Kind == ChangeKind.Adoption || change.IsPartialUndo
             ? []
@@ -54,6 +55,7 @@ internal sealed class PolicyCheck(ChangeContext context, ReviewRecord? review)
                     .Open(state)
                     .Where(one =>
                         one.RollbackTo == change.RollbackTo
+                        && !change.Kept.Any(kept => one.Confirmed?.Contains(kept.Word) is true)
                         && (one.HasKeys ? HasAllKeys(one) : IsDone(one.ReleaseTargets()))
                     ),
             ];

@@ -12,9 +12,6 @@ internal static class PublishPlanner
 {
     /// <exception cref="ConfigException">The drafts cannot become a release; the error says why and what to
     /// do.</exception>
-    public static ChangeSet Plan(ConfigState state, IReadOnlyList<ReleaseTarget> targets, Actor actor) =>
-        Plan(state, targets, actor, DraftSelection.Unheld);
-
     public static ChangeSet Plan(
         ConfigState state,
         IReadOnlyList<ReleaseTarget> targets,
@@ -82,7 +79,7 @@ internal static class PublishPlanner
         var divider = new DraftDivider(state, targets, rule);
         var units = changes.SelectMany(divider.UnitsOf).ToList();
         divider.RequireKeysFound();
-        var taken = rule.Take(state, units, actor);
+        var taken = rule.Take(state, targets, units, actor);
         var left = units.Except(taken).ToList();
         if (taken.Count == 0)
         {
@@ -105,7 +102,12 @@ internal static class PublishPlanner
         return new(actor, ChangeKind.Publish, [.. documents])
         {
             UnchangedDrafts = unchanged,
-            Selected = new(rule, taken, left.FindAll(static one => one is { IsAsked: true, Holder: not null })),
+            Selected = new(
+                rule,
+                taken,
+                left.FindAll(static one => one.IsAsked),
+                taken.FindAll(one => rule.Review is null && !one.BelongsTo(actor, state.Rights))
+            ),
         };
     }
 

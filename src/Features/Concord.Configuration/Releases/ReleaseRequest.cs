@@ -6,7 +6,7 @@ namespace Concord.Configuration.Releases;
 
 /// <summary>What a client says about the release that it wants to make.</summary>
 /// <param name="DryRun">Plan the release, but do not write it.</param>
-/// <param name="OwnOnly">Refuse a release with changes that others have drafted. A rollback has no drafts.</param>
+/// <param name="OwnOnly">Refuse instead of leaving out what others have drafted. A rollback has no drafts.</param>
 /// <param name="IfPlan">
 /// The mark of the plan that the client has seen. Any other plan is refused. If it is empty, any plan is accepted.
 /// </param>
@@ -26,6 +26,8 @@ public sealed record ReleaseRequest(
 
     /// <summary>The reason for skipping approvals, freezes and required rollouts; otherwise empty.</summary>
     public string Emergency { get; init; } = "";
+
+    public Confirmations Confirmed { get; init; } = Confirmations.None;
 
     /// <summary>It turns a flag off, so it is committed before its impact is known, whatever would need that.</summary>
     public bool IsKillSwitch { get; init; }

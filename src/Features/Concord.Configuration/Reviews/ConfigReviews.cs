@@ -9,6 +9,7 @@ using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Store;
+using Harms = Concord.Protocol.V1.Harms;
 
 namespace Concord.Configuration.Reviews;
 
@@ -25,6 +26,9 @@ public sealed record ReviewAction(
 {
     /// <summary>To publish or schedule. Settings start a rollout, also without a strategy.</summary>
     public RolloutSettings? Rollout { get; init; }
+
+    /// <summary>To request, publish or schedule.</summary>
+    public Confirmations Confirmed { get; init; } = Confirmations.None;
 
     /// <summary>The request comes from applying a directory.</summary>
     internal bool IsFromFiles { get; init; }
@@ -65,11 +69,21 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
     {
         var actor = store.ActorOf(request.Author);
         RequestText.CheckLength(request.Comment, ConfigLimits.MessageCharacters, "message");
-        var census = await CensusForEventAsync(ReviewStep.Request);
+        var census = await releases.Pipeline.TakeCensusAsync(store);
         var (number, _) = await store.UpdateAsync(Options, Plan, cancellation);
         return request.At is null
             ? await GetAsync(number, request.Author, cancellation)
-            : await ActAsync(number, ReviewStep.Schedule.Verb, request with { Comment = "", Plan = "" }, cancellation);
+            : await ActAsync(
+                number,
+                ReviewStep.Schedule.Verb,
+                request with
+                {
+                    Comment = "",
+                    Plan = "",
+                    Confirmed = Confirmations.None,
+                },
+                cancellation
+            );
 
         Update<long> Plan(ConfigState state)
         {
@@ -80,13 +94,16 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             {
                 JoinsOwnReviews = request.Plan.Length == 0,
                 IgnoresReviews = request.IsFromFiles || !HasKeys,
+                TakesOthers = request.Confirmed.Has(Harms.Others),
             };
             if (targets.Any(static one => one.Keys.Count > 0))
             {
                 store.Require(Feature.KeyReviews);
             }
 
-            var view = Propose(state, targets, rollbackTo, request.Comment, actor, selection);
+            // The files name each key, whoever has drafted it before.
+            var confirmed = request.Confirmed.With(request.IsFromFiles ? [Harms.Others] : []);
+            var view = Propose(state, targets, rollbackTo, request.Comment, actor, selection, confirmed);
             view.Check.Context.Census = census;
             var context = new ChangeContext(
                 state,
@@ -112,10 +129,10 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
                 && context.Change.Selected?.Taken.All(one => one.Holder?.Number == same.Number) != false
             )
             {
-                return new(same.Number, null, []);
+                return Reconfirm(Find(state, same.Number, request.Author, census, request.Confirmed));
             }
 
-            var review = view.Record.With(ReviewStep.Request, actor, context.Time, "", view.Check.Fingerprint);
+            var review = WithConfirmed(view).With(ReviewStep.Request, actor, context.Time, "", view.Check.Fingerprint);
             var replaced = earlier.Select(one =>
                 one.With(ReviewStep.Withdraw, actor, context.Time, $"Review {review.Number} replaces it.")
             );
@@ -152,16 +169,28 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             throw Refusal.Invalid($"The action {verb} takes no time.", "at", "Use the action schedule.");
         }
 
+        if (action.Confirmed.Words.Any() && step != ReviewStep.Publish && step != ReviewStep.Schedule)
+        {
+            throw Refusal.Invalid(
+                $"The action {verb} confirms nothing.",
+                Confirmations.Field,
+                "Confirm when you publish."
+            );
+        }
+
         if (step == ReviewStep.Publish)
         {
             var outcome = await PublishAsync(number, action, schedule: null, cancellation);
             return await ReportAsync(number, action.Author, census: null, cancellation) with { Published = outcome };
         }
 
-        var census = await CensusForEventAsync(step);
+        var census =
+            step == ReviewStep.Schedule || TellsImpact(step, store.View())
+                ? await releases.Pipeline.TakeCensusAsync(store)
+                : null;
         await store.UpdateAsync(
             Options,
-            state => Act(Find(state, number, action.Author, census).RequireOpen(), step, action),
+            state => Act(Find(state, number, action.Author, census, action.Confirmed).RequireOpen(), step, action),
             cancellation
         );
         return await GetAsync(number, action.Author, cancellation);
@@ -210,7 +239,8 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
                     rollbackTo,
                     "",
                     store.ActorOf(""),
-                    DraftSelection.Unheld
+                    new(),
+                    Confirmations.None
                 ).Check.Context;
                 return PolicyRequirements.Of(new(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null));
             },
@@ -228,13 +258,17 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         var (review, plan, rollout) = await store.ReadAsync(
             state =>
             {
-                var view = Find(state, number, action.Author).RequireOpen();
+                var view = Find(state, number, action.Author, census: null, action.Confirmed).RequireOpen();
                 return (view.Record, PlanToPublish(view, action), RolloutOf(view, action));
             },
             cancellation
         );
         var guarded = releases.With(new SameReview(number, plan, schedule));
-        var request = new ReleaseRequest(action.Author, review.Message) { Rollout = rollout };
+        var request = new ReleaseRequest(action.Author, review.Message)
+        {
+            Rollout = rollout,
+            Confirmed = action.Confirmed.With(review.Confirmed),
+        };
         return await (
             review.RollbackTo > 0
                 ? guarded.RollbackAsync(review.RollbackTo, review.ReleaseTargets(), request, cancellation)
@@ -263,8 +297,21 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             cancellation
         );
 
-    private ReviewView Find(ConfigState state, long number, string author, InstanceCensus? census = null) =>
-        ReviewView.Find(state, number, store.ActorOf(author), time.GetUtcNow(), census);
+    private ReviewView Find(
+        ConfigState state,
+        long number,
+        string author,
+        InstanceCensus? census = null,
+        Confirmations? confirmed = null
+    ) =>
+        ReviewView.Find(
+            state,
+            number,
+            store.ActorOf(author),
+            time.GetUtcNow(),
+            census,
+            confirmed ?? Confirmations.None
+        );
 
     private Task<ReviewReport> ReportAsync(
         long number,
@@ -278,8 +325,31 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         (step == ReviewStep.Request || step == ReviewStep.Approve || step == ReviewStep.Schedule)
         && Outbox.Webhooks(view).Any();
 
-    private async Task<InstanceCensus?> CensusForEventAsync(ReviewStep step) =>
-        TellsImpact(step, store.View()) ? await releases.Pipeline.TakeCensusAsync(store) : null;
+    /// <summary>The review with the marks of its harms. Its keys are fixed, so their authors need none.</summary>
+    /// <exception cref="ConfigException">Neither the review nor the caller confirms one of them.</exception>
+    private ReviewRecord WithConfirmed(ReviewView view)
+    {
+        var (context, known) = (view.Check.Context, view.Record.Confirmed ?? []);
+        var added = HarmPolicy
+            .RequireOfPlan(context)
+            .Where(static one => one.Word != Harms.Others)
+            .Select(static one => one.Mark)
+            .Except(known)
+            .ToList();
+        if (added.Count == 0)
+        {
+            return view.Record;
+        }
+
+        store.Require(Feature.ConfirmedReviews);
+        return view.Record with { Confirmed = [.. known, .. added] };
+    }
+
+    /// <summary>A repeated request keeps the approvals, also if it confirms harm that has appeared since.</summary>
+    private Update<long> Reconfirm(ReviewView view) =>
+        WithConfirmed(view) is var review && review == view.Record
+            ? new(review.Number, null, [])
+            : Act(view, ReviewStep.Comment, new(view.Check.Context.Request.Author, "New harm is confirmed."), review);
 
     /// <summary>A review that is not stored yet.</summary>
     private ReviewView Propose(
@@ -288,7 +358,8 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         long rollbackTo,
         string message,
         Actor actor,
-        DraftSelection selection
+        DraftSelection selection,
+        Confirmations confirmed
     )
     {
         if (rollbackTo > 0 && targets.Any(static one => one.Keys.Count > 0))
@@ -333,6 +404,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         {
             Targets = [.. spelled.Select(static one => one with { ExpectedRelease = null })],
             Selection = selection,
+            Confirmed = confirmed,
         }.RequireMayRequest();
         TargetCheck.Require(spelled, state);
         return view;
@@ -400,9 +472,9 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
                 .All(IsOutdated);
     }
 
-    private Update<long> Act(ReviewView view, ReviewStep step, ReviewAction action)
+    private Update<long> Act(ReviewView view, ReviewStep step, ReviewAction action, ReviewRecord? changed = null)
     {
-        var (review, plan) = (view.Record, "");
+        var (review, plan) = (changed ?? view.Record, "");
         if (step == ReviewStep.Approve || step == ReviewStep.Reject)
         {
             plan =
@@ -414,7 +486,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         {
             var at = CheckSchedule(view, action);
             plan = PlanToPublish(view, action);
-            review = review with
+            review = WithConfirmed(view) with
             {
                 Schedule = new(at, store.User, action.Author, plan, action.Strategy) { Rollout = action.Rollout },
             };

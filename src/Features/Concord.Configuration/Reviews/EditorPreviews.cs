@@ -31,10 +31,7 @@ public sealed class EditorPreviews(ConfigStore store, TimeProvider time, ConfigR
             )
         {
             var census = await releases.Pipeline.TakeCensusAsync(store);
-            if (
-                await store.ReadAsync(state => Preview(state, targets, request.Author, census), cancellation) is
-                { } preview
-            )
+            if (await store.ReadAsync(state => Preview(state, targets, request, census), cancellation) is { } preview)
             {
                 return preview;
             }
@@ -47,19 +44,20 @@ public sealed class EditorPreviews(ConfigStore store, TimeProvider time, ConfigR
     private ReleaseOutcome? Preview(
         ConfigState state,
         IReadOnlyList<ReleaseTarget> targets,
-        string author,
+        ReleaseRequest request,
         InstanceCensus? census
     )
     {
         var view = new ReviewView(
             state,
             new ReviewRecord(0, [], 0, "", [], []),
-            store.ActorOf(author),
+            store.ActorOf(request.Author),
             time.GetUtcNow()
         )
         {
             Targets = state.Spelled(targets),
-            Selection = DraftSelection.Unheld,
+            Selection = DraftSelection.For(request),
+            Confirmed = request.Confirmed,
             Census = census,
         };
         if (!view.MayRequest)

@@ -23,6 +23,9 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
 
     public InstanceCensus? Census { get; init; }
 
+    /// <summary>What the caller confirms in addition to the review.</summary>
+    public Confirmations Confirmed { get; init; } = Confirmations.None;
+
     /// <summary>The change as it would be published now.</summary>
     /// <exception cref="ConfigException">It cannot be planned.</exception>
     public PolicyCheck Check => field ??= new(Plan(), record);
@@ -59,10 +62,12 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
         long number,
         Actor actor,
         DateTimeOffset now,
-        InstanceCensus? census = null
+        InstanceCensus? census,
+        Confirmations confirmed
     ) =>
         ApprovalRecords.Review(state, number) is { } record
-        && new ReviewView(state, record, actor, now) { Census = census } is { Participation.Count: > 0 } view
+        && new ReviewView(state, record, actor, now) { Census = census, Confirmed = confirmed }
+            is { Participation.Count: > 0 } view
             ? view
             : throw Refusal.Of(
                 ConfigErrorCode.UnknownReview,
@@ -202,12 +207,18 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
     {
         try
         {
-            var unrestricted = state.WithRights(ConfigRights.Everything);
+            var (unrestricted, confirmed) = (
+                state.WithRights(ConfigRights.Everything),
+                Confirmed.With(record.Confirmed)
+            );
             var change =
                 record.RollbackTo > 0
-                    ? RollbackPlanner.Plan(unrestricted, record.RollbackTo, Targets, actor)
+                    ? new KeptValues(unrestricted, confirmed).LeaveOut(
+                        RollbackPlanner.Plan(unrestricted, record.RollbackTo, Targets, actor)
+                    )
                     : PublishPlanner.Plan(unrestricted, Targets, actor, Selection);
-            return new(state, change, new(actor.Author, record.Message, DryRun: true), now) { Census = Census };
+            ReleaseRequest request = new(actor.Author, record.Message, DryRun: true) { Confirmed = confirmed };
+            return new(state, change, request, now) { Census = Census };
         }
         catch (ConfigException blocked)
         {

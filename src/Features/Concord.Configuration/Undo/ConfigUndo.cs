@@ -7,23 +7,9 @@ using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Routing;
 using PolicyRequirements = Concord.Configuration.Reviews.PolicyRequirements;
 
 namespace Concord.Configuration.Undo;
-
-/// <summary>What a rollback would bring back besides ordinary settings.</summary>
-[Flags]
-public enum Restored
-{
-    None = 0,
-
-    /// <summary>A secret gets an older value, or is removed.</summary>
-    Secrets = 1,
-
-    /// <summary>A flag is switched on.</summary>
-    Flags = 2,
-}
 
 /// <summary>What to take back. With neither of the two numbers, it is the newest change of the targets.</summary>
 /// <param name="Targets">With a number, empty means all that the releases have changed.</param>
@@ -38,7 +24,7 @@ public sealed record UndoOrder(IReadOnlyList<ReleaseTarget> Targets)
     /// <summary>For <see cref="Revert"/>. Empty means all.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 
-    /// <summary>What keeps its present values.</summary>
+    /// <inheritdoc cref="KeptValues.Frozen"/>
     public Restored Keeps { get; init; }
 
     /// <summary>Saves drafts instead of publishing, for a review or a rollout.</summary>
@@ -62,7 +48,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
 {
     public async Task<UndoOutcome> ApplyAsync(UndoOrder order, ReleaseRequest request, CancellationToken cancellation)
     {
-        Check(order);
+        Check(order, request.Confirmed);
         if (order.AsDrafts && !request.DryRun)
         {
             return await DraftAsync(order, request, cancellation);
@@ -72,7 +58,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
         var outcome = await releases
             .With(summary)
             .ReleaseAsync(
-                (state, targets, actor) => Plan(state, order with { Targets = targets }, actor, summary),
+                (state, targets, actor) => Plan(state, order with { Targets = targets }, request, actor, summary),
                 order.Targets,
                 request,
                 cancellation
@@ -80,8 +66,17 @@ public sealed class ConfigUndo(ConfigReleases releases)
         return summary.Of(outcome);
     }
 
-    private static void Check(UndoOrder order)
+    private static void Check(UndoOrder order, Confirmations confirmed)
     {
+        if ((order.Keeps & UndoOrder.Keeping(confirmed.Has(Harms.Secrets), confirmed.Has(Harms.Flags))) != 0)
+        {
+            throw Refusal.Invalid(
+                "Secrets or flags cannot be both kept and taken back.",
+                Confirmations.Field,
+                "Leave out either the confirmation, or --keep-secrets or --keep-flags."
+            );
+        }
+
         if (order is { ToRelease: not 0, Revert: not 0 } or { Revert: 0, Keys.Count: > 0 })
         {
             throw Refusal.Invalid(
@@ -104,7 +99,13 @@ public sealed class ConfigUndo(ConfigReleases releases)
         }
     }
 
-    private static ChangeSet Plan(ConfigState state, UndoOrder order, Actor actor, Summary summary)
+    private static ChangeSet Plan(
+        ConfigState state,
+        UndoOrder order,
+        ReleaseRequest request,
+        Actor actor,
+        Summary summary
+    )
     {
         var revert = new RevertPlanner(state, order.Keys);
         var change =
@@ -120,76 +121,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
 
         // The errors below name keys.
         state.Rights.RequirePublish(change.Paths, order.Targets);
-        var documents = change.Documents.Select(one => Keep(state, one, order.Keeps)).OfType<DocumentChange>().ToList();
-        return documents.SequenceEqual(change.Documents) ? change
-            : documents.Count > 0 ? change with { Documents = documents, IsPartialUndo = true }
-            : throw NothingToPublish.Error(
-                "Only secrets or flags would change, and they are to be kept.",
-                "To take them back, leave out --keep-secrets or --keep-flags."
-            );
-    }
-
-    /// <summary>Null if nothing of the change is left.</summary>
-    private static DocumentChange? Keep(ConfigState state, DocumentChange change, Restored keeps)
-    {
-        var path = change.Path;
-        if (keeps.HasFlag(Restored.Flags) && path.Name == FlagDocuments.Name)
-        {
-            return null;
-        }
-
-        if (
-            !keeps.HasFlag(Restored.Secrets)
-            || !SecretMask.IsIn(change.Before?.Content) && !SecretMask.IsIn(change.After?.Content)
-        )
-        {
-            return change;
-        }
-
-        var units = RevertPlanner.Changes(path, change.Before, change.After).ToList();
-        var others = units.SelectMany(WithoutSecrets).ToList();
-        return others.SequenceEqual(units.Select(static unit => unit.Key)) ? change
-            : others.Count == 0 ? null
-            : change with
-            {
-                After = RevertPlanner.CopyKeys(state, path, from: change.After, into: change.Before, others),
-                RestoredFrom = null,
-            };
-    }
-
-    /// <summary>What goes back of a unit. A list may have both secrets and other values.</summary>
-    private static List<string> WithoutSecrets(IGrouping<string, ValueChange> unit)
-    {
-        var (present, restored) = (
-            unit.Select(static one => one.Old.Text).ToList(),
-            unit.Select(static one => one.New.Text).ToList()
-        );
-        if (
-            !present.Concat(restored).Any(SecretMask.IsIn)
-            || (unit.Count() > 1 && Masks(present).SetEquals(Masks(restored)))
-        )
-        {
-            return [unit.Key];
-        }
-
-        // If elements have moved, a host would get the password of another one.
-        var plain = unit.Where(static one => !SecretMask.IsIn(one.Old.Text) && !SecretMask.IsIn(one.New.Text))
-            .Select(static one => one.Key)
-            .ToList();
-        return
-            plain.Count == 0
-            || !(present.Contains(null) || restored.Contains(null) || present.Intersect(restored).Any())
-            ? plain
-            : throw Refusal.Of(
-                ConfigErrorCode.CannotEdit,
-                $"The list '{ConfigNames.Shorten(unit.Key)}' has other elements and other secrets than before, "
-                    + "so its secrets cannot be kept apart.",
-                "Correct the list with 'concord config put', or take its secrets back too.",
-                "keep_secrets"
-            );
-
-        static HashSet<string> Masks(List<string?> texts) =>
-            [.. texts.SelectMany(static one => SecretMask.AllIn(one ?? ""))];
+        return new KeptValues(state, request.Confirmed) { Frozen = order.Keeps, Named = order.Keys }.LeaveOut(change);
     }
 
     /// <summary>Like any edit, it needs no right to publish, and keeps the other changes of a draft.</summary>
@@ -229,6 +161,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
                 {
                     Targets = targets,
                 },
+                request,
                 store.ActorOf(request.Author),
                 summary
             );

@@ -118,7 +118,12 @@ internal sealed class RevertPlanner(ConfigState state, IReadOnlyList<string> key
         var overwritten = DocumentMerge.Colliding(Units(path, after, present), left);
         _overwritten.UnionWith(overwritten.Select(static key => $"'{ConfigNames.Shorten(key)}'"));
         return left.Except(overwritten, KeyText.Identity).ToList() is [_, ..] units
-            ? new(path, head?.Release ?? 0, present, CopyKeys(state, path, from: before, into: present, units))
+            ? new(
+                path,
+                head?.Release ?? 0,
+                present,
+                UndoneUnits.CopyKeys(state, path, from: before, into: present, units)
+            )
             : null;
     }
 
@@ -132,32 +137,6 @@ internal sealed class RevertPlanner(ConfigState state, IReadOnlyList<string> key
         static bool Overlap(string key, string unit) => KeyText.IsAtOrBelow(unit, DocumentMerge.UnitOf(key));
     }
 
-    /// <summary>The values that differ, by their units. A missing document counts as an empty one.</summary>
-    internal static IEnumerable<IGrouping<string, ValueChange>> Changes(
-        ConfigPath path,
-        ConfigDocument? one,
-        ConfigDocument? other
-    ) => ChangeUnits.Of(path, one, other ?? Emptied(one)).Where(static unit => unit.Key != ChangeUnits.Document);
-
-    /// <summary>Gives units of one document the values that another has, or removes them.</summary>
-    internal static ConfigDocument CopyKeys(
-        ConfigState state,
-        ConfigPath path,
-        ConfigDocument? from,
-        ConfigDocument? into,
-        List<string> units
-    ) =>
-        ChangeUnits.Take(path, into, (from ?? Emptied(into))!, units.ToHashSet(KeyText.Identity), state.Checkpoint)
-        ?? throw Refusal.Of(
-            ConfigErrorCode.CannotEdit,
-            $"'{ConfigNames.Shorten(string.Join("', '", units))}' of {path} cannot be taken back alone.",
-            "Edit the document and publish it, or roll all of it back.",
-            "targets"
-        );
-
     private static List<string> Units(ConfigPath path, ConfigDocument? one, ConfigDocument? other) =>
-        [.. Changes(path, one, other).Select(static unit => unit.Key)];
-
-    private static ConfigDocument? Emptied(ConfigDocument? document) =>
-        document is null ? null : document with { Content = "" };
+        [.. UndoneUnits.Changes(path, one, other).Select(static unit => unit.Key)];
 }

@@ -27,6 +27,12 @@ public sealed record ConfigError(ConfigErrorCode Code, string Message, string Fi
     /// </summary>
     public IReadOnlyList<KeyCollision> Collisions { get; init; } = [];
 
+    /// <summary>The words that would confirm the refused harms.</summary>
+    public IReadOnlyList<string> Confirm { get; init; } = [];
+
+    /// <summary>The mark of the plan that does them. Empty if there is none.</summary>
+    public string Plan { get; init; } = "";
+
     /// <summary>The configuration concerned, if one is.</summary>
     public ConfigPath? Path { get; init; }
 }

@@ -32,6 +32,9 @@ public enum ConfigErrorCode
     RolloutRequired,
     Frozen,
     LocksOut,
+
+    /// <summary>The change does a harm that the request has not confirmed.</summary>
+    Unconfirmed,
     UnknownPolicy,
     UnknownReview,
     UnknownSubscriber,
@@ -96,6 +99,7 @@ public static class ConfigErrorCodes
             ConfigErrorCode.RolloutRequired => ("rollout_required", ErrorKind.WrongState),
             ConfigErrorCode.Frozen => ("frozen", ErrorKind.WrongState),
             ConfigErrorCode.LocksOut => ("locks_out", ErrorKind.WrongState),
+            ConfigErrorCode.Unconfirmed => ("unconfirmed", ErrorKind.WrongState),
             ConfigErrorCode.UnknownPolicy => ("unknown_policy", ErrorKind.NotFound),
             ConfigErrorCode.UnknownReview => ("unknown_review", ErrorKind.NotFound),
             ConfigErrorCode.UnknownSubscriber => ("unknown_subscriber", ErrorKind.NotFound),

@@ -9,7 +9,7 @@ public sealed class JsonMethodTests(RestServer server) : IClassFixture<RestServe
     [Fact]
     public async Task A_misspelt_field_publishes_nothing()
     {
-        const string Targets = """ "targets": [{"application": "misspelt", "environment": "prod"}], "author": "ann" """;
+        const string Targets = """ "targets": [{"application": "misspelt", "environment": "prod"}] """;
         await server.OkAsync(
             HttpMethod.Put,
             "/v1/apps/misspelt/prod/configurations/application/draft?format=json",

@@ -398,7 +398,7 @@ public sealed class RestTests(RestServer server) : IClassFixture<RestServer>
         await server.OkAsync(
             HttpMethod.Post,
             "/v1/releases",
-            """{"targets": [{"application": "overlay", "environment": "prod"}]}"""
+            """{"targets": [{"application": "overlay", "environment": "prod"}], "confirm": ["delete"]}"""
         );
 
         using var resumed = await Events.OpenAsync(

@@ -242,11 +242,15 @@ internal sealed record PublishBody(
     [Description("A dry run also returns the effective values that would change.")]
     public bool WithPreview { get; init; }
 
+    [Description(RestDescription.Confirm)]
+    public IReadOnlyList<string>? Confirm { get; init; }
+
     public ReleaseRequest ToRequest(HttpRequest request) =>
         new(RestRequests.Author(request, Author), Message ?? "", DryRun, OwnOnly)
         {
             WithPreview = WithPreview,
             Emergency = Emergency ?? "",
+            Confirmed = Confirmations.Of(Confirm),
         };
 }
 
@@ -262,11 +266,15 @@ internal sealed record RollbackBody(
     [Description("A dry run also returns the effective values that would change.")]
     public bool WithPreview { get; init; }
 
+    [Description(RestDescription.Confirm)]
+    public IReadOnlyList<string>? Confirm { get; init; }
+
     public ReleaseRequest ToRequest(HttpRequest request) =>
         new(RestRequests.Author(request, Author), Message ?? "", DryRun)
         {
             WithPreview = WithPreview,
             Emergency = Emergency ?? "",
+            Confirmed = Confirmations.Of(Confirm),
         };
 }
 

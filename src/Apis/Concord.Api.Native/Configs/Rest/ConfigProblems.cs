@@ -47,6 +47,11 @@ internal static class ConfigProblems
                 .ToList();
         }
 
+        if (error.Confirm.Count > 0)
+        {
+            extensions["confirm"] = error.Confirm.ToArray();
+        }
+
         if (error.Path is { } path)
         {
             extensions["configuration"] = path.Text;

@@ -8,6 +8,7 @@ using Concord.Configuration.Undo;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Confirmations = Concord.Configuration.Model.Confirmations;
 
 namespace Concord.Api.Native.Configs.Rest;
 
@@ -71,6 +72,7 @@ internal static class HistoryEndpoints
         {
             WithPreview = body.WithPreview,
             Emergency = body.Emergency ?? "",
+            Confirmed = Confirmations.Of(body.Confirm),
         };
         return ReleaseEndpoints.Answer(
             (await new ConfigUndo(access.Releases(http)).ApplyAsync(order, request, http.RequestAborted)).Release
@@ -139,14 +141,15 @@ internal sealed record UndoBody(
     [property: Description("Roll back to the state after this release.")] long ToRelease = 0,
     [property: Description("Take back only the keys of this release.")] long Revert = 0,
     [property: Description("For 'revert': only these keys or groups.")] IReadOnlyList<string>? Keys = null,
-    [property: Description("Secrets keep their present values.")] bool KeepSecrets = false,
-    [property: Description("Feature flags stay as they are.")] bool KeepFlags = false,
+    [property: Description("Not even a secret that was removed since comes back.")] bool KeepSecrets = false,
+    [property: Description("Feature flags do not change at all.")] bool KeepFlags = false,
     [property: Description("Save drafts instead of publishing. The response reads like a dry run.")] bool Draft = false,
     string? Message = null,
     string? Author = null,
     bool DryRun = false,
     bool WithPreview = false,
-    [property: Description("Skip approvals, freezes and required rollouts for this reason.")] string? Emergency = null
+    [property: Description("Skip approvals, freezes and required rollouts for this reason.")] string? Emergency = null,
+    [property: Description(RestDescription.Confirm)] IReadOnlyList<string>? Confirm = null
 );
 
 internal sealed record PruneBody(

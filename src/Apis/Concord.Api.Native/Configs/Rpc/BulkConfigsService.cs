@@ -4,6 +4,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Grpc.Core;
+using Confirmations = Concord.Configuration.Model.Confirmations;
 
 namespace Concord.Api.Native.Configs.Rpc;
 
@@ -93,6 +94,7 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
                 Prune = request.Prune,
                 Force = request.Force,
                 Review = request.Review,
+                Confirmed = Confirmations.Of(request.Confirm),
             },
             context.CancellationToken
         );

@@ -540,6 +540,7 @@ public static class Requests
         {
             WithPreview = request.WithPreview,
             Emergency = request.Emergency,
+            Confirmed = Confirmations.Of(request.Confirm),
         };
 
     public static ReleaseRequest Release(RollbackRequest request) =>
@@ -547,6 +548,7 @@ public static class Requests
         {
             WithPreview = request.WithPreview,
             Emergency = request.Emergency,
+            Confirmed = Confirmations.Of(request.Confirm),
         };
 
     public static ViewKey View(ViewId? view, string field) =>

@@ -5,6 +5,7 @@ using Concord.Configuration.Retention;
 using Concord.Configuration.Undo;
 using Concord.Protocol.V1;
 using Grpc.Core;
+using Confirmations = Concord.Configuration.Model.Confirmations;
 
 namespace Concord.Api.Native.Configs.Rpc;
 
@@ -37,6 +38,7 @@ internal sealed class HistoryService(ConfigAccess access, FleetInstances fleet) 
         {
             WithPreview = request.WithPreview,
             Emergency = request.Emergency,
+            Confirmed = Confirmations.Of(request.Confirm),
             IsForAllRegions = isForAllRegions,
         };
         var outcome = await new ConfigUndo(releases).ApplyAsync(order, release, cancellation);

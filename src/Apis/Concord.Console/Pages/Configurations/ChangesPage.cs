@@ -56,11 +56,28 @@ internal static class ChangesPage
         var head = await EnvironmentHead.ReadAsync(visit, mayBeMissing);
         var diff = head.Drafts == 0 ? new() : await DiffAsync(visit);
         var picks = DraftPicks.Of(visit, diff.Changes);
+        if (!DraftPicks.IsSent(visit) && picks.Selections is not null)
+        {
+            // A ticked box names its key, so none is preset for the drafts of others.
+            var plain = (await PendingRelease.ReadAsync(visit, Targets(visit))).Plan;
+            picks = plain?.Impact.Unconfirmed.Contains(Harms.Others) is false
+                ? picks with
+                {
+                    Picked = [.. picks.Picked.IntersectBy(plain.Changes.Select(KeyOf), KeyOf)],
+                }
+                : picks with
+                {
+                    Picked = plain is null ? picks.Picked : [],
+                };
+        }
+
         var pending = await PendingRelease.ReadAsync(visit, head.Drafts == 0 ? [] : Targets(visit), picks.Selections);
         return pending.Plan is { } plan
             ? new(head, pending, picks.With(plan)) { TextOnly = diff.TextOnly }
             : new(head, pending, picks) { TextOnly = diff.TextOnly };
     }
+
+    private static (ConfigurationId, string) KeyOf(KeyChange change) => (change.Id, change.Key);
 
     private static Task<DiffResponse> DiffAsync(Visit visit) =>
         visit.Configs.DiffAsync(new() { Targets = { Targets(visit) } }, cancellationToken: visit.Aborted).ResponseAsync;

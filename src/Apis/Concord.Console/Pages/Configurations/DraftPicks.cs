@@ -26,18 +26,20 @@ public sealed record DraftPicks(IReadOnlyList<KeyChange> Drafted, IReadOnlyList<
         && (Drafted.Count > 1 || Drafted.Any(static one => one.ReviewState is "scheduled" or "rejected"));
 
     /// <summary>
-    /// Null if the environment is published as a whole. That includes changes of comments, which have no box.
+    /// Null if the environment is published as a whole. That includes changes of comments, which have no box. Keys of
+    /// several people are named, because the server would take only the visitor's.
     /// </summary>
     public Selection[]? Selections =>
         !IsOffered
         || (
             Picked.Count == Drafted.Count
             && Drafted.All(one => one.Review == Drafted[0].Review && one.ReviewState is "" or "open")
+            && Drafted.All(one => one.Authors.Equals(Drafted[0].Authors))
         )
             ? null
             : [.. Picked.GroupBy(static one => one.Id).Select(Select)];
 
-    /// <summary>Without a form, it ticks what a plain publish would take.</summary>
+    /// <summary>Without a form, it ticks what no review holds, or else the open reviews.</summary>
     public static DraftPicks Of(Visit visit, IReadOnlyList<KeyChange> drafted)
     {
         if (IsSent(visit))

@@ -61,6 +61,7 @@ public sealed record PendingRelease(
         var request = Request(targets, selections);
         (request.Author, request.Message) = (Authors.Take(visit), visit.Form("message"));
         (request.IfPlan, request.Emergency) = (visit.Form("seen"), PublishForm.Emergency(visit));
+        request.Confirm.Add(PublishForm.Confirmed(visit));
         return PublishForm.AsksForReview(visit)
                 ? PublishForm.RequestReviewAsync(visit, request.Targets, selections: request.Selections)
             : request.IfPlan.Length > 0 ? RolloutsPage.PublishAsync(visit, request)

@@ -116,14 +116,9 @@ internal static class FlagsPage
         }
     }
 
-    /// <summary>A kill switch waits for nothing. Any other release asks before a lock-out.</summary>
     public static async Task<ChangeFlagResponse> ChangeAsync(Visit visit, ChangeFlagRequest request)
     {
-        if (request is not ({ Draft: true } or { Fields: ["enabled"], Flag.Enabled: false, Remove: false }))
-        {
-            await LockOuts.RequireConfirmedAsync(visit, () => ImpactAsync(visit, request));
-        }
-
+        request.Confirm.Add(PublishForm.Confirmed(visit));
         return await Client(visit).ChangeFlagAsync(request, cancellationToken: visit.Aborted);
     }
 

@@ -120,6 +120,7 @@ internal static class SwitchPage
             },
             Author = drafted.Author,
             Message = drafted.Message,
+            Confirm = { PublishForm.Confirmed(visit) },
         };
         return Link.Review(
             (await visit.Approvals.RequestReviewAsync(request, cancellationToken: visit.Aborted)).Review.Number

@@ -22,6 +22,18 @@ public sealed record RollbackModel(UndoRequest Request, string Application, stri
     /// <summary>The keys and lists that the release has changed. Empty for a rollback.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 
+    /// <summary>The words of what the plan leaves as it is, or of what alone it would change.</summary>
+    public IEnumerable<string> Offered =>
+        Choices.Where(word =>
+            Problem?.Detail?.Confirm.Contains(word) is true
+            || (word == Harms.Secrets ? Plan?.Release.Impact.KeptSecrets : Plan?.Release.Impact.KeptFlags)?.Count > 0
+        );
+
+    /// <summary>These words change the plan, so they are chosen before it is shown.</summary>
+    public IEnumerable<string> Chosen => Request.Confirm.Intersect(Choices);
+
+    private static string[] Choices => [Harms.Secrets, Harms.Flags];
+
     public bool IsRevert => Request.Revert > 0;
 
     public long Number => Math.Max(Request.Revert, Request.ToRelease);
@@ -56,40 +68,20 @@ internal static class RollbackPage
         }
     }
 
-    /// <summary>
-    /// A rollback leaves secrets and flags out until the visitor asks for them, if it has more to do.
-    /// </summary>
     private static async Task ShowAsync(Visit visit, bool isRevert)
     {
-        var request = await RequestAsync(visit, isRevert, visit.Query);
-        var model = await PlanAsync(visit, request);
-        if (
-            !isRevert
-            && visit.Query("chosen").Length == 0
-            && model.Plan is { } whole
-            && (whole.RestoresSecrets || whole.SwitchesFlagsOn)
-        )
-        {
-            var careful = await PlanAsync(
-                visit,
-                new(request) { KeepSecrets = whole.RestoresSecrets, KeepFlags = whole.SwitchesFlagsOn }
-            );
-            model = careful.Plan is null ? model : careful;
-        }
-
-        await visit.ShowAsync<Rollback>(model);
+        var chosen = visit.Http.Request.Query[PublishForm.ConfirmField].OfType<string>();
+        await visit.ShowAsync<Rollback>(await PlanAsync(visit, await RequestAsync(visit, isRevert, chosen)));
     }
 
-    /// <param name="field">Reads the choices, from the query or from the form.</param>
-    private static async Task<UndoRequest> RequestAsync(Visit visit, bool isRevert, Func<string, string> field)
+    private static async Task<UndoRequest> RequestAsync(Visit visit, bool isRevert, IEnumerable<string> confirmed)
     {
         var number = long.Parse(visit.Route("number"), CultureInfo.InvariantCulture);
         var request = new UndoRequest
         {
             Revert = isRevert ? number : 0,
             ToRelease = isRevert ? 0 : number,
-            KeepSecrets = field("keep-secrets").Length > 0,
-            KeepFlags = field("keep-flags").Length > 0,
+            Confirm = { confirmed },
             Keys = { isRevert ? visit.Http.Request.Query["key"].OfType<string>() : [] },
             DryRun = true,
             WithPreview = true,
@@ -150,7 +142,7 @@ internal static class RollbackPage
 
     private static async Task PublishAsync(Visit visit, bool isRevert)
     {
-        var request = await RequestAsync(visit, isRevert, visit.Form);
+        var request = await RequestAsync(visit, isRevert, PublishForm.Confirmed(visit));
         request.Message = visit.Form("message");
         request.Author = Authors.Take(visit);
         request.DryRun = false;
@@ -177,40 +169,39 @@ internal static class RollbackPage
         await visit.GoTo(result);
     }
 
-    private static async Task<string> ReleaseAsync(Visit visit, UndoRequest request)
-    {
-        await LockOuts.RequireConfirmedAsync(visit, async () =>
-            (await UndoAsync(visit, new(request) { DryRun = true })).Release.Impact
-        );
-        return Link.Release((await UndoAsync(visit, request)).Release.Release);
-    }
+    private static async Task<string> ReleaseAsync(Visit visit, UndoRequest request) =>
+        Link.Release((await UndoAsync(visit, request)).Release.Release);
 
-    /// <summary>A review describes drafts or a whole rollback. Anything else becomes a draft first.</summary>
+    /// <summary>A review describes drafts or a rollback. So the keys of a revert are drafted first.</summary>
     private static async Task<string> ReviewAsync(Visit visit, UndoRequest request)
     {
-        if (request is { Revert: 0, KeepSecrets: false, KeepFlags: false })
+        if (request.Revert == 0)
         {
             return await PublishForm.RequestReviewAsync(visit, request.Targets, request.ToRelease);
         }
 
         var drafted = (await UndoAsync(visit, new(request) { Draft = true })).Release;
-        var targets = drafted
-            .Changes.Select(static one => one.Id)
-            .Concat(drafted.TextOnly)
-            .Distinct()
-            .Select(static id => new Target
+        var keys = drafted.Changes.ToLookup(static one => one.Id, static one => one.Key);
+        var selections = keys.Select(static one => one.Key)
+            .Union(drafted.TextOnly)
+            .Select(id => new Selection
             {
-                Application = id.Application,
-                Environment = id.Environment,
-                Name = id.Name,
-                Selector = { id.Selector },
+                Target = new()
+                {
+                    Application = id.Application,
+                    Environment = id.Environment,
+                    Name = id.Name,
+                    Selector = { id.Selector },
+                },
+                Keys = { keys[id].Append("") },
             });
         var report = await visit.Approvals.RequestReviewAsync(
             new()
             {
-                Targets = { targets },
+                Selections = { selections },
                 Author = request.Author,
                 Message = request.Message,
+                Confirm = { request.Confirm },
             },
             cancellationToken: visit.Aborted
         );
@@ -222,6 +213,8 @@ internal static class RollbackPage
     {
         request.DryRun = true;
         request.IfPlan = "";
+        request.Confirm.Remove(Harms.LockOut);
+        request.Confirm.Remove(Harms.Delete);
         var hasMoved = problem.Detail?.Field == Configurations.ChangesPage.PlanField;
         var model = await PlanAsync(visit, request) with { WasSent = true };
         await visit.ShowAsync<Rollback>(

@@ -58,6 +58,7 @@ internal static class ReviewsPage
             Plan = visit.Form("seen"),
             Strategy = visit.Form(RolloutsPage.StrategyField),
             Rollout = RolloutForm.Read(visit),
+            Confirm = { PublishForm.Confirmed(visit) },
         };
 
         if (request.Action is "canary" or "restart")
@@ -86,11 +87,6 @@ internal static class ReviewsPage
 
         try
         {
-            if (request.Action is "publish" or "schedule")
-            {
-                await LockOuts.RequireConfirmedAsync(visit, async () => (await ReadAsync(visit)).Impact);
-            }
-
             var review = (await visit.Approvals.ActOnReviewAsync(request, cancellationToken: visit.Aborted)).Review;
             await visit.GoTo(
                 review.IsRollout ? RolloutsPage.Address(review.Release)

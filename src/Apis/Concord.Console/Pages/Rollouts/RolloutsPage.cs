@@ -32,9 +32,6 @@ internal static class RolloutsPage
     /// <summary>Publishes at once, or with the strategy of the form. Returns the page that shows the result.</summary>
     public static async Task<string> PublishAsync(Visit visit, PublishRequest request)
     {
-        await LockOuts.RequireConfirmedAsync(visit, async () =>
-            (await visit.Configs.PublishAsync(new(request) { DryRun = true }, cancellationToken: visit.Aborted)).Impact
-        );
         var strategy = visit.Form(StrategyField);
         var settings = RolloutForm.Read(visit);
         if (strategy.Length == 0 && settings is null)

@@ -20,6 +20,8 @@ internal sealed class ImpactAnalysis(ChangeContext context)
     /// <summary>Those that get the change, and whether the caller may list them.</summary>
     private readonly List<(CountedInstance Instance, bool IsListed)> _served = [];
     private readonly List<(string Id, bool IsListed)> _pinned = [];
+    private readonly Deletions _deletions = new(context);
+    private readonly HashSet<MirroredView> _stoppedMirrors = [];
     private bool _hasGaps;
 
     private ILookup<ConfigPath, string> WrittenKeys =>
@@ -27,13 +29,39 @@ internal sealed class ImpactAnalysis(ChangeContext context)
 
     public ChangeImpact Impact => field ??= Compute();
 
+    /// <summary>The harms to instances, roles and mirrors, whether or not they are confirmed.</summary>
+    public IEnumerable<Harm> Harms
+    {
+        get
+        {
+            _ = Impact;
+            return FoundHarms();
+        }
+    }
+
     /// <summary>True if the change locks somebody out of one of these environments.</summary>
-    public bool LocksOutOf(ScopePattern pattern) =>
-        Impact.LockOuts.Count > 0
-        && _denials.Exists(one => one.IsNew && pattern.IsReachedFrom(new(one.View.Application, one.View.Environment)));
+    public bool LocksOutOf(ScopePattern pattern)
+    {
+        _ = Impact;
+        return LockedOut().Any(one => pattern.IsReachedFrom(new(one.View.Application, one.View.Environment)));
+    }
 
     /// <summary>For webhooks, which are read outside of Concord's rights.</summary>
     public ChangeImpact WithoutNames() => ImpactText.Describe(Impact.WithoutNames(), context);
+
+    private IEnumerable<(ViewKey View, string Who)> LockedOut() =>
+        _denials
+            .Where(static one => one.IsNew)
+            .Select(static one => (one.View, one.Role is { } role ? $"role {role}" : $"user {one.Instances[0].User}"))
+            .Concat(_stoppedMirrors.Select(static one => (one.View, $"mirror {one.Name}")));
+
+    private IEnumerable<Harm> FoundHarms() =>
+        LockedOut()
+            .Select(static one => new Harm(
+                Protocol.V1.Harms.LockOut,
+                $"{one.View.Application}/{one.View.Environment} {one.Who}"
+            ))
+            .Concat(_deletions.Harms);
 
     private ChangeImpact Compute()
     {
@@ -58,6 +86,11 @@ internal sealed class ImpactAnalysis(ChangeContext context)
                     .Select(static one => (one.Instance.Id, one.IsListed))
             ),
             Pinned = Tally.Of(_pinned),
+            DeletedFor = _deletions.Followers,
+            StoppedMirrors = Tally.Of(_stoppedMirrors.Select(one => (one.Name, context.Before.Rights.IsRoot))),
+            Unconfirmed = context.Request is { DryRun: true, IsKillSwitch: false }
+                ? HarmPolicy.Unconfirmed(context, FoundHarms().Concat(HarmPolicy.OfRequest(context.Change)))
+                : [],
             Silent = silent,
             Incomplete = _hasGaps || silent.Count > 0,
         };
@@ -84,6 +117,11 @@ internal sealed class ImpactAnalysis(ChangeContext context)
         foreach (var scope in context.Affected)
         {
             Try(() => _denials.AddRange(_search.OfRoles(scope)));
+        }
+
+        foreach (var mirror in context.Census?.Mirrors(context.Before.Store) ?? [])
+        {
+            Try(() => AddMirror(mirror));
         }
 
         foreach (var canaries in context.ForCanaries)
@@ -126,6 +164,7 @@ internal sealed class ImpactAnalysis(ChangeContext context)
         var served = instances.FindAll(one => !one.IsRefused && !denied.Contains(one.User));
         var isListed = MayList(view);
         _served.AddRange(served.Select(one => (one, isListed)));
+        _deletions.Add(effect, served.Select(one => (one.Id, isListed)));
 
         // A view of flags has the imported settings too, which its subscriber ignores.
         if (view.Names is not [FlagDocuments.Name])
@@ -157,7 +196,30 @@ internal sealed class ImpactAnalysis(ChangeContext context)
         if (effect.Changes.Count > 0 || !effect.IsVisibleTo(context.Visibility))
         {
             _served.AddRange(instances.Select(one => (one, MayList(one.View))));
+            _deletions.Add(effect, instances.Select(one => (one.Id, MayList(one.View))));
         }
+    }
+
+    /// <summary>A mirror gets a release that passes a rollout at once, and with the rollout when that ends.</summary>
+    private void AddMirror(MirroredView mirror)
+    {
+        var key = context.Followed.Newest(mirror.View);
+        foreach (var side in context.ForCanaries.Append(context).Where(one => ReachedViews.IsReached(one, key)))
+        {
+            if (IsCopied(ResolvedView.Of(side.Baseline, key)) && !IsCopied(side.ViewAfter(key)))
+            {
+                _stoppedMirrors.Add(mirror);
+            }
+        }
+
+        if (ReachedViews.IsReached(context, key) && context.EffectOn(key) is { Changes.Count: > 0 } effect)
+        {
+            _deletions.Add(effect, [($"the mirror {mirror.Name}", context.Before.Rights.IsRoot)]);
+        }
+
+        bool IsCopied(ResolvedView view) =>
+            ViewSecrets.Of(view) is not { } secrets
+            || (mirror.WithSecrets && secrets.Sources.All(path => path.Application == key.Application));
     }
 
     /// <summary>

@@ -16,12 +16,21 @@ internal static class ImpactText
             [
                 .. Reach(impact),
                 .. impact.LockOuts.Select(Line),
+                .. Mirrors(impact),
+                .. Deleted(impact),
                 .. Excluded(impact, context),
                 .. Restarts(impact, context.Request),
                 .. Restored(impact, context.Change),
+                .. Kept(impact),
                 .. Gaps(impact),
             ],
         };
+
+    /// <summary>The lines that describe a lock-out or a deletion.</summary>
+    public static IEnumerable<ImpactLine> OfHarm(ChangeImpact impact, string word) =>
+        word == Harms.Delete
+            ? Deleted(impact)
+            : Mirrors(impact).Concat(impact.LockOuts.Where(static one => one.IsNew).Select(Line));
 
     private static IEnumerable<ImpactLine> Reach(ChangeImpact impact) =>
         impact.Instances == 0 ? [] : [new("reach", false, $"The change reaches {Connected(impact.Instances)}.")];
@@ -42,7 +51,7 @@ internal static class ImpactText
         var text = lockOut.IsNew
             ? $"Lock-out: {who} may not read {what}. They will get no new settings, and cannot start."
             : $"Locked out already: {who} may not read {what}. They cannot get this change{Listed(instances)}.";
-        return new("lock-out", true, text, Remedy(lockOut));
+        return new(Harms.LockOut, true, text, Remedy(lockOut));
 
         static string Target(MissingGrant missing) =>
             (missing.Right == ConfigurationRight.ReadSecrets.Name ? "the secrets of " : "")
@@ -71,6 +80,57 @@ internal static class ImpactText
         return $"Share the import: {string.Join(", ", shares.Distinct())}"
             + (hasSecrets ? ", with read-secrets on the importer" : "")
             + $". Or grant the right: {string.Join(", ", grants)}.";
+    }
+
+    private static IEnumerable<ImpactLine> Mirrors(ChangeImpact impact)
+    {
+        if (impact.StoppedMirrors is { Count: > 0 } mirrors)
+        {
+            yield return new(
+                Harms.LockOut,
+                true,
+                $"Lock-out: this stops {Counted(mirrors.Count, "mirror")} that may not copy its secrets"
+                    + $"{Listed(mirrors)}.",
+                "Put the secrets into a configuration with another name, or add the mirror again with --with-secrets. "
+                    + "No mirror copies imported secrets."
+            );
+        }
+    }
+
+    private static IEnumerable<ImpactLine> Deleted(ChangeImpact impact)
+    {
+        if (impact.DeletedFor is { Count: > 0 } followers)
+        {
+            yield return new(
+                Harms.Delete,
+                true,
+                $"This deletes settings that are in use by {Connected(followers.Count)}{Listed(followers)}.",
+                "Stop them first, or keep the configuration."
+            );
+        }
+    }
+
+    private static IEnumerable<ImpactLine> Kept(ChangeImpact impact)
+    {
+        if (impact.KeptSecrets is { Count: > 0 } secrets)
+        {
+            yield return new(
+                "kept",
+                false,
+                $"Secrets keep their present values: {Quoted(secrets)}.",
+                $"To take them back too, add --confirm {Harms.Secrets}."
+            );
+        }
+
+        if (impact.KeptFlags is { Count: > 0 } flags)
+        {
+            yield return new(
+                "kept",
+                false,
+                $"Flags stay off: {Quoted(flags)}.",
+                $"To switch them on too, add --confirm {Harms.Flags}."
+            );
+        }
     }
 
     private static IEnumerable<ImpactLine> Excluded(ChangeImpact impact, ChangeContext context)
@@ -157,12 +217,7 @@ internal static class ImpactText
         var isRollback = change.Kind == ChangeKind.Rollback;
         if (impact.RestoredSecrets is { Count: > 0 } secrets)
         {
-            yield return new(
-                "secrets",
-                true,
-                $"This takes back secrets: {Quoted(secrets)}.",
-                isRollback ? "To keep their present values, use --keep-secrets." : ""
-            );
+            yield return new(Harms.Secrets, true, $"This takes back secrets: {Quoted(secrets)}.");
         }
 
         // Whoever names a flag to switch it on needs no warning of that.
@@ -174,10 +229,9 @@ internal static class ImpactText
                     $" Release {one.Release} has turned {(one.Name.Length > 0 ? $"'{one.Name}'" : "one of them")} off."
                 );
             yield return new(
-                "flags",
+                Harms.Flags,
                 isRollback || (impact.KilledFlags.Count > 0 && !change.EditsFlag),
-                $"This switches flags on: {Quoted(flags)}.{string.Concat(killed)}",
-                isRollback ? "To leave all flags as they are, use --keep-flags." : ""
+                $"This switches flags on: {Quoted(flags)}.{string.Concat(killed)}"
             );
         }
     }

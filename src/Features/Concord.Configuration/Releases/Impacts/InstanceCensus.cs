@@ -1,4 +1,5 @@
 using Concord.Configuration.Resolution;
+using Concord.Mvcc;
 using Google.Protobuf;
 
 namespace Concord.Configuration.Releases.Impacts;
@@ -13,7 +14,13 @@ public sealed record InstanceCensus(
 {
     /// <summary>Completes when this member has sent a revision to its instances.</summary>
     public Func<long, Task> WhenDelivered { get; init; } = static _ => Task.CompletedTask;
+
+    /// <summary>Lists the mirrors in a state of the store.</summary>
+    public Func<KeySpaceView, IEnumerable<MirroredView>> Mirrors { get; init; } = static _ => [];
 }
+
+/// <summary>A view that the server copies to another store.</summary>
+public sealed record MirroredView(string Name, ViewKey View, bool WithSecrets);
 
 /// <summary>Who starts an instance again whenever its settings change.</summary>
 public enum Restarter

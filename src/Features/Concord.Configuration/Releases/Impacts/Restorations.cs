@@ -75,7 +75,16 @@ internal sealed class Restorations(ChangeContext context)
                     .Take(Tally.NamesMax),
             ],
             RestoredSecrets = Tally.Of(_secrets),
+            KeptSecrets = Kept(Harms.Secrets),
+            KeptFlags = Kept(Harms.Flags),
         };
+
+    private Tally Kept(string word) =>
+        Tally.Of(
+            from one in context.Change.Kept
+            where one.Word == word
+            select (ConfigNames.Shorten(one.Name), context.Before.Rights.MayRead(one.Path))
+        );
 
     /// <summary>A revert may come as a draft. Then only the age of the values tells it from a rotation.</summary>
     private bool TakesSecretBack(KeyDifference change)

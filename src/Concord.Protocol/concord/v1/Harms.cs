@@ -1,0 +1,38 @@
+namespace Concord.Protocol.V1;
+
+/// <summary>The words with which a request confirms a harm, in its field <c>confirm</c>.</summary>
+public static class Harms
+{
+    /// <summary>Instances or roles may no longer read their settings, or a mirror stops.</summary>
+    public const string LockOut = "lock-out";
+
+    /// <summary>Running instances or mirrors lose a configuration.</summary>
+    public const string Delete = "delete";
+
+    /// <summary>It takes what other people have drafted.</summary>
+    public const string Others = "others";
+
+    /// <summary>A rollback or revert takes secrets back too.</summary>
+    public const string Secrets = "secrets";
+
+    /// <summary>A rollback or revert switches flags on too.</summary>
+    public const string Flags = "flags";
+
+    public static IReadOnlyList<string> All { get; } = [LockOut, Delete, Others, Secrets, Flags];
+
+    /// <summary>What somebody agrees to with the word, for a question or a check box.</summary>
+    public static string ActionOf(string word) =>
+        word switch
+        {
+            LockOut => "Lock these services out",
+            Delete => "Delete what running services use",
+            Others => "Include the drafts of others",
+            Secrets => "Take the secrets back",
+            Flags => "Switch the flags on",
+            _ => $"Confirm '{word}'",
+        };
+
+    /// <summary>The last sentence of the remedy of a refusal.</summary>
+    public static string HowToConfirm(IEnumerable<string> words) =>
+        $"To do it anyway, add --confirm {string.Join(',', words)}.";
+}

@@ -1,0 +1,50 @@
+using Concord.Configuration.Model;
+using Concord.Documents.Model;
+
+namespace Concord.Configuration.Releases.Impacts;
+
+/// <summary>Finds the instances and mirrors that lose a configuration.</summary>
+internal sealed class Deletions(ChangeContext context)
+{
+    private readonly List<(string Name, bool IsVisible)> _followers = [];
+
+    public HashSet<Harm> Harms { get; } = [];
+
+    public Tally Followers => Tally.Of(_followers);
+
+    private HashSet<ConfigPath> Deleted =>
+        field ??= [
+            .. context
+                .Change.Documents.Where(one => one.After is null && !IsUndone(one.Path))
+                .Select(static one => one.Path),
+        ];
+
+    /// <param name="effect">That on a view whose values change.</param>
+    public void Add(ViewEffect effect, IEnumerable<(string Name, bool IsVisible)> followers)
+    {
+        var (application, count) = (effect.Key.Application, _followers.Count);
+        if (
+            effect.Before.Layers.Any(layer => Deleted.Contains(layer.Head.Path))
+            || (
+                effect.Before.FoundImports.Except(effect.After.FoundImports).Any()
+                && Deleted.Any(path => path.IsImports && path.Application == application)
+            )
+        )
+        {
+            _followers.AddRange(followers);
+        }
+
+        if (_followers.Count > count)
+        {
+            Harms.Add(new(Protocol.V1.Harms.Delete, $"{application}/{effect.Key.Environment}"));
+        }
+    }
+
+    /// <summary>
+    /// Taking back a new overlay is the purpose of a rollback, also of one from another region. Emptying an environment
+    /// is not.
+    /// </summary>
+    private bool IsUndone(ConfigPath path) =>
+        context.After.IsPublished(path.Application, path.Environment)
+        && (context.Change.Kind == ChangeKind.Rollback || context.GoesBackIn(new(path.Application, path.Environment)));
+}
