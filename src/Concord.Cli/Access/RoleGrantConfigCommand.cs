@@ -33,6 +33,15 @@ internal sealed class RoleGrantConfigCommand : CliCommand
     {
         var (role, right) = (call.Get(_role), call.Get(_right));
         var grant = ConfigPermissions.Grant(call.Get(_target), right);
+        if (!grant.CanMatch)
+        {
+            throw new CommandException(
+                ExitCode.Usage,
+                "No configuration can match this right.",
+                ConfigurationGrant.NameRule
+            );
+        }
+
         var present = await ConfigPermissions.VisibleAsync(call, role, stop);
 
         // A grant replaces the permission for the same keys, so it must include what the role already has.
@@ -53,14 +62,6 @@ internal sealed class RoleGrantConfigCommand : CliCommand
             {
                 await call.Client.Users.GrantPermissionAsync(role, permission, stop);
             }
-        }
-
-        if (!grant.CanMatch)
-        {
-            call.ErrorScreen.Line(
-                new Ink("warning: ", Palette.Warning),
-                $"No configuration can match this right. {ConfigurationGrant.NameRule}"
-            );
         }
 
         var change = new AccessChanged

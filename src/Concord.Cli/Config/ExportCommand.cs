@@ -169,6 +169,7 @@ internal sealed class ExportCommand : CliCommand
         try
         {
             Directory.CreateDirectory(directory);
+            await ClaimAsync(directory, published[0].Path, stop);
             foreach (var one in published)
             {
                 var file = Path.Combine(directory, FileNameOf(one));
@@ -176,8 +177,6 @@ internal sealed class ExportCommand : CliCommand
                 await ExportMark.WriteAsync(file, one.Document, stop);
                 saved.Add(Describe(one, content: null, file));
             }
-
-            await WarnOfOtherOriginAsync(call, directory, published[0].Path, stop);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -197,22 +196,15 @@ internal sealed class ExportCommand : CliCommand
     }
 
     /// <summary>The files of all environments have the same names, so the directory remembers whose it has.</summary>
-    private static async Task WarnOfOtherOriginAsync(
-        Invocation call,
-        string directory,
-        ConfigurationPath path,
-        CancellationToken stop
-    )
+    private static async Task ClaimAsync(string directory, ConfigurationPath path, CancellationToken stop)
     {
         var (file, origin) = (Path.Join(directory, ".exported.from"), $"{path.Application}/{path.Environment}");
         if (File.Exists(file) && (await File.ReadAllTextAsync(file, stop)).Trim() is var earlier && earlier != origin)
         {
-            PublishReport.Warn(
-                call,
-                [
-                    $"'{directory}' had an export of {earlier}; {origin} has overwritten files of the same names. "
-                        + $"'concord config export {path.Application} --to DIR' keeps environments apart.",
-                ]
+            throw new CommandException(
+                ExitCode.Conflict,
+                $"'{directory}' has an export of {earlier}, whose files have the same names as those of {origin}.",
+                $"Choose another directory, or delete '{file}' to overwrite them."
             );
         }
 

@@ -195,16 +195,16 @@ public sealed class AccessCommandTests
     }
 
     [Fact]
-    public async Task A_right_that_nothing_can_match_is_granted_with_a_warning_and_can_be_revoked()
+    public async Task A_right_that_nothing_can_match_is_refused()
     {
         await using var server = await AuthServer.StartAsync();
         await OkAsync(server, "role", "add", "team");
 
         var granted = await RunAsync(server, "role", "grant-config", "team", "read", "my orders");
 
-        Assert.Equal(0, granted.ExitCode);
+        Assert.Equal(2, granted.ExitCode);
         Assert.Contains("No configuration can match", granted.Error, StringComparison.Ordinal);
-        await OkAsync(server, "role", "revoke-config", "team", "my orders");
+        Assert.DoesNotContain("orders", (await RunAsync(server, "role", "show", "team")).Out, StringComparison.Ordinal);
     }
 
     [Fact]
