@@ -42,7 +42,7 @@ internal sealed class ConfirmOption : Option<string[]>
         Invocation call,
         Func<Confirmed, Task<T>> send,
         CancellationToken stop,
-        Func<Task<PublishResult>>? preview = null
+        Func<Confirmed, Task<PublishResult>>? preview = null
     )
     {
         Confirmed confirmed = new(Words(call));
@@ -55,14 +55,17 @@ internal sealed class ConfirmOption : Option<string[]>
             catch (ConcordServerException refused)
                 when (refused.Detail.Confirm.Except(confirmed.Words).Any() && Question.CanAsk(call))
             {
+                confirmed = new([.. confirmed.Words.Union(refused.Detail.Confirm)], refused.Detail.Plan);
                 if (preview is not null && refused.Detail.Confirm.Contains(Harms.Others))
                 {
-                    ChangeList.Write(call.Screen, (await preview()).Diff);
+                    // The word also adds what the refused plan has left out.
+                    var widened = await preview(confirmed with { Plan = "" });
+                    confirmed = confirmed with { Plan = widened.Plan };
+                    ChangeList.Write(call.Screen, widened.Diff);
                     await call.Host.Out.FlushAsync(stop);
                 }
 
                 await AskAsync(call, refused.Detail, stop);
-                confirmed = new([.. confirmed.Words.Union(refused.Detail.Confirm)], refused.Detail.Plan);
             }
         }
     }

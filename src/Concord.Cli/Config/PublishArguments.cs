@@ -71,7 +71,7 @@ internal sealed class PublishArguments(string[] harms, bool needsMessage = true,
             call,
             given => send(Options(call, given)),
             stop,
-            () => send(Options(call) with { DryRun = true })
+            given => send(Options(call, given) with { DryRun = true })
         );
 
     private PublishOptions Options(Invocation call, Confirmed given) =>

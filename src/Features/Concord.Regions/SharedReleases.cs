@@ -395,7 +395,7 @@ public sealed class SharedReleases(
         Task AdoptAsync(ReleaseTarget place, ReleaseRequest request) =>
             new ConfigReleases(configs, time, logging.CreateLogger<ConfigReleases>())
             {
-                Pipeline = pipeline.With(new NotePolicy(target, value.Version, note)),
+                Pipeline = pipeline.With(new LocalKillPolicy(noted)).With(new NotePolicy(target, value.Version, note)),
             }.AdoptAsync(
                 place,
                 known =>

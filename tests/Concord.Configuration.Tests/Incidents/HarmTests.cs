@@ -76,12 +76,15 @@ public sealed class HarmTests : HistoryTest
         Assert.Equal("Others have drafted this change: the draft of shop/prod/application, by ann.", error.Message);
     }
 
-    [Fact]
-    public async Task A_list_that_two_people_have_edited_belongs_to_neither()
+    [Theory]
+    [InlineData("hosts:1", "y")]
+    [InlineData("hosts:0", "x")]
+    public async Task What_two_people_have_written_is_neither_published_nor_left_out(string key, string value)
     {
         await Centre.ReleaseAsync(Prod, "hosts[0]=a\nhosts[1]=b");
         await EditAsync("hosts:0", "x", "ann");
-        await EditAsync("hosts:1", "y", "bot");
+        await EditAsync(key, value, "bot");
+        await EditAsync("port", "2", "bot");
 
         Assert.Equal(["others"], (await RefusedAsync(() => PublishAsync(Prod, "bot"))).Confirm);
     }
@@ -136,17 +139,22 @@ public sealed class HarmTests : HistoryTest
         Assert.Equal(isHarm, Centre.Store.State().PublishedDocument(ConfigCentre.Path(path)) is not null);
     }
 
-    [Fact]
-    public async Task A_rollback_may_remove_an_overlay_but_not_the_environment()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rollback_may_remove_an_overlay_but_not_the_settings_of_an_environment(bool hasSecret)
     {
         await Centre.ReleaseAsync("shop/default", "a=0");
-        await Centre.ReleaseAsync(Prod, "a=1");
+        await Centre.ReleaseAsync("shop/prod/flags", "pay.enabled=true");
+        await Centre.PutAsync(Prod, "a=1\n");
+        await (hasSecret ? Centre.PutSecretAsync(Prod, "password", "one") : Task.CompletedTask);
+        await PublishAsync(Prod);
         await Centre.ReleaseAsync("shop/prod@zone=a", "a=2");
         Connect("prod", "zone=a");
         var undo = new ConfigUndo(Releases);
 
-        await undo.ApplyAsync(new([]) { Revert = 3 }, Request("ann"), Cancellation);
-        var error = await RefusedAsync(() => undo.ApplyAsync(new([]) { Revert = 2 }, Request("ann"), Cancellation));
+        await undo.ApplyAsync(new([]) { Revert = 4 }, Request("ann"), Cancellation);
+        var error = await RefusedAsync(() => undo.ApplyAsync(new([]) { Revert = 3 }, Request("ann"), Cancellation));
 
         Assert.Equal(["delete"], error.Confirm);
     }

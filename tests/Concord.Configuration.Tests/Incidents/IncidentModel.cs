@@ -301,8 +301,14 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         ReviewAction request = new(author) { Confirmed = Confirm() };
         var report = await Reviews(null).RequestAsync([ConfigCentre.Target(name)], 0, request, default);
         var keys = (report.Change?.Changes ?? []).Select(static one => (one.Path, one.Key)).ToList();
-        RequireOwn(keys, author, []);
-        _ledger = _ledger with { Authors = _ledger.Authors.Adopted(keys, author) };
+
+        // If somebody else has requested the same change, that review is returned as it is.
+        if (report.Review.Author == author)
+        {
+            RequireOwn(keys, author, []);
+            _ledger = _ledger with { Authors = _ledger.Authors.Adopted(keys, author) };
+        }
+
         KeepConfirmations(report.Review.Number);
         var asked = NewValues(report);
         Note($"review {report.Review.Number}");
@@ -541,7 +547,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
             {
                 IncidentBug.OthersRideAlong => _step.Confirmed.Append(Harms.Others),
                 IncidentBug.LockOutNeedsNoWord => _step.Confirmed.Append(Harms.LockOut),
-                IncidentBug.RollbackRevives => _step.Confirmed.Append(Harms.Secrets),
+                IncidentBug.RollbackRevives when _step.Revert is null => _step.Confirmed.Append(Harms.Secrets),
                 _ => _step.Confirmed,
             }
         );

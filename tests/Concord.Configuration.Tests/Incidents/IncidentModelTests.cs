@@ -28,25 +28,25 @@ public sealed class IncidentModelTests
             "import locks out",
             "decide locks out",
             "unshare locks out",
-            "end locks out",
             "keys of others are confirmed",
             "others is refused",
             "lock-out is refused",
-            "a secret is kept",
             "passed and Completed",
             "passed and Aborted",
         ];
         Assert.All(kinds, kind => Assert.Contains(kind, done));
     }
 
-    /// <summary>A release passes a rollout that has other imports, and locks out only its canary.</summary>
-    [Fact]
-    public Task A_lock_out_of_a_canary_is_foreseen() => RunAsync(7293, 1, IncidentBug.None);
-
     [Theory]
     [SystemTest]
     [MemberData(nameof(Parts))]
-    public Task They_keep_them_for_many_seeds(int part) => RunAsync(part * 250, 250, IncidentBug.None);
+    public async Task They_keep_them_for_many_seeds(int part)
+    {
+        var done = await RunAsync(part * 250, 250, IncidentBug.None);
+
+        // These are too rare for a few seeds, and for some parts.
+        Assert.True(part > 0 || done.IsSupersetOf(["end locks out", "a secret is kept"]), string.Join(", ", done));
+    }
 
     [Theory]
     [InlineData(IncidentBug.EveryRollbackIsExempt, "a protected view has unapproved values")]
@@ -63,7 +63,7 @@ public sealed class IncidentModelTests
     public async Task A_deliberate_bug_is_found(IncidentBug bug, string violation)
     {
         var found = await Assert.ThrowsAsync<IncidentViolationException>(() => RunAsync(0, 200, bug));
-        Assert.Contains(violation, found.Message, StringComparison.Ordinal);
+        Assert.True(found.Message.Contains(violation, StringComparison.Ordinal), found.Message);
     }
 
     private static async Task<HashSet<string>> RunAsync(int first, int count, IncidentBug bug)

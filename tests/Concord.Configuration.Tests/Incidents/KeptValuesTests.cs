@@ -102,6 +102,17 @@ public sealed class KeptValuesTests : HistoryTest
     }
 
     [Fact]
+    public async Task A_policy_says_that_kept_secrets_end_the_exemption_for_going_back()
+    {
+        await RotateAndKillAsync();
+        await Centre.ProtectAsync(Prod);
+
+        var error = await ConfigErrors.Of(() => Centre.UndoAsync(BackTo(2)), ConfigErrorCode.ReviewRequired, "");
+
+        Assert.EndsWith("secrets and flags (see --confirm secrets,flags).", error.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Keeping_and_confirming_the_same_is_refused()
     {
         await RotateAndKillAsync();

@@ -62,7 +62,7 @@ public sealed class KillSwitchTests : IAsyncDisposable
         await _centre.SwitchAsync(Prod, "pay", true);
         await _centre.ReleaseAsync("shop/prod/flags@zone=eu", On);
 
-        Assert.Single((await ApplyAsync(Prod, new(Off()) { Draft = true })).Overlays);
+        Assert.Single((await ApplyAsync(Prod, new(Off()) { Draft = true, Author = "ann" })).Overlays);
         Assert.True(IsOn("prod", "zone=eu"));
         await _centre.PublishAsync(Prod);
 

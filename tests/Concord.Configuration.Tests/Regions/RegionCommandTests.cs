@@ -116,6 +116,39 @@ public sealed class RegionCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_shared_release_does_not_undo_the_kill_switch_of_one_region()
+    {
+        await RunAsync(0, "flag on orders/prod pay");
+        await PublishAsync("1");
+        await RunAsync(1, "flag off orders/prod pay");
+
+        Assert.Contains(
+            "would switch on the flag 'pay'",
+            (await PublishAsync("2", exitCode: 1)).Error,
+            StringComparison.Ordinal
+        );
+
+        await RunAsync(0, "flag off orders/prod pay");
+        await PublishAsync("3");
+        await RunAsync(0, "flag on orders/prod pay");
+        await PublishAsync("4");
+        Assert.Equal("true", (await RunAsync(1, "config get orders/prod/flags pay:enabled -o value")).Out.Trim());
+    }
+
+    [Fact]
+    public async Task A_kill_switch_for_all_regions_needs_no_rollout_where_a_policy_allows_that()
+    {
+        await RunAsync(0, "flag on orders/prod pay");
+        await PublishAsync("1");
+        await RunAsync(1, "policy set orders/prod --strategy canary --allow-flag-off");
+
+        await RunAsync(0, "flag off orders/prod pay");
+        await RunAsync(0, "config publish orders/prod -m m --all-regions");
+
+        Assert.Equal("false", (await RunAsync(1, "config get orders/prod/flags pay:enabled -o value")).Out.Trim());
+    }
+
+    [Fact]
     public async Task A_region_that_does_not_answer_is_no_success_and_catches_up()
     {
         await using var world = await RegionWorld.StartAsync(3);

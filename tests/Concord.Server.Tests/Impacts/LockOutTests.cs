@@ -172,6 +172,25 @@ public sealed class LockOutTests : ImpactFleet
     }
 
     [Fact]
+    public async Task A_release_that_passes_a_rollout_is_refused_if_it_locks_out_only_its_canaries()
+    {
+        Files.Write("both.yaml", "- platform\n- mail");
+        await ArrangeAsync(
+            "config put mail/default Smtp=one",
+            "config publish mail/default -m mail",
+            "role grant-config shop read mail",
+            "config put shop/default/imports --file ~/both.yaml",
+            "rollout start shop/default -m import --bake manual",
+            "config put mail/default Key=one --secret"
+        );
+
+        var refused = await AsAsync("root", "config publish mail/default -m key");
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("may not read the secrets of mail/default", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_review_stops_at_a_role_that_its_request_has_not_confirmed()
     {
         await ArrangeAsync(Secret, $"{Request} --confirm lock-out", "role add job");

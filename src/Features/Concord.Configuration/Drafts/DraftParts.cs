@@ -38,7 +38,13 @@ internal static class DraftParts
     /// The next version of a draft with its parts. A new value ends a rejection, and a value by somebody else takes
     /// the key out of its review. Both need that nothing of another person's change is left in the unit.
     /// </summary>
-    public static DraftRecord AfterEdit(ConfigState state, ConfigPath path, DraftRecord next)
+    /// <param name="named">Keys that the writer has set. They have written them also if the value was drafted.</param>
+    public static DraftRecord AfterEdit(
+        ConfigState state,
+        ConfigPath path,
+        DraftRecord next,
+        IEnumerable<string>? named = null
+    )
     {
         next = next with { Parts = null, EditRevision = 0 };
         if (state.Draft(path)?.Record is not { } previous || (previous.Parts is null && IsOwn(previous.Authors)))
@@ -47,7 +53,7 @@ internal static class DraftParts
         }
 
         var (before, partOf) = (Changes(state, path, previous), Finder(previous));
-        var fresh = new DraftPart([next.Author]);
+        var (fresh, set) = (new DraftPart([next.Author]), (named ?? []).ToHashSet(KeyText.Identity));
         return With(next, Changes(state, path, next).Select(unit => (unit.Key, Next(unit))));
 
         DraftPart Next(IGrouping<string, ValueChange> unit)
@@ -57,8 +63,9 @@ internal static class DraftParts
 
             // A deletion or another format changes the keys of a review, so it belongs to the same review.
             var isOfAllKeys = unit.Key == ChangeUnits.Document && Only(previous) is not null && IsOwn(part.Authors);
+            var isRepeated = unit.Any(one => set.Contains(one.Key)) && !IsOwn(part.Authors);
             return old.Count == 0 && !isOfAllKeys ? fresh
-                : kept == old.Count && kept == unit.Count() ? part
+                : kept == old.Count && kept == unit.Count() && !isRepeated ? part
                 : IsOwn(part.Authors) ? (part.IsRejected ? fresh : fresh with { Review = part.Review })
                 : kept == 0 ? fresh
                 : part with

@@ -1,8 +1,10 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
+using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
+using Concord.Routing;
 
 namespace Concord.Configuration.Releases;
 
@@ -56,6 +58,15 @@ internal static class AdoptionPlanner
             );
         }
 
-        return new(actor, ChangeKind.Adoption, changes);
+        return new(actor, ChangeKind.Adoption, changes) { TurnsFlagOff = changes.TrueForAll(OnlyTurnsFlagsOff) };
     }
+
+    /// <summary>A kill switch that adds an inherited flag to a document also writes its id.</summary>
+    private static bool OnlyTurnsFlagsOff(DocumentChange change) =>
+        change.Path.Name == FlagDocuments.Name
+        && KeyDiff
+            .Of(change.Path, change.Before, change.After)
+            .All(static one =>
+                (one.Key.Split(':'), one.Old, one.New) is ([_, "enabled"], _, "false") or ([_, "id"], null, _)
+            );
 }

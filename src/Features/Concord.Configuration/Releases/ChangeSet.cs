@@ -45,6 +45,12 @@ public sealed record DocumentChange(
     /// <summary>For the completion of a rollout, which has no drafts: the people who drafted its start.</summary>
     public IReadOnlyList<string>? DraftedBy { get; init; }
 
+    /// <summary>A rollback would have deleted the document, but keeps secrets or flags in it.</summary>
+    internal bool IsEmptied { get; init; }
+
+    /// <summary>Its readers lose its settings.</summary>
+    internal bool Deletes => After is null || IsEmptied;
+
     /// <summary>False for a deletion and a rollback.</summary>
     public bool StoresText => After is not null && RestoredFrom is null;
 }
@@ -78,7 +84,7 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     /// <summary>It edits one flag that the request has named.</summary>
     public bool EditsFlag { get; init; }
 
-    /// <summary>It does nothing but turn an existing flag off.</summary>
+    /// <summary>It does nothing but turn flags off.</summary>
     public bool TurnsFlagOff { get; init; }
 
     /// <summary>True if it must work in a full store: it stores no text, or it may end an incident.</summary>

@@ -48,16 +48,19 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         IReadOnlyList<ReleaseTarget> targets,
         ReleaseRequest request,
         CancellationToken cancellation
-    ) =>
-        ReleaseAsync(
-            (state, spelled, actor) =>
-                new KeptValues(state, request.Confirmed).LeaveOut(
-                    RollbackPlanner.Plan(state, toRelease, spelled, actor)
-                ),
-            targets,
-            request,
-            cancellation
-        );
+    )
+    {
+        return ReleaseAsync(Plan, targets, request, cancellation);
+
+        ChangeSet Plan(ConfigState state, IReadOnlyList<ReleaseTarget> spelled, Actor actor)
+        {
+            var whole = RollbackPlanner.Plan(state, toRelease, spelled, actor);
+
+            // The errors below name keys.
+            state.Rights.RequirePublish(whole.Paths, spelled);
+            return new KeptValues(state, request.Confirmed).LeaveOut(whole);
+        }
+    }
 
     /// <summary>Publishes exactly these documents for an application in one environment.</summary>
     /// <param name="documents">Called for each attempt, with the target as this cluster names it.</param>

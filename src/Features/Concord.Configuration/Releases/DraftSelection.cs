@@ -42,6 +42,10 @@ internal sealed record DraftedUnit(ConfigPath Path, string? Unit, DraftPart Part
         || Part.Authors.All(author => People.AreSame(rights, author, actor.Author))
         || (Holder is { } review && People.AreSame(rights, review.Timeline[0].Actor.Author, actor.Author));
 
+    /// <summary>Leaving it out would publish only a part of what the actor has written.</summary>
+    public bool Concerns(Actor actor, ConfigRights rights) =>
+        BelongsTo(actor, rights) || Part.Authors.Any(author => People.AreSame(rights, author, actor.Author));
+
     private static string NameOf(DraftedUnit one) =>
         one.Unit is null or ChangeUnits.Document
             ? $"the draft of {one.Path}"
@@ -87,7 +91,7 @@ internal sealed record DraftSelection
         var asked = units.FindAll(static one => one.IsAsked);
         if (!TakesOthers && !IgnoresReviews)
         {
-            asked = WithoutOthers(asked, targets, one => one.BelongsTo(actor, state.Rights));
+            asked = WithoutOthers(asked, targets, one => one.Concerns(actor, state.Rights));
         }
 
         var joined = asked

@@ -124,6 +124,7 @@ internal sealed class KeptValues(ConfigState state, Confirmations confirmed)
             {
                 After = UndoneUnits.CopyKeys(state, change.Path, from: change.After, into: change.Before, keys),
                 RestoredFrom = null,
+                IsEmptied = change.Deletes,
             };
     }
 
@@ -170,7 +171,7 @@ internal sealed class KeptValues(ConfigState state, Confirmations confirmed)
     /// <summary>The flags that a change switches on in some view, with each document of flags in that view.</summary>
     private IEnumerable<(ConfigPath Path, string Name, bool Exists)> FlagsSwitchedOn(ChangeSet change)
     {
-        if (!change.Paths.Any(static path => path.Name == FlagDocuments.Name))
+        if (!change.Paths.Any(static path => path.Name == FlagDocuments.Name || path.IsImports))
         {
             return [];
         }

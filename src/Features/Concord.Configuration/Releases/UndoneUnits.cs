@@ -28,7 +28,7 @@ internal static class UndoneUnits
         ?? throw Refusal.Of(
             ConfigErrorCode.CannotEdit,
             $"'{ConfigNames.Shorten(string.Join("', '", units))}' of {path} cannot be taken back alone.",
-            "Edit the document and publish it, or roll all of it back.",
+            "Edit the document and publish it, or roll all of it back with --confirm secrets,flags.",
             "targets"
         );
 

@@ -1,5 +1,7 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Storage;
 using Concord.Documents.Model;
+using Concord.Routing;
 
 namespace Concord.Configuration.Releases.Impacts;
 
@@ -14,9 +16,7 @@ internal sealed class Deletions(ChangeContext context)
 
     private HashSet<ConfigPath> Deleted =>
         field ??= [
-            .. context
-                .Change.Documents.Where(one => one.After is null && !IsUndone(one.Path))
-                .Select(static one => one.Path),
+            .. context.Change.Documents.Where(one => one.Deletes && !IsUndone(one.Path)).Select(static one => one.Path),
         ];
 
     /// <param name="effect">That on a view whose values change.</param>
@@ -41,10 +41,18 @@ internal sealed class Deletions(ChangeContext context)
     }
 
     /// <summary>
-    /// Taking back a new overlay is the purpose of a rollback, also of one from another region. Emptying an environment
-    /// is not.
+    /// Taking back a new layer is the purpose of a rollback, also of one from another region. Taking all settings of an
+    /// environment is not.
     /// </summary>
     private bool IsUndone(ConfigPath path) =>
-        context.After.IsPublished(path.Application, path.Environment)
-        && (context.Change.Kind == ChangeKind.Rollback || context.GoesBackIn(new(path.Application, path.Environment)));
+        (context.Change.Kind == ChangeKind.Rollback || context.GoesBackIn(new(path.Application, path.Environment)))
+        && (!HasSettings(path) || context.After.Heads(path.Application, path.Environment).Any(Stays));
+
+    private bool Stays(PublishedHead head) =>
+        !head.Removed
+        && HasSettings(head.Path)
+        && !context.Change.Documents.Any(one => one.IsEmptied && one.Path == head.Path);
+
+    private static bool HasSettings(ConfigPath path) =>
+        !path.IsImports && path.Audience.IsEmpty && path.Name != FlagDocuments.Name;
 }

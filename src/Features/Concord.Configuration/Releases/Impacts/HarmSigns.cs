@@ -10,7 +10,7 @@ namespace Concord.Configuration.Releases.Impacts;
 internal static class HarmSigns
 {
     public static bool AreIn(ChangeContext context) =>
-        context.Change.Documents.Any(static one => one.After is null)
+        context.Change.Documents.Any(static one => one.Deletes)
         || context.ForCanaries.Append(context).Any(MayNeedNewRight);
 
     /// <summary>A view needs rights for its layers, and for the layers whose secrets are not overridden.</summary>
