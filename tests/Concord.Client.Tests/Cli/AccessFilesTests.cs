@@ -272,6 +272,17 @@ public sealed class AccessFilesTests : TeamTest
     }
 
     [Fact]
+    public async Task A_freeze_that_was_lifted_by_hand_is_drift()
+    {
+        WriteAccess("policies: {shop/prod: {approvals: 1, freezes: [2000-01-01..2000-02-01]}}");
+        await RunAsync(Apply);
+
+        await RunAsync("policy set shop/prod --freeze none");
+
+        Assert.Matches("drift: .*policy shop/prod.*: freezes", await RunAsync(Apply, 3));
+    }
+
+    [Fact]
     public async Task An_export_knows_a_policy_until_the_files_have_changed_it()
     {
         await RunAsync("policy set shop/prod --approvals 2");

@@ -113,6 +113,19 @@ public sealed class EnvironmentCommandTests : TeamTest
     }
 
     [Fact]
+    public async Task A_promotion_does_not_override_a_secret_that_the_target_inherits()
+    {
+        await ReleaseAsync("shop/dev", "pw=plain rate=2");
+        await ReleaseAsync("shop/prod", "rate=1");
+        await ReleaseAsync("shop/default", "pw=hunter2 --secret");
+
+        await RunAsync(Promote);
+
+        await RunAsync("config publish --all -m x");
+        Assert.Equal("pw=hunter2\nrate=2\n", await RunAsync("config get shop/prod --reveal -o properties"));
+    }
+
+    [Fact]
     public async Task A_promotion_replaces_a_key_that_another_has_drafted_only_by_force()
     {
         await ReleaseAsync("shop/dev", "a=2 b=2");

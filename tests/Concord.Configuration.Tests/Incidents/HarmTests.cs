@@ -139,6 +139,16 @@ public sealed class HarmTests : HistoryTest
         Assert.Equal(isHarm, Centre.Store.State().PublishedDocument(ConfigCentre.Path(path)) is not null);
     }
 
+    [Fact]
+    public async Task Deleting_what_only_a_mirror_follows_is_refused()
+    {
+        await Centre.ReleaseAsync(Prod, "a=1");
+        _mirrors.Add(new("cache", ConfigCentre.Key("shop", "prod"), WithSecrets: false));
+        await DeleteAsync(Prod);
+
+        Assert.Equal(["delete"], (await RefusedAsync(() => PublishAsync(Prod))).Confirm);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -197,6 +207,18 @@ public sealed class HarmTests : HistoryTest
         var refusal = await Record.ExceptionAsync(() => PublishAsync(path));
 
         Assert.Equal(isHarm ? ["lock-out"] : null, (refusal as ConfigException)?.Error.Confirm);
+    }
+
+    [Fact]
+    public async Task Importing_a_secret_is_examined_also_without_access_control()
+    {
+        await Centre.PutSecretAsync("common/default", "password", "one");
+        await Centre.PublishAsync("common/default");
+        await Centre.ReleaseAsync(Prod, "a=1");
+        _mirrors.Add(new("cache", ConfigCentre.Key("shop", "prod"), WithSecrets: true));
+        await Centre.PutAsync("shop/prod/imports", ConfigFormat.Yaml, "- common\n");
+
+        Assert.Equal(["lock-out"], (await RefusedAsync(() => PublishAsync(Prod))).Confirm);
     }
 
     [Fact]

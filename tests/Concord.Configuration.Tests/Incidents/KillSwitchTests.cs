@@ -109,6 +109,16 @@ public sealed class KillSwitchTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_switch_in_the_defaults_names_the_instances_of_each_environment()
+    {
+        await _centre.SwitchAsync("shop/default", "pay", true);
+
+        var off = await ApplyAsync("shop/default", Off(), Instance("prod") with { IsRefused = true });
+
+        Assert.Equal("Release 2 is published, but 'pay' stays on for web-1 (locked out).", off.StaysOn?.Message);
+    }
+
+    [Fact]
     public async Task A_flag_that_would_be_true_while_off_is_refused_but_a_stored_one_goes_off()
     {
         var variant = new FlagInfo.Types.Variant { Name = "new", Value = "true" };

@@ -116,6 +116,20 @@ public sealed class RegionCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_region_that_waits_for_its_own_rollout_has_not_refused()
+    {
+        await PublishAsync("1");
+        await RunAsync(1, "config put orders/prod limit=local");
+        await RunAsync(1, "rollout start orders/prod -m m");
+
+        var published = PublishAsync("2");
+        await ShowsAsync(1, "status", "The shared release orders/prod is failing");
+        await RunAsync(1, "rollout abort orders/prod");
+
+        Assert.Contains("All regions have published", (await published).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_shared_release_does_not_undo_the_kill_switch_of_one_region()
     {
         await RunAsync(0, "flag on orders/prod pay");

@@ -66,6 +66,35 @@ public sealed class HttpSubscriberTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_release_is_pending_until_the_one_that_replaced_it_is_answered()
+    {
+        await using var events = await WatchAsync(0, "instance=web");
+        await ReportAsync(await NextAsync(events));
+        await PublishAsync("second");
+        var third = await PublishAsync("third");
+
+        Assert.Equal((1, 0), await CountsAsync());
+        await ReportAsync(third);
+        await Wait.UntilAsync(async () => await CountsAsync() == (0, 1), "release 2 is superseded");
+
+        Task ReportAsync(JsonNode view) =>
+            PostAsync(0, "report?instance=web", $$"""{"applied":{ {{Name(view)}} } }""", HttpStatusCode.NoContent);
+
+        async Task<JsonNode> PublishAsync(string mode)
+        {
+            await _cluster.RunAsync(0, "", $"config put shop/prod mode={mode}");
+            await _cluster.RunAsync(0, "", $"config publish shop/prod -m {mode}");
+            return await NextAsync(events);
+        }
+
+        async Task<(int Pending, int Superseded)> CountsAsync()
+        {
+            var outcome = JsonNode.Parse(await _http.GetStringAsync(new Uri(At(0, ""), "/v1/releases/2/outcome")))!;
+            return ((int)outcome["pending"]!, (int)outcome["superseded"]!);
+        }
+    }
+
+    [Fact]
     public async Task A_stream_reports_its_key_usage_to_another_member()
     {
         await using var events = await WatchAsync(0, "instance=web");

@@ -45,6 +45,18 @@ public sealed class SecretDraftTests : SecretFixture
     }
 
     [Fact]
+    public async Task A_document_with_the_mask_of_a_drafted_secret_keeps_its_rotation()
+    {
+        await ReleaseSecretAsync("old");
+        var drafted = (await Centre.PutSecretAsync(Prod, "a", "new")).Record;
+
+        await PutAsync(drafted.Format, drafted.Content + "\n");
+        await Centre.PublishAsync(Prod);
+
+        Assert.Equal("a=new", Delivered());
+    }
+
+    [Fact]
     public async Task Random_values_mean_the_same_as_secrets_and_are_literal_when_they_are_set()
     {
         string[] pieces = ["${k}", "${${n}}", "$${", "}", "$ ", "x", " ", "\n", "\"", "\\", "é", "(", ")"];
