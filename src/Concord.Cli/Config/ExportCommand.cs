@@ -168,11 +168,11 @@ internal sealed class ExportCommand : CliCommand
         var saved = new List<ExportedConfiguration>();
         try
         {
+            var files = published.Select(one => Path.Combine(directory, FileNameOf(one))).ToList();
             Directory.CreateDirectory(directory);
             await ClaimAsync(directory, published[0].Path, stop);
-            foreach (var one in published)
+            foreach (var (one, file) in published.Zip(files))
             {
-                var file = Path.Combine(directory, FileNameOf(one));
                 await File.WriteAllTextAsync(file, one.Document.Content, stop);
                 await ExportMark.WriteAsync(file, one.Document, stop);
                 saved.Add(Describe(one, content: null, file));

@@ -188,13 +188,14 @@ public sealed class ApplyCommandTests : TeamTest
     }
 
     [Fact]
-    public async Task An_export_warns_if_it_overwrites_another_environment()
+    public async Task An_export_does_not_overwrite_that_of_another_environment()
     {
         await ReleaseAsync("shop/dev", "a=1");
         await ReleaseAsync("shop/prod", "a=2");
 
-        Assert.DoesNotMatch("warning", await RunAsync("config export shop/dev --to DIR"));
-        Assert.Matches("warning: .* shop/dev", await RunAsync("config export shop/prod --to DIR"));
+        await RunAsync("config export shop/dev --to DIR");
+        Assert.Matches("has an export of shop/dev", await RunAsync("config export shop/prod --to DIR", 3));
+        await RunAsync("config export shop/dev --to DIR");
     }
 
     [Fact]

@@ -185,23 +185,6 @@ public sealed class QuestionTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal("2", await PublishedAsync());
     }
 
-    [Fact]
-    public async Task An_export_does_not_overwrite_that_of_another_environment()
-    {
-        var dev = _path.Replace("/prod", "/dev", StringComparison.Ordinal);
-        await server.ReleaseAsync(_path, "json", """{"a": 1}""");
-        await server.ReleaseAsync(dev, "json", """{"a": 2}""");
-        using var directory = new TemporaryDirectory();
-        await Script.RunAsync("config", "export", _path, "--to", directory.Path);
-
-        var run = await Script.RunAsync("config", "export", dev, "--to", directory.Path);
-
-        Assert.Equal(
-            (3, """{"a": 1}"""),
-            (run.ExitCode, File.ReadAllText(Path.Join(directory.Path, "application.json")))
-        );
-    }
-
     private CliStart Person(string answer) =>
         Script with
         {

@@ -127,7 +127,16 @@ internal sealed class IncidentChecks(
     {
         var staged = _now.Canary.Since(_before.Canary).FindAll(one => _now.Stable[one] != one.Value);
         var fresh = (step.Ended is null ? changed.Concat(staged) : []).ToList();
-        var isPrevious = step.IsUndo && _now.Stable.In(Prod).IsSameAs(ledger.Previous.In(Prod));
+
+        // Going back may keep secrets and flags, and with them the secrets of lower layers.
+        var isPrevious =
+            step.IsUndo
+            && _now.Stable.In(Prod)
+                .Since(ledger.Previous.In(Prod))
+                .TrueForAll(static one => one.Key == "password" || one.Key.StartsWith("pay:", StringComparison.Ordinal))
+            && !changed.Exists(one =>
+                IsProtected(one) && one is { Key: "pay:enabled", Value: "true" } && ledger.Previous[one] != "true"
+            );
         var unapproved = fresh.FindAll(one =>
             IsProtected(one)
             && !(step.IsExemptFlagOff && one is { Key: "pay:enabled", Value: "false" })

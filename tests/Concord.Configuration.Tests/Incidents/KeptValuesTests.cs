@@ -101,15 +101,47 @@ public sealed class KeptValuesTests : HistoryTest
         Assert.Equal("This would only take back secrets or switch flags on: 'pay'.", error.Message);
     }
 
-    [Fact]
-    public async Task A_policy_says_that_kept_secrets_end_the_exemption_for_going_back()
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(0, false)]
+    public async Task Going_back_needs_no_approval_also_if_it_keeps_a_secret(int laterReleases, bool isRefused)
     {
-        await RotateAndKillAsync();
+        await Centre.PutAsync(Prod, "a=1\n");
+        await Centre.PutSecretAsync(Prod, "password", "old");
+        await Centre.PublishAsync(Prod);
+        for (var release = 0; release <= laterReleases; release++)
+        {
+            await Centre.Drafts.EditAsync(Shop, [new("a", $"bad{release}")], [], null, "ann", Cancellation);
+            await Centre.PutSecretAsync(Prod, "password", $"new{release}");
+            await Centre.PublishAsync(Prod);
+        }
+
         await Centre.ProtectAsync(Prod);
 
-        var error = await ConfigErrors.Of(() => Centre.UndoAsync(BackTo(2)), ConfigErrorCode.ReviewRequired, "");
+        var refusal = await Record.ExceptionAsync(() => Centre.UndoAsync(BackTo(1)));
 
-        Assert.EndsWith("secrets and flags (see --confirm secrets,flags).", error.Remedy, StringComparison.Ordinal);
+        Assert.Equal(isRefused ? ConfigErrorCode.ReviewRequired : null, (refusal as ConfigException)?.Error.Code);
+        Assert.Equal(isRefused ? "a=bad1 password=new1" : "a=1 password=new0", Centre.Line(Prod));
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public async Task A_user_does_not_go_back_without_the_password_that_came_with_it(bool isOneRelease, bool isRevert)
+    {
+        await Centre.PutAsync(Prod, "db.user=one\n");
+        await Centre.PutSecretAsync(Prod, "db:password", "old");
+        await Centre.PublishAsync(Prod);
+        await Centre.Drafts.EditAsync(Shop, [new("db:user", "two")], [], null, "ann", Cancellation);
+        await (isOneRelease ? Task.CompletedTask : Centre.PublishAsync(Prod));
+        await Centre.PutSecretAsync(Prod, "db:password", "new");
+        await Centre.PublishAsync(Prod);
+
+        var refusal = await Record.ExceptionAsync(() => isRevert ? Centre.RevertAsync(2) : Centre.UndoAsync(BackTo(1)));
+
+        Assert.Equal(isOneRelease ? ["secrets"] : null, (refusal as ConfigException)?.Error.Confirm);
+        Assert.Equal($"db:password=new db:user={(isOneRelease ? "two" : "one")}", Centre.Line(Prod));
     }
 
     [Fact]
@@ -195,7 +227,7 @@ public sealed class KeptValuesTests : HistoryTest
         await Centre.PutSecretAsync(Prod, "dbs:0:password", "new");
         await Centre.PublishAsync(Prod);
 
-        var refusal = await Record.ExceptionAsync(() => Centre.UndoAsync(BackTo(1)));
+        var refusal = await Record.ExceptionAsync(() => Centre.UndoAsync(BackTo(1) with { Keeps = Restored.Secrets }));
 
         Assert.Equal(expected ?? "secrets", (refusal as ConfigException)?.Error.Confirm.Single() ?? Centre.Line(Prod));
     }

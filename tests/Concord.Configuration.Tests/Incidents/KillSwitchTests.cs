@@ -183,6 +183,37 @@ public sealed class KillSwitchTests : IAsyncDisposable
         Assert.Equal((true, false), (IsOn("dev"), IsOn("prod")));
     }
 
+    [Fact]
+    public async Task The_result_names_an_importer_that_turns_the_flag_on_itself()
+    {
+        await _centre.SwitchAsync("shared/default", "pay", true);
+        await _centre.ReleaseAsync("shop/dev", "a=1");
+        await _centre.ReleaseAsync("shop/prod/flags", On);
+        await _centre.ImportAsync("shop/default", "shared/flags");
+
+        var off = await _centre.SwitchAsync("shared/default", "pay", false);
+
+        Assert.EndsWith("'pay' stays on in shop/prod/flags.", off.StaysOn?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_overlay_that_no_connected_instance_gets_is_no_success()
+    {
+        await _centre.SwitchAsync(Prod, "pay", true);
+
+        var off = await ApplyAsync($"{Prod}@zone=ue", Off(), Instance("prod"));
+
+        Assert.EndsWith("because none has the labels zone=ue.", off.StaysOn?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_change_without_fields_is_refused()
+    {
+        await _centre.SwitchAsync(Prod, "pay", true);
+
+        await RefusesAsync(() => ApplyAsync(Prod, new() { Flag = Off().Flag }), "changes no field");
+    }
+
     private static ChangeFlagRequest Off() =>
         new()
         {

@@ -312,6 +312,7 @@ internal static class WaysInData
         {
             Id = Shop,
             Flag = new() { Name = "f" },
+            Fields = { "enabled" },
         }),
 
         ["concord.v1.Registry/Register"] = ("e", static caller => new RegisterRequest

@@ -101,7 +101,8 @@ internal sealed class ApplyPlan
             throw Refusal.Of(
                 ConfigErrorCode.Conflict,
                 $"This would overwrite changes that the files lack: {Refusal.Some(_drift.ConvertAll(NameOf))}.",
-                "Take them over with 'concord config export --all --to DIR', or overwrite them with --force.",
+                "Take releases over with 'concord config export --all --to DIR', and have drafts published or "
+                    + "discarded first. --force overwrites both.",
                 "force"
             );
         }

@@ -228,7 +228,7 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, bool
             throw Refusal.Invalid(
                 $"The flag '{flag}' would be on for everybody in {to}, because its audience in {from} is not copied.",
                 "keys",
-                $"Name the whole flag, or choose its audience with 'concord flag on {to.Application}/{to.Environment}'."
+                "Name the whole flag, or choose its audience with 'concord flag on'."
             );
         }
     }

@@ -34,7 +34,9 @@ public sealed class ApprovalPolicy : IChangePolicy
         }
         else
         {
-            RequireRules(check);
+            RequireApprovals(check);
+            RequireNoFreeze(check, context.Time);
+            RequireRollout(check, context.Request.Rollout);
         }
 
         if (check.Review is not null || emergency.Length > 0 || origin is not null)
@@ -49,25 +51,6 @@ public sealed class ApprovalPolicy : IChangePolicy
             var save = ApprovalRecords.Save(context.Before, Closed(context, review, emergency));
             context.Require(save.Comparisons);
             context.Write(save.Success);
-        }
-    }
-
-    private static void RequireRules(PolicyCheck check)
-    {
-        var context = check.Context;
-        try
-        {
-            RequireApprovals(check);
-            RequireNoFreeze(check, context.Time);
-            RequireRollout(check, context.Request.Rollout);
-        }
-        catch (ConfigException refused) when (context.Change.Kept.Count > 0)
-        {
-            var words = string.Join(',', context.Change.Kept.Select(static one => one.Word).Distinct());
-            var remedy =
-                $"{refused.Error.Remedy} Only the exact settings from before the last change are exempt, and this "
-                + $"keeps present {words.Replace(",", " and ", StringComparison.Ordinal)} (see --confirm {words}).";
-            throw new ConfigException(refused.Error with { Remedy = remedy }, refused);
         }
     }
 

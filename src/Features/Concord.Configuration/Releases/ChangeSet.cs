@@ -78,6 +78,9 @@ public sealed record ChangeSet(Actor Actor, ChangeKind Kind, IReadOnlyList<Docum
     /// <summary>The secrets and flags that a rollback or revert leaves as they are.</summary>
     internal IReadOnlyList<KeptValue> Kept { get; init; } = [];
 
+    /// <summary>The same rollback without keeping them. Null if nothing is kept.</summary>
+    internal ChangeSet? Whole { get; init; }
+
     /// <summary>The confirmed words by which it takes secrets back or switches flags on.</summary>
     internal IReadOnlyList<string> TakenBack { get; init; } = [];
 

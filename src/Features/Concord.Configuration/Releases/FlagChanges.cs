@@ -1,6 +1,7 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
+using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -51,6 +52,15 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
             );
         }
 
+        if (request is { Fields.Count: 0, Create: false, Remove: false })
+        {
+            throw Refusal.Invalid(
+                "The request changes no field of the flag.",
+                "fields",
+                "Name one, such as \"enabled\"."
+            );
+        }
+
         if (request.Draft)
         {
             // A draft reaches nobody, and announces new names in its notes.
@@ -66,20 +76,21 @@ public sealed class FlagChanges(ConfigDrafts drafts, ConfigReleases releases)
         }
 
         // The release is committed, so the census delays nothing.
-        if (await releases.Pipeline.TakeCensusAsync(releases.Store) is { } census)
+        if (await releases.Pipeline.TakeCensusAsync(releases.Store) is { } fleet)
         {
-            places.AddRange(
-                await releases.Store.ReadAsync(
-                    state => new FlagOff(state.Spelled(path), request.Flag.Name).Instances(state, census).ToList(),
-                    cancellation
-                )
-            );
+            places.AddRange(await releases.Store.ReadAsync(state => Missed(state, fleet), cancellation));
         }
 
         return outcome with
         {
             StaysOn = StaysOn(request, outcome, places),
         };
+
+        List<string> Missed(ConfigState state, InstanceCensus census)
+        {
+            var off = new FlagOff(state.Spelled(path), request.Flag.Name);
+            return [.. off.Instances(state, census), .. off.Unselected(census)];
+        }
     }
 
     private static ConfigError? StaysOn(ChangeFlagRequest request, FlagOutcome outcome, List<string> places)

@@ -43,16 +43,13 @@ internal sealed class FlagOff(ConfigPath path, string name)
     /// <summary>The places, each completing "It stays on".</summary>
     public IEnumerable<string> Places(ConfigState state) =>
         ViewsWithFlagOn(state)
+            .Concat(ImportersWithFlagOn(state))
             .Select(view => $"in {(view.Access.IsGrantedTo(state.Rights) ? ReachedViews.NameOf(view.Key) : Hidden)}")
             .Distinct();
 
     /// <summary>The instances that no release reaches, each completing "It stays on".</summary>
     public IEnumerable<string> Instances(ConfigState state, InstanceCensus census) =>
-        from one in census.Of(view =>
-            view.Application == path.Application
-            && view.Names.Contains(FlagDocuments.Name)
-            && (path.Environment == ConfigNames.DefaultEnvironment || Reach.AreSame(view.Environment, path.Environment))
-        )
+        from one in Followers(census)
         where one.View.Labels.Match(path.Selector) && (one.IsRefused || one.View.Release > 0)
         group one.Host by (one.View.Environment, one.View.Release, one.View.Labels) into same
         where same.Key.Release == 0 || WasOn(state, same.Key.Environment, same.Key.Labels, same.Key.Release)
@@ -62,6 +59,28 @@ internal sealed class FlagOff(ConfigPath path, string name)
             : "an instance" by same.Key.Release into hosts
         select $"for {Refusal.Some(hosts.Distinct().ToList())} "
             + (hosts.Key == 0 ? "(locked out)" : $"(fixed at release {hosts.Key})");
+
+    /// <summary>A misspelt label makes an overlay that nobody gets. It completes "It stays on".</summary>
+    public IEnumerable<string> Unselected(InstanceCensus census) =>
+        Followers(census).ToList() is [_, ..] all && !all.Exists(one => one.View.Labels.Match(path.Selector))
+            ? [$"for all connected instances, because none has the labels {path.Selector.Text}"]
+            : [];
+
+    private IEnumerable<CountedInstance> Followers(InstanceCensus census) =>
+        census.Of(view =>
+            view.Application == path.Application
+            && view.Names.Contains(FlagDocuments.Name)
+            && (path.Environment == ConfigNames.DefaultEnvironment || Reach.AreSame(view.Environment, path.Environment))
+        );
+
+    private IEnumerable<ResolvedView> ImportersWithFlagOn(ConfigState state) =>
+        from scope in AffectedScopes.Of(state, state, [new(path, 0, null, null)])
+        where scope.Application != path.Application
+        from key in ViewsIn(state, scope.Environment, scope.Application)
+        where ViewLayers.Of(state, key).Layers.Any(layer => layer.Head.Path == path)
+        let view = ResolvedView.Of(state, key)
+        where FlagSet.Of(view).Find(name) is { IsEnabled: true }
+        select view;
 
     private bool WasOn(ConfigState state, string environment, Labels labels, long release)
     {
@@ -86,9 +105,9 @@ internal sealed class FlagOff(ConfigPath path, string name)
             : [path.Environment];
 
     /// <summary>The view of the document's readers, and that of those among them who have one more overlay.</summary>
-    private IEnumerable<ViewKey> ViewsIn(ConfigState state, string environment)
+    private IEnumerable<ViewKey> ViewsIn(ConfigState state, string environment, string? importer = null)
     {
-        var own = FlagSet.KeyOf(path with { Environment = environment });
+        var own = FlagSet.KeyOf(path with { Application = importer ?? path.Application, Environment = environment });
         return ViewLayers
             .Of(state, own)
             .Selectors.Select(selector => selector.Items.Union(path.Selector.Items).ToList())

@@ -11,9 +11,17 @@ internal static class GoingBack
     /// <summary>
     /// True for a rollback after which an environment has the effective settings that it has now, or had before they
     /// last changed. Undoing a part of a release gives settings that never ran, and undoing the first leaves none.
-    /// The same must hold for each foreign document that its clients may read.
+    /// The same must hold for each foreign document that its clients may read. Keeping secrets and flags does not end
+    /// that, because the safe rollback must not be harder than the one that takes them back.
     /// </summary>
-    public static bool Holds(ChangeContext context, Scope scope)
+    public static bool Holds(ChangeContext context, Scope scope) =>
+        HoldsExactly(context, scope)
+        || (
+            context.Change.Whole is { } whole
+            && HoldsExactly(new(context.Before, whole, context.Request, context.Time), scope)
+        );
+
+    private static bool HoldsExactly(ChangeContext context, Scope scope)
     {
         try
         {

@@ -47,7 +47,7 @@ internal sealed class KeptValues(ConfigState state, Confirmations confirmed)
     /// <exception cref="ConfigException">Nothing is left, or the values cannot be kept.</exception>
     public ChangeSet LeaveOut(ChangeSet whole)
     {
-        var change = Reduced(whole, KeepSecrets);
+        var change = Reduced(whole, one => KeepSecrets(one, whole));
         var switchedOn = FlagsSwitchedOn(change).ToLookup(static one => one.Path, static one => one.Name);
         change = Reduced(change, one => KeepFlags(one, switchedOn[one.Path].ToHashSet(KeyText.Identity)));
         if (change.Documents.Count == 0)
@@ -59,6 +59,7 @@ internal sealed class KeptValues(ConfigState state, Confirmations confirmed)
         return change with
         {
             Kept = _kept,
+            Whole = change.Documents.SequenceEqual(whole.Documents) ? null : whole,
             TakenBack = [.. Harms.All.Where(_takenBack.Contains)],
             IsPartialUndo = whole.IsPartialUndo || (Frozen != 0 && !change.Documents.SequenceEqual(whole.Documents)),
         };
@@ -85,10 +86,26 @@ internal sealed class KeptValues(ConfigState state, Confirmations confirmed)
     }
 
     /// <summary>Null if nothing of the change is left.</summary>
-    private DocumentChange? KeepSecrets(DocumentChange change) =>
-        SecretMask.IsIn(change.Before?.Content) || SecretMask.IsIn(change.After?.Content)
-            ? Only(change, unit => WithoutSecrets(change.Path, unit))
-            : change;
+    private DocumentChange? KeepSecrets(DocumentChange change, ChangeSet whole)
+    {
+        if (!SecretMask.IsIn(change.Before?.Content) && !SecretMask.IsIn(change.After?.Content))
+        {
+            return change;
+        }
+
+        var rest = Only(change, unit => WithoutSecrets(change.Path, unit));
+        if (rest is not null && SplitLogin.Find(state, whole, rest, _kept) is var (secret, other))
+        {
+            throw Unconfirmed(
+                [Harms.Secrets],
+                $"The key{Shown(change.Path, other)} was changed together with the secret{Shown(change.Path, secret)}, "
+                    + "so its earlier value may not work with the present secret.",
+                "If it does, add --keep-secrets, or revert single keys."
+            );
+        }
+
+        return rest;
+    }
 
     private DocumentChange? KeepFlags(DocumentChange change, HashSet<string> switchedOn)
     {
@@ -247,7 +264,7 @@ internal sealed class KeptValues(ConfigState state, Confirmations confirmed)
                             ? $": {Refusal.Some(names)}."
                             : "."
                     ),
-                "An older secret may be revoked, and a flag may have been turned off for a reason."
+                "To undo an earlier release instead, name it to 'concord config revert'."
             );
 
     private string Shown(ConfigPath path, string name) =>

@@ -118,6 +118,12 @@ internal static class FlagsPage
 
     public static async Task<ChangeFlagResponse> ChangeAsync(Visit visit, ChangeFlagRequest request)
     {
+        if (request is { Fields.Count: 0, Create: false, Remove: false })
+        {
+            // The form was saved as it was.
+            return new();
+        }
+
         request.Confirm.Add(PublishForm.Confirmed(visit));
         return await Client(visit).ChangeFlagAsync(request, cancellationToken: visit.Aborted);
     }
