@@ -1,4 +1,6 @@
 using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -23,7 +25,7 @@ public sealed class DraftWritingTests
 
         Assert.Equal("# prices\na=2\nb=2\n", draft.Record.Content);
         Assert.Contains(draft.Notes, static note => note.EndsWith(": a.", StringComparison.Ordinal));
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         Assert.Equal("a=2 b=2", centre.Settings("orders", "prod"));
     }
 
@@ -125,10 +127,10 @@ public sealed class DraftWritingTests
     {
         await using var centre = new ConfigCentre();
         await centre.PutAsync("orders/prod", ConfigFormat.Yaml, before);
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         var mark = await MarkAsync(centre);
         await centre.PutAsync("orders/prod", ConfigFormat.Yaml, theirs);
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
 
         await ConfigErrors.Of(
             () => centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, yours), "bob", default, mark),
@@ -148,7 +150,7 @@ public sealed class DraftWritingTests
     {
         await using var centre = new ConfigCentre();
         await centre.PutAsync("orders/prod", ConfigFormat.Yaml, before);
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         await centre.Drafts.PutAsync(Orders, new(ConfigFormat.Yaml, theirs), "ann", default);
 
         await ConfigErrors.Of(
@@ -198,7 +200,7 @@ public sealed class DraftWritingTests
         var error = await RefusedAsync(centre, "ci", "debug=false\nv=2\n");
         await PutAsync(centre, "ci", "debug=false\nv=2\n", "*");
         await PutAsync(centre, "ci", "debug=false\nv=3\n");
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
 
         Assert.Equal(undone, Assert.Single(error.Collisions).Key);
         Assert.StartsWith("Release 2 by bob has published", error.Message, StringComparison.Ordinal);
@@ -442,7 +444,7 @@ public sealed class DraftWritingTests
         Assert.Contains(draft.Notes, static note =>
             note.StartsWith("This replaces what release 3 by ann has published: a.", StringComparison.Ordinal)
         );
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         Assert.Equal("a=5 b=1 c=1", centre.Settings("orders", "prod"));
     }
 
@@ -460,7 +462,7 @@ public sealed class DraftWritingTests
         foreach (var value in "12")
         {
             await centre.PutAsync("orders/prod", ConfigFormat.Xml, $"<c><a>{value}</a><b>{value}</b><d>1</d></c>");
-            await centre.PublishAsync("orders/prod");
+            await PublishAllAsync(centre);
         }
 
         await centre.PutAsync("orders/prod", ConfigFormat.Xml, drafted);
@@ -481,7 +483,7 @@ public sealed class DraftWritingTests
 
         Assert.Equal(drafted, centre.Store.State().Draft(Orders)!.Record.Content);
         await centre.PutAsync("orders/prod", ConfigFormat.Xml, corrected);
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         Assert.Equal(expected, centre.Settings("orders", "prod"));
     }
 
@@ -504,7 +506,7 @@ public sealed class DraftWritingTests
         await ReleaseAsync(centre, "ann", "a=1\nb=1\nc=1\n");
         await ReleaseAsync(centre, "bob", "a=2\nb=1\nc=1\n");
         await PutAsync(centre, "ann", "a=1\nb=2\nc=1\n", "1");
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         Assert.Equal("a=2 b=2 c=1", centre.Settings("orders", "prod"));
 
         Assert.Equal("a", Assert.Single((await RefusedAsync(centre, "ann", "a=1\nb=2\nc=2\n")).Collisions).Key);
@@ -550,7 +552,7 @@ public sealed class DraftWritingTests
 
         var outcome = await centre.Releases.PublishAsync(
             [ConfigCentre.Target("orders/prod")],
-            new("bob", "", DryRun: true),
+            new("bob", "", DryRun: true) { Confirmed = Confirmations.Of("others") },
             default
         );
         Assert.Equal(["ann"], Assert.Single(outcome.Plan.Others).Authors);
@@ -692,7 +694,7 @@ public sealed class DraftWritingTests
 
         var (changes, _) = await centre.History.DiffAsync([ConfigCentre.Target("orders/prod")], 0, 0, default);
         Assert.Equal(["b"], changes.Select(static change => change.Key));
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         Assert.Equal("a=1 b=1", centre.Settings("orders", "prod"));
     }
 
@@ -707,7 +709,7 @@ public sealed class DraftWritingTests
         await centre.Releases.RollbackAsync(1, [], new("ann", ""), default);
 
         await SetAsync("a", "2");
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         Assert.Equal("a=2 b=1 c=1", centre.Settings("orders", "prod"));
 
         Task<StoredDraft> SetAsync(string key, string value) =>
@@ -736,7 +738,7 @@ public sealed class DraftWritingTests
         }
 
         var draft = await SetKeyAsync(centre, "bob", key, "2", key == "b" ? "overwrite" : null);
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
 
         Assert.Equal(expected, centre.Settings("orders", "prod"));
         Assert.Contains(draft.Notes, static note => note.Contains("replaces what release 3", StringComparison.Ordinal));
@@ -777,7 +779,7 @@ public sealed class DraftWritingTests
         foreach (var text in (string[])[Text, isOrderPublished ? Ordered : changed])
         {
             await centre.PutAsync("orders/prod", ConfigFormat.Xml, text);
-            await centre.PublishAsync("orders/prod");
+            await PublishAllAsync(centre);
         }
 
         var error = await ConfigErrors.Of(
@@ -861,7 +863,7 @@ public sealed class DraftWritingTests
             "targets"
         );
         var draft = await PutAsync(centre, "bob", "# mine\na=2\nb=2\n", await MarkAsync(centre));
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
 
         Assert.Contains("without losing '# why'", error.Message, StringComparison.Ordinal);
         Assert.Contains(draft.Notes, static note => note.Contains("'# why'", StringComparison.Ordinal));
@@ -875,7 +877,7 @@ public sealed class DraftWritingTests
         foreach (var text in (string[])["a: &first 1\nb: 1\n", "a: 1\nb: 2\n"])
         {
             await centre.PutAsync("orders/prod", ConfigFormat.Yaml, text);
-            await centre.PublishAsync("orders/prod");
+            await PublishAllAsync(centre);
         }
 
         await DraftAsync();
@@ -913,7 +915,7 @@ public sealed class DraftWritingTests
     {
         await using var centre = new ConfigCentre();
         await centre.PutAsync("orders/prod", ConfigFormat.Json, """{"l": ["a", "b"]}""");
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         await SetKeyAsync(centre, "bob", "l:2", "c");
 
         var draft = await centre.Drafts.EditAsync(Orders, [], ["l:0"], null, "ann", default);
@@ -942,7 +944,7 @@ public sealed class DraftWritingTests
         var format = Enum.Parse<ConfigFormat>(formatName, ignoreCase: true);
         await using var centre = new ConfigCentre();
         await centre.PutAsync("orders/prod", format, published);
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         await centre.Drafts.PutAsync(Orders, new(format, first), "bob", default, await MarkAsync(centre));
 
         var draft = await centre.Drafts.PutAsync(Orders, new(format, second), "ann", default, await MarkAsync(centre));
@@ -961,7 +963,7 @@ public sealed class DraftWritingTests
         await centre.Releases.RollbackAsync(1, [], new("ann", ""), default);
 
         await PutAsync(centre, "bob", "a=2\n", "1-0");
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
         Assert.Equal("a=2", centre.Settings("orders", "prod"));
     }
 
@@ -972,7 +974,7 @@ public sealed class DraftWritingTests
         await using var centre = new ConfigCentre();
         await ReleaseAsync(centre, "ci", "a=1\nb=1\nc=1\n");
         await centre.Drafts.EditAsync(Orders, [KeyValuePair.Create("b", "2")], [], null, "ann", default);
-        await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new("ci", ""), default);
+        await PublishAllAsync(centre, "ci");
 
         Assert.Equal("b", Assert.Single((await RefusedAsync(centre, "ci", "a=2\nb=1\nc=1\n")).Collisions).Key);
 
@@ -1277,7 +1279,7 @@ public sealed class DraftWritingTests
     {
         await using var centre = new ConfigCentre();
         await centre.PutAsync("orders/prod", ConfigFormat.Yaml, "level:\n  org.hibernate: info\n");
-        await centre.PublishAsync("orders/prod");
+        await PublishAllAsync(centre);
 
         Assert.Empty((await SetKeyAsync(centre, "ann", "level:org.hibernate", "warn")).Notes);
         Assert.Contains(
@@ -1391,6 +1393,14 @@ public sealed class DraftWritingTests
         await PutAsync(centre, author, text, await MarkAsync(centre));
         await centre.Releases.PublishAsync([ConfigCentre.Target("orders/prod")], new(author, ""), default);
     }
+
+    /// <summary>Publishes the draft, whoever has written it.</summary>
+    private static Task<ReleaseOutcome> PublishAllAsync(ConfigCentre centre, string author = "ann") =>
+        centre.Releases.PublishAsync(
+            [ConfigCentre.Target("orders/prod")],
+            new(author, "") { Confirmed = Confirmations.Of("others") },
+            default
+        );
 
     private static Task<StoredDraft> PutAsync(ConfigCentre centre, string author, string text, string? match = null) =>
         centre.Drafts.PutAsync(Orders, new(ConfigFormat.Properties, text), author, default, match);
