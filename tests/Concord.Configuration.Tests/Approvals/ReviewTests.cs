@@ -193,7 +193,7 @@ public sealed class ReviewTests : IAsyncLifetime
         await _team.OkAsync("sam", "config put orders/prod pw=rotated --secret", $"{Publish} --emergency Leaked");
         Assert.Equal("3", await _team.LimitAsync());
 
-        await _team.OkAsync("pat", Publish);
+        await _team.OkAsync("pat", $"{Publish} --confirm others");
         await _team.ShowsAsync("amy", "review show 1", "published as release 5");
     }
 
@@ -267,7 +267,7 @@ public sealed class ReviewTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("rollout start orders/prod -m m --bake 20m")]
+    [InlineData("rollout start orders/prod -m m --bake 20m --confirm others")]
     [InlineData("review publish 1 --bake 20m")]
     [InlineData("review publish 1 --bake 20m --steps 5,25 --at TOMORROW")]
     public async Task A_rollout_has_its_own_settings_over_those_of_the_policy(string start)

@@ -112,6 +112,59 @@ public sealed class HarmTests : HistoryTest
         Assert.Equal((1, 2), (again.Review.Number, again.Change!.Changes.Count));
     }
 
+    [Fact]
+    public async Task A_confirmation_does_not_cover_what_the_other_person_drafts_later()
+    {
+        await DraftByTwoAsync();
+        await Reviews.RequestAsync([ConfigCentre.Target(Prod)], 0, Action("bot", "others"), Cancellation);
+        await EditAsync("db:host", "3", "ann");
+
+        await RefusedAsync(() => Reviews.RequestAsync([ConfigCentre.Target(Prod)], 0, new("bot"), Cancellation));
+        await RefusedAsync(() => PublishAsync(Prod, "bot"));
+    }
+
+    [Fact]
+    public async Task A_file_that_repeats_the_drafted_value_of_another_is_not_published_in_part()
+    {
+        await Centre.ReleaseAsync(Prod, "image=1\n");
+        await EditAsync("image", "2", "ann");
+        await Centre.PutAsync(Prod, ConfigFormat.Properties, "image=2\nport=2\n", "bot");
+
+        Assert.Equal(["others"], (await RefusedAsync(() => PublishAsync(Prod, "bot"))).Confirm);
+    }
+
+    [Fact]
+    public async Task A_rollback_may_not_remove_the_imports_that_are_all_of_an_environment()
+    {
+        await Centre.ReleaseAsync("common/default", "a=1");
+        await Centre.ImportAsync(Prod, "common");
+        Connect("prod");
+
+        await RefusedAsync(() =>
+            new ConfigUndo(Releases).ApplyAsync(new([]) { Revert = 2 }, Request("ann"), Cancellation)
+        );
+    }
+
+    [Theory]
+    [InlineData("pay.enabled=false\nlimit.enabled=true\nlimit.rps=1", true)]
+    [InlineData("pay.enabled=true\nlimit.enabled=false\nlimit.rps=1", false)]
+    [InlineData("pay.enabled=false\nlimit.enabled=true\nlimit.rps=1\ntenant.id=tenant", false)]
+    public async Task Only_a_kill_switch_of_another_region_is_exempt_from_approvals(string flags, bool isExempt)
+    {
+        await Centre.ReleaseAsync("shop/prod/flags", "pay.enabled=true\nlimit.enabled=true\nlimit.rps=1");
+        await Centre.ProtectAsync(Prod, allowsFlagOff: true);
+        Dictionary<ConfigPath, ConfigDocument> shared = new()
+        {
+            [ConfigCentre.Path("shop/prod/flags")] = new(ConfigFormat.Properties, flags),
+        };
+
+        var refusal = await Record.ExceptionAsync(() =>
+            Releases.AdoptAsync(ConfigCentre.Target(Prod), _ => shared, Request("ann"), Cancellation)
+        );
+
+        Assert.Equal(isExempt ? null : ConfigErrorCode.ReviewRequired, (refusal as ConfigException)?.Error.Code);
+    }
+
     [Theory]
     [InlineData("shop/prod", "", true)]
     [InlineData("shop/default", "", true)]

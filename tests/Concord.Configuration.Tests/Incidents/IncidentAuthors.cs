@@ -41,15 +41,6 @@ internal sealed record IncidentAuthors(
             )
         );
 
-    /// <summary>Whoever has confirmed keys for a review need not confirm them again.</summary>
-    public IncidentAuthors Adopted(IEnumerable<(ConfigPath Path, string Key)> keys, string author) =>
-        new(
-            Keys.SetItems(
-                keys.Where(Keys.ContainsKey)
-                    .Select(key => KeyValuePair.Create(key, (Keys[key].IsRemoval, Keys[key].People.Add(author))))
-            )
-        );
-
     /// <summary>Only Ann edits the imports. The group "db" appears and goes with its keys.</summary>
     public bool Has(ConfigPath path, string key, string author) =>
         path.IsImports

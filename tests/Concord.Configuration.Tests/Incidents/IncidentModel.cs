@@ -298,17 +298,13 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
     private async Task RequestAsync()
     {
         var (name, _, author) = await EditAsync();
+        var lastReview = ApprovalRecords.LastNumber(_centre.Store.State());
         ReviewAction request = new(author) { Confirmed = Confirm() };
         var report = await Reviews(null).RequestAsync([ConfigCentre.Target(name)], 0, request, default);
         var keys = (report.Change?.Changes ?? []).Select(static one => (one.Path, one.Key)).ToList();
 
-        // If somebody else has requested the same change, that review is returned as it is.
-        if (report.Review.Author == author)
-        {
-            RequireOwn(keys, author, []);
-            _ledger = _ledger with { Authors = _ledger.Authors.Adopted(keys, author) };
-        }
-
+        // A review that has the same change already is returned as it is.
+        RequireOwn(report.Review.Number > lastReview ? keys : [], author, []);
         KeepConfirmations(report.Review.Number);
         var asked = NewValues(report);
         Note($"review {report.Review.Number}");

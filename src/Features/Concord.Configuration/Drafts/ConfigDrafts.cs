@@ -403,7 +403,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             var writer = new DraftWriter(state, spelled, actor.Author);
             var secrets = new DraftSecrets(state, spelled, marks ?? SecretMarks.None);
             var record = make(state, writer, secrets) with { TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
-            record = DraftParts.AfterEdit(state, spelled, record, keys);
+            record = DraftParts.AfterEdit(state, spelled, record, keys ?? writer.KeysOfFile);
             var ciphertexts = secrets.WritesFor(record);
             if (ciphertexts is not null)
             {

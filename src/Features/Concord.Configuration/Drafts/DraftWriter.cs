@@ -45,6 +45,9 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     /// <summary>What the writer should know, for people.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
+    /// <summary>The keys that a file without a base changes. Its writer has not taken them from the draft.</summary>
+    public IEnumerable<string> KeysOfFile { get; private set; } = [];
+
     private ConfigDocument? Published => _head is null ? null : state.Document(_head);
 
     /// <summary>The base of the draft.</summary>
@@ -73,6 +76,13 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     public DraftRecord Put(ConfigDocument? document, string? match, ConflictResolution settled)
     {
         DraftWarnings.Announce(state, path, _notes);
+        if (match is null && _draft is not null)
+        {
+            KeysOfFile = ChangeUnits
+                .Of(path, Published, document)
+                .SelectMany(static unit => unit, static (_, one) => one.Key);
+        }
+
         var written = match switch
         {
             Anything => Present is null ? throw Gone() : document,

@@ -1,4 +1,6 @@
+using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
@@ -58,15 +60,21 @@ internal static class AdoptionPlanner
             );
         }
 
-        return new(actor, ChangeKind.Adoption, changes) { TurnsFlagOff = changes.TrueForAll(OnlyTurnsFlagsOff) };
+        return new(actor, ChangeKind.Adoption, changes)
+        {
+            TurnsFlagOff = changes.TrueForAll(one => OnlyTurnsFlagsOff(state, one)),
+        };
     }
 
     /// <summary>A kill switch that adds an inherited flag to a document also writes its id.</summary>
-    private static bool OnlyTurnsFlagsOff(DocumentChange change) =>
+    private static bool OnlyTurnsFlagsOff(ConfigState state, DocumentChange change) =>
         change.Path.Name == FlagDocuments.Name
+        && FlagSet.Of(ResolvedView.Of(state, FlagSet.KeyOf(change.Path))) is var flags
         && KeyDiff
             .Of(change.Path, change.Before, change.After)
-            .All(static one =>
-                (one.Key.Split(':'), one.Old, one.New) is ([_, "enabled"], _, "false") or ([_, "id"], null, _)
+            .All(one =>
+                one.Key.Split(':') is [var name, var field]
+                && flags.Find(name) is not null
+                && ((field, one.New) is ("enabled", "false") || (field == "id" && one.Old is null && one.New == name))
             );
 }

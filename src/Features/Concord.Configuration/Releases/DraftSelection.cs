@@ -36,15 +36,15 @@ internal sealed record DraftedUnit(ConfigPath Path, string? Unit, DraftPart Part
         return Names(context, units) + (others.Count > 0 ? $", by {Refusal.Some(others)}" : "");
     }
 
-    /// <summary>The actor has written it, has named it, or has requested its review.</summary>
+    /// <summary>The actor alone has written it, or has named it.</summary>
     public bool BelongsTo(Actor actor, ConfigRights rights) =>
-        IsNamed
-        || Part.Authors.All(author => People.AreSame(rights, author, actor.Author))
-        || (Holder is { } review && People.AreSame(rights, review.Timeline[0].Actor.Author, actor.Author));
+        IsNamed || Part.Authors.All(author => People.AreSame(rights, author, actor.Author));
 
-    /// <summary>Leaving it out would publish only a part of what the actor has written.</summary>
+    /// <summary>Leaving it out would take only a part of what the actor has written, or has put up for review.</summary>
     public bool Concerns(Actor actor, ConfigRights rights) =>
-        BelongsTo(actor, rights) || Part.Authors.Any(author => People.AreSame(rights, author, actor.Author));
+        IsNamed
+        || Part.Authors.Any(author => People.AreSame(rights, author, actor.Author))
+        || (Holder is { } review && People.AreSame(rights, review.Timeline[0].Actor.Author, actor.Author));
 
     private static string NameOf(DraftedUnit one) =>
         one.Unit is null or ChangeUnits.Document

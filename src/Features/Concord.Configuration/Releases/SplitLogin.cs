@@ -57,5 +57,6 @@ internal static class SplitLogin
         }
     }
 
-    private static string GroupOf(string key) => key[..Math.Max(0, key.LastIndexOf(':'))];
+    /// <summary>Environment files group their keys with '_'.</summary>
+    private static string GroupOf(string key) => key[..Math.Max(0, key.AsSpan().LastIndexOfAny(':', '_'))];
 }

@@ -46,7 +46,10 @@ internal sealed class Deletions(ChangeContext context)
     /// </summary>
     private bool IsUndone(ConfigPath path) =>
         (context.Change.Kind == ChangeKind.Rollback || context.GoesBackIn(new(path.Application, path.Environment)))
-        && (!HasSettings(path) || context.After.Heads(path.Application, path.Environment).Any(Stays));
+        && context.After.IsPublished(path.Application, path.Environment)
+        && (
+            !(path.IsImports || HasSettings(path)) || context.After.Heads(path.Application, path.Environment).Any(Stays)
+        );
 
     private bool Stays(PublishedHead head) =>
         !head.Removed
