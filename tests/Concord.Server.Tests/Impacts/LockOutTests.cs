@@ -178,16 +178,16 @@ public sealed class LockOutTests : ImpactFleet
         await ArrangeAsync(
             "config put mail/default Smtp=one",
             "config publish mail/default -m mail",
-            "role grant-config shop read mail",
+            "role grant-config shop read mail/default",
             "config put shop/default/imports --file ~/both.yaml",
             "rollout start shop/default -m import --bake manual",
-            "config put mail/default Key=one --secret"
+            "config put mail/prod Smtp=one"
         );
 
-        var refused = await AsAsync("root", "config publish mail/default -m key");
+        var refused = await AsAsync("root", "config publish mail/prod -m layer");
 
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("may not read the secrets of mail/default", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("may not read mail/prod", refused.Error, StringComparison.Ordinal);
     }
 
     [Fact]

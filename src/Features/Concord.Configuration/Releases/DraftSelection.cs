@@ -40,7 +40,7 @@ internal sealed record DraftedUnit(ConfigPath Path, string? Unit, DraftPart Part
     public bool BelongsTo(Actor actor, ConfigRights rights) =>
         IsNamed || Part.Authors.All(author => People.AreSame(rights, author, actor.Author));
 
-    /// <summary>Leaving it out would take only a part of what the actor has written, or has put up for review.</summary>
+    /// <summary>Leaving it out would take only a part of what the actor has written or requested.</summary>
     public bool Concerns(Actor actor, ConfigRights rights) =>
         IsNamed
         || Part.Authors.Any(author => People.AreSame(rights, author, actor.Author))
