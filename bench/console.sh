@@ -39,7 +39,7 @@ put() {
 
 # publish APP/ENV…: publishes them as one release.
 publish() {
-  printf '%s\n' "$@" | jq -Rc '{application: split("/")[0], environment: split("/")[1]}' | jq -sc '{targets: ., author: "bench", message: "measurement"}' |
+  printf '%s\n' "$@" | jq -Rc '{application: split("/")[0], environment: split("/")[1]}' | jq -sc '{targets: ., message: "measurement"}' |
     curl -sSf -X POST -H 'Content-Type: application/json' -d @- "http://127.0.0.1:$PORT/v1/releases" >/dev/null
 }
 

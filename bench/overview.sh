@@ -31,7 +31,7 @@ imports() {
 publish() {
   local targets
   printf -v targets "{\"application\":\"$1\",\"environment\":\"%s\"}," "${@:2}"
-  echo "Configs/Publish {\"author\":\"bench\",\"message\":\"measurement\",\"targets\":[${targets%,}]}"
+  echo "Configs/Publish {\"message\":\"measurement\",\"targets\":[${targets%,}]}"
 }
 
 page() {

@@ -72,7 +72,7 @@ for i in $(seq -w 1 "$FIELDS"); do SETTINGS+=("Section:Setting$i" "value number 
 redis-cli -p "$REDIS" HSET orders "${SETTINGS[@]}" >/dev/null
 printf '%s=%s\n' "${SETTINGS[@]}" | sed 's/^Section:/Section./' |
   curl -sSf -X PUT -H 'Content-Type: text/x-java-properties' --data-binary @- "http://127.0.0.1:$PORT/v1/apps/orders/default/configurations/application/draft" >/dev/null
-curl -sSf -X POST -H 'Content-Type: application/json' -d '{"targets":[{"application":"orders","environment":"default"}],"author":"bench","message":"bench"}' \
+curl -sSf -X POST -H 'Content-Type: application/json' -d '{"targets":[{"application":"orders","environment":"default"}],"message":"bench"}' \
   "http://127.0.0.1:$PORT/v1/releases" >/dev/null
 [ "$(redis-cli -p "$READ" HGETALL orders | sort | sha256sum)" = "$(redis-cli -p "$REDIS" HGETALL orders | sort | sha256sum)" ] || { echo "the hashes differ" >&2; exit 1; }
 

@@ -212,6 +212,7 @@ internal static class Company
                 }),
                 author,
                 message,
+                confirm = new[] { "others" },
             }
         );
 

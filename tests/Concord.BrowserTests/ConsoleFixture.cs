@@ -23,6 +23,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
             }
         );
         using var http = new HttpClient { BaseAddress = _server.ClientUrls[0] };
+        http.DefaultRequestHeaders.Add("Concord-Author", "maria");
         await PutAsync(
             http,
             "orders/default",

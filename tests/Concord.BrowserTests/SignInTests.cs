@@ -27,6 +27,7 @@ public sealed partial class SignInTests : IAsyncLifetime
             }
         );
         using var http = new HttpClient { BaseAddress = _server.ClientUrls[0] };
+        http.DefaultRequestHeaders.Add("Concord-Author", "maria");
         foreach (var application in new[] { "orders", "payments" })
         {
             using var document = new StringContent("Password: hunter2\n");
