@@ -37,9 +37,10 @@ internal sealed class StepFacts
 
     public bool IsPrune { get; set; }
 
-    public string? RemovedKey { get; set; }
+    /// <summary>An edited key that may have only held changes: the edit removes it, or changes a held value.</summary>
+    public string? HeldKey { get; set; }
 
-    public bool NamesRemovedKey { get; set; }
+    public bool NamesHeldKey { get; set; }
 
     public bool IsExemptFlagOff { get; set; }
 
@@ -147,10 +148,11 @@ internal sealed class IncidentChecks(
             $"a protected view has unapproved values: {string.Join(", ", unapproved)}"
         );
 
-        // A removal may only undo a draft. The name of its key then means the held change, which is the only one.
+        // The name of a key means its held changes if it has no other. An undo may bring back what was published so.
         var held = fresh.FindAll(one =>
-            ledger.Held.Values.Any(values => values.Contains(one.Value!))
-            && !(step.NamesRemovedKey && one.Key == step.RemovedKey)
+            ledger.IsHeld(one.Value)
+            && !(step.NamesHeldKey && one.Key == step.HeldKey)
+            && !(step.IsUndo && ledger.Previous[one] == one.Value)
         );
         Check(held.Count == 0, $"a held change rides along: {string.Join(", ", held)}");
         Check(!step.MustNotRelease || _now.Release == _before.Release, "a restored schedule is published");

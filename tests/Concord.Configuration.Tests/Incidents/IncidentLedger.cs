@@ -99,6 +99,8 @@ internal sealed record IncidentLedger(Observed Now, Values Previous)
     /// <summary>The new values of the reviews that were rejected or scheduled.</summary>
     public ImmutableDictionary<long, List<string>> Held { get; init; } = [];
 
+    public bool IsHeld(string? value) => Held.Values.Any(values => values.Contains(value!));
+
     /// <summary>The documents on both sides of each release that reached everybody.</summary>
     public ImmutableSortedDictionary<long, (Values Before, Values After)> Releases { get; init; } =
         ImmutableSortedDictionary<long, (Values, Values)>.Empty;

@@ -44,6 +44,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
     private readonly List<string> _log = [];
     private readonly IncidentRights _rights = new();
     private readonly Dictionary<string, ConfigPath> _origins = [];
+    private readonly Dictionary<(ConfigPath, string Key), string> _drafted = [];
     private ConfigCentre _centre = new();
     private IncidentLedger _ledger = null!;
     private IncidentFleet _fleet = null!;
@@ -224,7 +225,8 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
         var value = kind == 0 ? $"{IncidentChecks.Secret}{++_values}" : $"v{++_values}";
         _origins.Add(value, path);
         Note($"{layer} {key}={(kind == 1 ? "(removed)" : value)} by {author}");
-        _step.RemovedKey = kind == 1 ? key : null;
+        _step.HeldKey = kind == 1 || _ledger.IsHeld(_drafted.GetValueOrDefault((path, key))) ? key : null;
+        _drafted[(path, key)] = value;
         await _centre.Drafts.EditAsync(
             path,
             kind == 1 ? [] : [new(key, value)],
@@ -265,7 +267,7 @@ internal sealed class IncidentModel(int seed, IncidentBug bug) : IAsyncDisposabl
                 : _random.Next(3) == 0 ? [key]
                 : [],
         };
-        _step.NamesRemovedKey = target.Keys is [var only] && only == _step.RemovedKey;
+        _step.NamesHeldKey = target.Keys is [var only] && only == _step.HeldKey;
         var request = Request(author) with { Rollout = isRollout ? RolloutPlan.Named("canary") : null };
         var publisher = author == "bob" && target.Application == "common" ? author : null;
         Note($"keys [{string.Join(' ', target.Keys)}]{(isRollout ? " as a rollout" : "")}");
