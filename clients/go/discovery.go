@@ -3,7 +3,6 @@ package concord
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -29,9 +28,7 @@ type Discovery struct {
 
 	// After the start, only the worker uses these.
 	transport *transport
-	log       *slog.Logger
 	request   call
-	warnings  []string
 }
 
 // Discover returns with the healthy instances of a service, and follows them until Close. The context limits only
@@ -47,13 +44,13 @@ func (c *Client) Discover(ctx context.Context, service string, filter Filter) (*
 			query.Set(name, value)
 		}
 	}
-	d := &Discovery{service: service, transport: c.transport, log: c.log.With("service", service)}
+	d := &Discovery{service: service, transport: c.transport}
 	d.request = call{method: http.MethodGet, path: instancesPath(service), query: query}
 	if err := d.read(ctx, 0); err != nil {
 		return nil, err
 	}
 	step := func(ctx context.Context) error { return d.read(ctx, pollWait) }
-	if d.worker, err = c.start(d.log, step, func() error { return nil }); err != nil {
+	if d.worker, err = c.start(c.log.With("service", service), step, func() error { return nil }); err != nil {
 		return nil, err
 	}
 	return d, nil
@@ -77,7 +74,6 @@ func (d *Discovery) read(ctx context.Context, wait time.Duration) error {
 		Revision  int64
 		View      string
 		Instances []instanceEntry
-		Services  []struct{ Warning string }
 	}
 	if err := d.transport.do(ctx, d.request.waiting(wait), &list); err != nil {
 		return err
@@ -92,15 +88,6 @@ func (d *Discovery) read(ctx context.Context, wait time.Duration) error {
 	d.entries.Store(&entries)
 	d.request.query.Set("since", strconv.FormatInt(list.Revision, 10))
 	d.request.query.Set("view", list.View)
-
-	var warnings []string
-	for _, service := range list.Services {
-		if service.Warning != "" && !slices.Contains(d.warnings, service.Warning) {
-			d.log.Warn("concord: the registry warns", "warning", service.Warning)
-		}
-		warnings = append(warnings, service.Warning)
-	}
-	d.warnings = warnings
 	return nil
 }
 

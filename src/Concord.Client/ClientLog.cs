@@ -222,9 +222,6 @@ internal static partial class ClientLog
     )]
     public static partial void TooLarge(ILogger log, LogLevel level, string service);
 
-    [LoggerMessage(10300, LogLevel.Warning, "{Warning} The servers' --registry-strict-environments prevents that")]
-    public static partial void OtherEnvironments(ILogger log, string warning);
-
     [LoggerMessage(
         7085,
         LogLevel.Warning,

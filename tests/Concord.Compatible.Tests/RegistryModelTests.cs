@@ -28,7 +28,6 @@ public sealed class RegistryModelTests
         await using var host = await AdapterHost.StartAsync(3, configure: static options =>
             options with
             {
-                RegistryStrictEnvironments = true,
                 ElectionTimeout = TimeSpan.FromSeconds(5),
             }
         );

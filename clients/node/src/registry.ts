@@ -32,7 +32,6 @@ export interface RegisterOptions extends DiscoverOptions {
 
 interface InstanceList {
   instances: (Omit<Instance, "url"> & { endpoints: { scheme: string; host: string; port: number }[] })[];
-  services: { warning?: string }[];
   revision: number;
   view: string;
 }
@@ -47,7 +46,6 @@ export class Discovery extends Worker {
   readonly #path: string[];
   #query: Query;
   #instances: Instance[] = [];
-  #warning?: string;
 
   /** @internal */
   constructor(context: Context, service: string, { environment, zone, tags }: DiscoverOptions) {
@@ -77,9 +75,6 @@ export class Discovery extends Worker {
       return { id, url, zone, version, weight, tags, metadata };
     });
     this.#query = { ...this.#query, since: answer.revision, view: answer.view };
-    const warning = answer.services[0]?.warning;
-    if (warning && warning !== this.#warning) this.warn(warning);
-    this.#warning = warning;
   }
 }
 

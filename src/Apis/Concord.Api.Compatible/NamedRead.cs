@@ -19,6 +19,8 @@ internal sealed record NamedRead<T>(T Answer, FollowedView[] Views, ReadSources 
 
     public long HeldBytes { get; private init; }
 
+    public SecretsOfView[] Secrets { get; private init; } = [];
+
     public static NamedRead<T> Of(IForeignName<T> name, Reading reading)
     {
         var answer = name.Read(reading);
@@ -42,6 +44,7 @@ internal sealed record NamedRead<T>(T Answer, FollowedView[] Views, ReadSources 
         var sources = new ReadSources(reading, name.DependsOn, followsAll: views.Length == reading.Views.Count);
         return new(answer, views, sources, reading.Canaries)
         {
+            Secrets = [.. reading.Secrets],
             HeldBytes = ((long)ViewBytes * reading.Views.Count) + ((name as IFollowedName<T>)?.BytesOf(answer) ?? 0),
         };
     }

@@ -91,6 +91,11 @@ internal sealed partial class NamedViews(
                 }
             }
 
+            foreach (var (scope, release, shown) in read.Secrets)
+            {
+                store.SecretReads.Note(request.Caller, request.Address, scope, release, shown);
+            }
+
             return (new(revision, points, read.Sources), read.Answer);
         }
     }

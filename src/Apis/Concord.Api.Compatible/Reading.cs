@@ -23,6 +23,8 @@ internal sealed record Asker(InstanceIdentity Instance, Labels Labels, KeyStyle 
 /// <param name="Part">What it gets of the view's tree. Null is all of it.</param>
 internal sealed record FoundView(ResolvedView View, ConfigNode? Part);
 
+internal sealed record SecretsOfView(Scope Scope, long Release, ShownSecrets Shown);
+
 /// <summary>
 /// The reads for one answer, from one state of the store and under one permit. Each view is authorized and recorded, so
 /// the answer can be shared by all who read the same views, and its client can wait for them to change.
@@ -34,6 +36,7 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
 
     private readonly List<(ResolvedView View, NamedPart Part)> _parts = [];
     private readonly HashSet<ConfigQuery> _shared = [];
+    private readonly Dictionary<ResolvedView, ShownSecrets?> _shown = [];
 
     /// <summary>The environments that the client runs in. It reads what they import as separate documents.</summary>
     public IReadOnlyList<Scope> Importers { get; set; } = [];
@@ -43,6 +46,12 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
     public ForeignIndex Names => field ??= published.ForeignNames;
 
     public IReadOnlyList<(ConfigQuery Query, ResolvedView View)> Views => _views;
+
+    /// <summary>The secrets that the answer may have, for the audit log.</summary>
+    public IEnumerable<SecretsOfView> Secrets =>
+        from one in _shown
+        where one.Value is not null
+        select new SecretsOfView(one.Key.Key.Scope, one.Key.Release, one.Value);
 
     public CanaryState Canaries => published.Canaries.And(visible.Canaries);
 
@@ -81,6 +90,7 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
         }
 
         _views.Add((query, view));
+        _shown.TryAdd(view, view.Access.Shown);
         return view;
     }
 
@@ -208,6 +218,7 @@ internal sealed class Reading(ConfigSnapshot published, ConfigSnapshot visible, 
         if (access is not null)
         {
             visible.Require(Needed(access, QueryOf(part, asker)));
+            _shown[view] = ShownSecrets.Union(_shown[view], access.Shown);
         }
 
         return text;

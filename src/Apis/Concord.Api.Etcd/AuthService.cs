@@ -219,7 +219,7 @@ internal sealed class AuthService(
     private static bool MayRead(KeySpaceView view, Caller? caller, string role)
     {
         EtcdStore.Require(view.Auth.Identify(caller, out var rights));
-        return rights!.IsRoot || view.Auth.User(caller!.User)?.Roles.Contains(role) == true;
+        return rights!.IsRoot || view.Auth.AccountOf(caller!.User)?.Roles.Contains(role) == true;
     }
 
     /// <summary>Reads the present state, so that a call keeps no old one while it waits for its place.</summary>

@@ -23,6 +23,17 @@ internal readonly struct Arguments
 
     public string Text(int index) => Encoding.UTF8.GetString(this[index]);
 
+    public HashSet<string> Texts(int from)
+    {
+        var texts = new HashSet<string>();
+        for (var i = from; i < Count; i++)
+        {
+            texts.Add(Text(i));
+        }
+
+        return texts;
+    }
+
     /// <summary>Whether an argument is this word, ignoring case.</summary>
     public bool Is(int index, string word) => Ascii.EqualsIgnoreCase(this[index], word);
 

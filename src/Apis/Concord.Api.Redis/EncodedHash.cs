@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Resp;
@@ -12,11 +11,14 @@ namespace Concord.Api.Redis;
 /// </summary>
 internal sealed class EncodedHash
 {
+    private static readonly string OwnSeparator = new(KeyText.Separator, 1);
+
     /// <summary>
     /// The fields and their values in turn, each as a bulk string. They are the same in both versions of the protocol.
     /// </summary>
     private readonly byte[] _pairs;
     private readonly Place[] _places;
+    private readonly string _separator;
     private static long _lastNumber;
 
     /// <summary>The places of a field and its value in the pairs, without their framing.</summary>
@@ -27,6 +29,7 @@ internal sealed class EncodedHash
     /// <param name="separator">The text between the parts of a field.</param>
     public EncodedHash(ResolvedView view, string separator)
     {
+        _separator = separator;
         Access = view.Access;
         Version = view.TextVersion;
         Release = view.Release;
@@ -34,11 +37,8 @@ internal sealed class EncodedHash
         var writer = new ReplyWriter(output, isVersion3: true);
 
         // With another separator, two settings may get the same name. A hash has each field once.
-        var own = KeyText.Separator.ToString(CultureInfo.InvariantCulture);
         var settings = view
-            .Settings.Select(setting =>
-                (Field: setting.Key.Replace(own, separator, StringComparison.Ordinal), setting.Value)
-            )
+            .Settings.Select(setting => (Field: FieldOf(setting.Key), setting.Value))
             .DistinctBy(static setting => setting.Field, StringComparer.Ordinal)
             .ToList();
         _places = new Place[settings.Count];
@@ -84,6 +84,8 @@ internal sealed class EncodedHash
 
     /// <summary>All fields and values as they go over the wire.</summary>
     public ReadOnlyMemory<byte> Pairs => _pairs;
+
+    public string FieldOf(string key) => key.Replace(OwnSeparator, _separator, StringComparison.Ordinal);
 
     public ReadOnlySpan<byte> FieldAt(int index) => Field(_places[index]);
 

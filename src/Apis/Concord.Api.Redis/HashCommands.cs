@@ -16,7 +16,7 @@ internal static class HashCommands
         // Each command has a name, an arity and a handler.
         new("hgetall", 2, static (session, arguments, reply) =>
         {
-            if (!session.TryRead(arguments[1], reply, out var hash))
+            if (!session.TryRead(arguments, reply, out var hash))
             {
                 return default;
             }
@@ -26,7 +26,7 @@ internal static class HashCommands
         }),
         new("hget", 3, static (session, arguments, reply) =>
         {
-            if (!session.TryRead(arguments[1], reply, out var hash))
+            if (!session.TryRead(arguments, reply, out var hash, hasFields: true))
             {
                 return default;
             }
@@ -42,7 +42,7 @@ internal static class HashCommands
         }),
         new("hmget", -3, static (session, arguments, reply) =>
         {
-            if (!session.TryRead(arguments[1], reply, out var hash))
+            if (!session.TryRead(arguments, reply, out var hash, hasFields: true))
             {
                 return default;
             }
@@ -57,10 +57,10 @@ internal static class HashCommands
             return session.WriteAsync(reply, values);
         }),
         new("hkeys", 2, static (session, arguments, reply) =>
-            List(session, arguments[1], reply, static (hash, i) => hash.EncodedField(i))
+            List(session, arguments, reply, static (hash, i) => hash.EncodedField(i))
         ),
         new("hvals", 2, static (session, arguments, reply) =>
-            List(session, arguments[1], reply, static (hash, i) => hash.EncodedValue(i))
+            List(session, arguments, reply, static (hash, i) => hash.EncodedValue(i))
         ),
         new("hlen", 2, static (session, arguments, reply) =>
         {
@@ -98,12 +98,12 @@ internal static class HashCommands
 
     private static ValueTask List(
         RedisSession session,
-        ReadOnlySpan<byte> key,
+        Arguments arguments,
         ReplyWriter reply,
         Func<EncodedHash, int, ReadOnlyMemory<byte>> part
     )
     {
-        if (!session.TryRead(key, reply, out var hash))
+        if (!session.TryRead(arguments, reply, out var hash))
         {
             return default;
         }
@@ -126,7 +126,7 @@ internal static class HashCommands
             return default;
         }
 
-        if (!session.TryRead(arguments[1], reply, out var hash))
+        if (!session.TryRead(arguments, reply, out var hash))
         {
             return default;
         }

@@ -97,6 +97,16 @@ internal sealed class RedisPort(
         reader.NoteRead(query, session.Caller?.User ?? "", hash.Version, hash.Release, () => _sessions.ContainsKey(id));
     }
 
+    /// <summary>Records the secrets of a hash that a person gets.</summary>
+    /// <param name="fields">Null is all of them.</param>
+    public void NoteShown(RedisSession session, ReadOnlySpan<byte> key, EncodedHash hash, IEnumerable<string>? fields)
+    {
+        var shown = fields is null
+            ? hash.Access.Shown
+            : hash.Access.Shown?.Only(one => fields.Contains(hash.FieldOf(one)));
+        store.SecretReads.Note(session.Caller, session.Address, names.Parse(key)!.Scope, hash.Release, shown);
+    }
+
     public long NextId() => Interlocked.Increment(ref _lastId);
 
     public void Enter(RedisSession session) => _sessions.TryAdd(session.Id, session);

@@ -304,8 +304,11 @@ internal sealed class RedisSession(
     }
 
     /// <summary>As <see cref="TryFind"/>, for an answer that may have to wait for the client.</summary>
-    public bool TryRead(ReadOnlySpan<byte> key, ReplyWriter reply, out EncodedHash? hash)
+    /// <param name="arguments">The command, whose first argument is the key.</param>
+    /// <param name="hasFields">The answer has only the fields that the further arguments name.</param>
+    public bool TryRead(Arguments arguments, ReplyWriter reply, out EncodedHash? hash, bool hasFields = false)
     {
+        var key = arguments[1];
         EndAnswer();
         if (!TryFind(key, reply, out hash))
         {
@@ -321,6 +324,11 @@ internal sealed class RedisSession(
             }
 
             _inUse = hash;
+        }
+
+        if (hash?.Access.Shown is not null && SecretReads.IsPerson(Caller))
+        {
+            redisPort.NoteShown(this, key, hash, hasFields ? arguments.Texts(2) : null);
         }
 
         if (hash is not null && _listed.Add(hash.Number))

@@ -21,7 +21,9 @@ internal sealed class TrustAddCommand : CliCommand
     };
     private readonly Option<string[]> _claims = new("--claim")
     {
-        Description = "A claim that must match; * stands for any text. Repeat it for several",
+        Description =
+            "A claim that must match; * stands for any text. {app} and {env} match names, which replace these "
+            + "placeholders in the roles. Repeat it for several",
         HelpName = "NAME=VALUE",
         Required = true,
     };
@@ -59,7 +61,10 @@ internal sealed class TrustAddCommand : CliCommand
     }
 
     public override IReadOnlyList<string> Examples { get; } =
-    ["concord trust add shop --issuer https://id.example --claim 'sub=system:serviceaccount:shop:*' --role shop"];
+    [
+        "concord trust add shop --issuer https://id.example --claim 'sub=system:serviceaccount:shop:*' --role shop",
+        "concord trust add pods --issuer https://id.example --claim 'sub=system:serviceaccount:{env}:{app}' --role own",
+    ];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
@@ -86,8 +91,11 @@ internal sealed class TrustAddCommand : CliCommand
         return AccessReport.Write(
             call,
             new MachineChanged(rule.Name, "added"),
-            $"Matching JWTs now sign in as jwt:{rule.Name}."
+            $"Matching JWTs now sign in as jwt:{rule.Name}{Mapped("{app}", "/APP")}{Mapped("{env}", "/ENV")}."
         );
+
+        string Mapped(string placeholder, string part) =>
+            claims.Values.Any(one => one.Contains(placeholder, StringComparison.Ordinal)) ? part : "";
     }
 
     private static async Task<string?> ReadAsync(string? file, CancellationToken stop)

@@ -32,17 +32,7 @@ internal static class UserCommands
                     return Report(call, names[0], names[1], "revoked", "no longer has");
                 }
             ),
-            new PlainCommand(
-                "concord user delete orders",
-                "Delete a user and end its sessions.",
-                [("USER", "The user")],
-                static async (call, names, stop) =>
-                {
-                    await call.Client.Users.DeleteUserAsync(names[0], stop);
-                    var change = new AccessChanged { User = names[0], Done = "deleted" };
-                    return AccessReport.Write(call, change, $"The user {Visible.Of(names[0])} is deleted.");
-                }
-            )
+            new UserDeleteCommand()
         );
 
     private static ExitCode Report(Invocation call, string user, string role, string done, string has) =>

@@ -80,7 +80,7 @@ internal sealed class GetCommand : CliCommand
         var view = call.Get(_view).With(call.Get(_labels)) with { Release = call.Get(_release) ?? 0 };
         var format = call.Get(_output);
         var snapshot = call.Get(_reveal)
-            ? await call.Client.Configs.RevealAsync(view, RenderOf(format), stop)
+            ? await call.Client.Configs.RevealKeyAsync(call.GetOptional(_key) ?? "", view, RenderOf(format), stop)
             : await call.Client.Configs.GetMaskedAsync(view, RenderOf(format), stop);
         var settings = Settings.Below(snapshot.Settings, call.GetOptional(_key));
         if (

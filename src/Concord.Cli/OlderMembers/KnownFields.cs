@@ -16,6 +16,8 @@ internal sealed class KnownFields
         "concord.v1.WatchConfigRequest.Report.is_watched",
         // Commands only send "*", and the member replaces the lists of a policy anyway.
         "concord.v1.SetPolicyRequest.if_match",
+        // The member records all secrets of the view as revealed.
+        "concord.v1.GetEffectiveRequest.revealed_key",
         // The response has no preview.
         "concord.v1.PublishRequest.with_preview",
         "concord.v1.RollbackRequest.with_preview",

@@ -125,6 +125,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(TrustRuleList))]
 [JsonSerializable(typeof(GrantList))]
 [JsonSerializable(typeof(Client.Users.CallerIdentity))]
+[JsonSerializable(typeof(Access.UserDeleted))]
 [JsonSerializable(typeof(UserList))]
 [JsonSerializable(typeof(UserJson))]
 [JsonSerializable(typeof(RoleList))]

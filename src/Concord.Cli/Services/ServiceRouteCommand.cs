@@ -64,8 +64,7 @@ internal sealed class ServiceRouteCommand : CliCommand
         }
 
         var filter = new InstanceFilter { Service = service, Environment = call.Get(_environment)! };
-        var (instances, services, _) = await call.Client.Registry.ListInstancesAsync(filter, stop);
-        ServiceText.Warn(call, services is [var summary] ? summary.Warning : null);
+        var (instances, _, _) = await call.Client.Registry.ListInstancesAsync(filter, stop);
         var callable = instances
             .Where(one =>
                 one.Weight > 0 && one.State is InstanceState.Passing or InstanceState.Warning or InstanceState.Critical

@@ -22,7 +22,7 @@ internal static class ServiceText
     public static string Endpoints(ServiceInstance one) =>
         Visible.Of(string.Join(' ', one.Endpoints.Select(endpoint => endpoint.ToString())));
 
-    /// <summary>Explains why a list contains critical or silent instances, or other environments.</summary>
+    /// <summary>Explains why a list contains critical or silent instances.</summary>
     public static void Warn(Invocation call, IEnumerable<ServiceSummary> services, bool askedHealthy)
     {
         if (call.WantsJson)
@@ -32,7 +32,6 @@ internal static class ServiceText
 
         foreach (var one in services)
         {
-            Warn(call, one.Warning);
             if (one.Panic && askedHealthy)
             {
                 call.ErrorScreen.Line(

@@ -20,7 +20,7 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
         foreach (var name in names.Except(_instances.Keys))
         {
             var found = await context.Call.Client.Registry.ListInstancesAsync(FilterOf(name), stop);
-            _instances.TryAdd(name, InstancesOf(found));
+            _instances.TryAdd(name, found.Instances);
         }
 
         return _instances;
@@ -57,20 +57,10 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
         {
             if (((next as ServiceWatchEvent.Full)?.View ?? (next as ServiceWatchEvent.Changed)?.View) is { } view)
             {
-                _instances[name] = InstancesOf(view);
+                _instances[name] = view.Instances;
                 _changes.Writer.TryWrite(true);
             }
         }
-    }
-
-    private IReadOnlyList<ServiceInstance> InstancesOf(ServiceView view)
-    {
-        if (view.Services is [{ Warning: { Length: > 0 } warning }])
-        {
-            context.Log.Warn(warning);
-        }
-
-        return view.Instances;
     }
 
     private InstanceFilter FilterOf(string name) =>

@@ -359,6 +359,14 @@ public sealed class ConfigsClient
         CancellationToken cancellationToken = default
     ) => GetAsync(view, render, V1.SecretAccess.Reveal, cancellationToken);
 
+    /// <summary>As <see cref="RevealAsync"/>. The secrets outside this key keep their masks.</summary>
+    internal Task<ConfigurationSnapshot> RevealKeyAsync(
+        string key,
+        ConfigurationView view,
+        DocumentFormat render,
+        CancellationToken cancellationToken
+    ) => GetAsync(view, render, V1.SecretAccess.Reveal, cancellationToken, revealedKey: key);
+
     /// <summary>As <see cref="GetEffectiveAsync"/>, for a subscriber that may be a canary.</summary>
     internal Task<ConfigurationSnapshot> GetForAsync(
         string instanceId,
@@ -380,7 +388,8 @@ public sealed class ConfigsClient
         DocumentFormat render,
         V1.SecretAccess secrets,
         CancellationToken cancellationToken,
-        string instanceId = ""
+        string instanceId = "",
+        string revealedKey = ""
     )
     {
         var request = new V1.GetEffectiveRequest
@@ -389,6 +398,7 @@ public sealed class ConfigsClient
             Render = (V1.Format)render,
             Secrets = secrets,
             InstanceId = instanceId,
+            RevealedKey = revealedKey,
         };
         var response = await _configs
             .GetEffectiveAsync(request, cancellationToken: cancellationToken)

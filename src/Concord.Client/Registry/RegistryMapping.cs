@@ -129,7 +129,6 @@ internal static class RegistryMapping
         )
         {
             Environments = [.. message.Environments],
-            Warning = message.Warning.Length > 0 ? message.Warning : null,
         };
 
     public static ServiceView ToRecord(V1.ListServiceInstancesResponse message) =>
@@ -189,7 +188,6 @@ internal static class RegistryMapping
                 Panic = one.Panic,
                 PanicPercent = one.PanicPercent,
                 Environments = { one.Environments },
-                Warning = one.Warning ?? "",
             };
             summary.Tags.Add(one.Tags);
             message.Services.Add(summary);

@@ -19,7 +19,4 @@ public sealed record ServiceSummary(
 {
     /// <summary>The environments of the instances.</summary>
     public IReadOnlyList<string> Environments { get; init; } = [];
-
-    /// <summary>Set if the caller gets other environments, because the service is not known in its own.</summary>
-    public string? Warning { get; init; }
 }

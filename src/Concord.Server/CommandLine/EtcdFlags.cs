@@ -182,7 +182,7 @@ internal static class EtcdFlags
         Refused("listen-client-http-urls", "URL,…", "gRPC and HTTP share the addresses of --listen-client-urls"),
     ];
 
-    private static ServerFlag Ignored(string name, string hint, string reason) =>
+    public static ServerFlag Ignored(string name, string hint, string reason) =>
         new(
             name,
             hint,

@@ -403,19 +403,7 @@ internal static class ServerFlags
             static (ref o, text) =>
                 FlagValue.Number(text, 1, 100, ref o, static (o, v) => o with { RegistryExpiryShare = (int)v })
         ),
-        new(
-            "registry-strict-environments",
-            "",
-            "Never give a caller instances of other environments, even if the service is not known in its own",
-            o => o.RegistryStrictEnvironments ? "true" : "false",
-            static (ref o, text) =>
-                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
-                    o with
-                    {
-                        RegistryStrictEnvironments = v == "true",
-                    }
-                )
-        ),
+        EtcdFlags.Ignored("registry-strict-environments", "", "discovery never crosses environments"),
         new(
             "rebalance-rate",
             "N",

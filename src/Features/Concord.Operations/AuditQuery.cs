@@ -22,10 +22,7 @@ public static class AuditQuery
     /// <summary>A range does not count, because a role that reads all keys must not silently gain this right.</summary>
     public static bool MayRead(AuthState auth, Caller? caller) =>
         auth.Identify(caller, out var rights) == StoreError.None
-        && (
-            rights!.IsRoot
-            || auth.User(caller!.User)!.Roles.Any(role => auth.Role(role)?.Permissions.Any(IsRight) == true)
-        );
+        && (rights!.IsRoot || rights.Roles.Any(static role => role.Permissions.Any(IsRight)));
 
     public static V1.ListAuditResponse List(AuditLog log, V1.ListAuditRequest request)
     {

@@ -57,7 +57,7 @@ public sealed class RegistryReader(RegistryStore store)
 
         ServicesPage List(RegistryState state)
         {
-            var all = ResolvedInstances.ServicesOf(state, Confine(query, state));
+            var all = ResolvedInstances.ServicesOf(state, query);
             var (services, next) = page.Of(all, static one => one.Name);
             var zones = withZones
                 ? ZoneView.Of(state.InstancesFor(query).Where(state.Rights.MaySee), state.ZonesOut)
@@ -134,8 +134,6 @@ public sealed class RegistryReader(RegistryStore store)
 
     private (ResolvedInstances Found, string Next) Resolve(RegistryState state, InstanceQuery query, Page page)
     {
-        query = Confine(query, state);
-
         // Without an environment, the list has those environments that the caller may see.
         if (
             query.Service.Length > 0
@@ -158,10 +156,6 @@ public sealed class RegistryReader(RegistryStore store)
         );
         return (found, next);
     }
-
-    /// <summary>A list of several services is not shared, so each one follows the caller's rights for it.</summary>
-    private InstanceQuery Confine(InstanceQuery query, RegistryState state) =>
-        store.Confine(query, query.Service.Length > 0 ? state.Rights : RegistryRights.Everything);
 
     private void Hold(ResolvedInstances found, long instanceBytes)
     {

@@ -48,7 +48,7 @@ public sealed class RegistryRights(AccessRights rights, string user)
     /// </summary>
     public void RequireSee(InstanceQuery query)
     {
-        if (query.IsStrict && rights.Allows(Access.Read, EnvironmentKeys(query)))
+        if (query.Environment.Length > 0 && rights.Allows(Access.Read, EnvironmentKeys(query)))
         {
             return;
         }

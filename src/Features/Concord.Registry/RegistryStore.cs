@@ -37,9 +37,6 @@ public sealed class RegistryStore : CallerStore
     /// <summary>Changes of known instances may go beyond the quota until the key space has this size.</summary>
     public long SizeBytesMax { get; init; } = long.MaxValue;
 
-    /// <summary>Every query with an environment is <see cref="InstanceQuery.IsStrict"/>.</summary>
-    public bool HasStrictEnvironments { get; init; }
-
     /// <summary>The user whose permissions are checked; empty: none.</summary>
     public string User => Caller?.User ?? "";
 
@@ -82,12 +79,7 @@ public sealed class RegistryStore : CallerStore
             Context = request,
             IsForPage = request.IsForPage,
             SizeBytesMax = SizeBytesMax,
-            HasStrictEnvironments = HasStrictEnvironments,
         };
-
-    /// <summary>Followers with different rights share views, so strictness has to be a part of the query.</summary>
-    internal InstanceQuery Confine(InstanceQuery query, RegistryRights rights) =>
-        query.Environment.Length > 0 && (HasStrictEnvironments || !rights.MaySeeAll(query)) ? query.Strict() : query;
 
     /// <summary>The permissions of the caller in a state.</summary>
     /// <exception cref="Concord.Registry.Model.RegistryException">The caller's credentials were rejected.</exception>

@@ -216,9 +216,6 @@ public sealed record ServerOptions
     /// </summary>
     public int RegistryExpiryShare { get; init; } = 20;
 
-    /// <summary>A caller that names its environment never gets instances of another one.</summary>
-    public bool RegistryStrictEnvironments { get; init; }
-
     /// <summary>Streams a second that this member sends to others after one has returned. 0 switches it off.</summary>
     public int RebalanceRate { get; init; } = 250;
 

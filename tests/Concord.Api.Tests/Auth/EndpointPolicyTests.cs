@@ -115,6 +115,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         {
             var expected =
                 Open.Contains(method) ? AccessLevel.Open
+                : method == "concord.v1.Overview/GetHandover" ? AccessLevel.Root
                 : Users.Contains(method) || UserServices.Contains(method.Split('/')[0]) ? AccessLevel.User
                 : AccessLevel.Root;
             Assert.Equal((method, expected), (method, PolicyOf("/" + method).Access));

@@ -34,8 +34,7 @@ public sealed class ServiceEnvironmentTests
             "role grant r readwrite /concord/registry/environments/dev/ --prefix"
         );
 
-        // The service is unknown in dev, so a caller with all permissions would get the instance of prod.
-        await team.ShowsAsync("root", "service show shop --environment dev", "live");
+        await team.ShowsAsync("root", "service show shop --environment dev", "no instances in dev");
         await team.ShowsAsync("alice", "service show shop --environment dev", "no instances in dev");
         await team.ShowsAsync("alice", "service list", "No services");
         var watch = alice.Registry.WatchAsync(new() { Environment = "dev" }, Stop);
@@ -80,9 +79,7 @@ public sealed class ServiceEnvironmentTests
     [Fact]
     public async Task Many_first_instances_register_at_once_over_REST()
     {
-        await using var team = new Team(
-            await AuthServer.EnabledAsync(static o => o with { RegistryStrictEnvironments = true })
-        );
+        await using var team = new Team(await AuthServer.EnabledAsync());
         var answers = await Task.WhenAll(
             Enumerable
                 .Range(0, 20)
@@ -117,7 +114,6 @@ public sealed class ServiceEnvironmentTests
         await using var prod = Host("Production");
 
         await dev.StartAsync(Stop);
-        await CallsAsync(prod, "dev");
         await prod.StartAsync(Stop);
         await CallsAsync(prod, "prod");
         await CallsAsync(dev, "dev");

@@ -34,9 +34,7 @@ public sealed class EurekaFleetTests
         {
             fleet.ForgetOldChanges();
             var all = fleet.Read().Fleet;
-            return new EurekaView(all, store.State(), "", false, null)
-                .Delta(all)[0]
-                .Present.Select(static one => one.Name.Id);
+            return new EurekaView(all, store.State(), "", null).Delta(all)[0].Present.Select(static one => one.Name.Id);
         }
     }
 

@@ -150,17 +150,13 @@ public sealed class NacosHttpTests(SecuredCluster cluster) : SecuredClusterTests
     }
 
     [Theory]
-    [InlineData("tcp", "ip=127.0.0.1&ephemeral=false", true)]
-    [InlineData("none", "ip=127.0.0.1&ephemeral=false", false)]
-    [InlineData("tcp", "ip=127.0.0.1&ephemeral=false&metadata=concord.check=none", false)]
-    [InlineData("tcp", "ip=127.0.0.2&ephemeral=false", false)]
-    [InlineData("tcp", "ip=localhost&ephemeral=false", false)]
-    [InlineData("tcp", "ip=127.0.0.1", false)]
-    public async Task A_persistent_instance_gets_a_check_only_where_it_is_allowed(
-        string kind,
-        string instance,
-        bool isChecked
-    )
+    [InlineData("tcp", "ip=127.0.0.1&ephemeral=false", "127.0.0.1")]
+    [InlineData("tcp", "ip=localhost&ephemeral=false", "localhost")]
+    [InlineData("tcp", "ip=127.0.0.2&ephemeral=false", "refused")]
+    [InlineData("none", "ip=127.0.0.2&ephemeral=false", null)]
+    [InlineData("tcp", "ip=127.0.0.2&ephemeral=false&metadata=concord.check=none", null)]
+    [InlineData("tcp", "ip=127.0.0.2", null)]
+    public async Task A_persistent_instance_gets_a_check_or_is_refused(string kind, string instance, string? target)
     {
         await using var host = await AdapterHost.StartAsync(configure: options =>
             options with
@@ -171,10 +167,19 @@ public sealed class NacosHttpTests(SecuredCluster cluster) : SecuredClusterTests
         );
         var port = host.Url("nacos").Port;
 
-        (await host.SendAsync("nacos", $"POST /nacos/v1/ns/instance?serviceName=a&port={port}&{instance}")).Is(200);
+        var answer = await host.SendAsync("nacos", $"POST /nacos/v1/ns/instance?serviceName=a&port={port}&{instance}");
 
         var stored = host.Server().Services.GetRequiredService<RegistryStore>().State().Instances("a");
-        Assert.Equal(isChecked ? $"127.0.0.1:{port}" : null, Assert.Single(stored).Record.Check?.Target);
+        if (target == "refused")
+        {
+            answer.Is(400, "--check-private-targets");
+            Assert.Empty(stored);
+        }
+        else
+        {
+            answer.Is(200);
+            Assert.Equal(target is null ? null : $"{target}:{port}", Assert.Single(stored).Record.Check?.Target);
+        }
     }
 
     [Fact]
@@ -243,7 +248,9 @@ public sealed class NacosHttpTests(SecuredCluster cluster) : SecuredClusterTests
         const string Name = "serviceName=a-silent&ip=127.0.0.1&port=";
         const string List = "GET ns/instance/list?serviceName=a-silent";
         (await AskAsync($"POST ns/instance?{Name}80&metadata=preserved.heart.beat.timeout=2000")).Is(200);
-        (await AskAsync($"POST ns/instance?{Name}81&ephemeral=false&healthy=false")).Is(200);
+        (await AskAsync($"POST ns/instance?{Name}81&ephemeral=false&healthy=false&metadata=concord.check=none")).Is(
+            200
+        );
 
         await Wait.UntilAsync(
             async () =>

@@ -169,7 +169,12 @@ public sealed class NacosTests
     [Fact]
     public async Task Instances_stay_in_their_namespace_and_group()
     {
-        await using var host = await AdapterHost.StartAsync();
+        await using var host = await AdapterHost.StartAsync(configure: static options =>
+            options with
+            {
+                Compatible = options.Compatible with { NacosHealthCheck = "none" },
+            }
+        );
         using var client = await JavaClient.ConnectAsync(host);
         await client.CallAsync("InstanceRequest", Instance(81, space: "test"));
         await client.CallAsync("PersistentInstanceRequest", Instance(82, group: "SHOP"));

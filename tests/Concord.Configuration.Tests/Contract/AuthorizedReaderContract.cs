@@ -60,6 +60,31 @@ public abstract class AuthorizedReaderContract : ReaderContract
     }
 
     [Fact]
+    public async Task The_audit_log_has_each_secret_that_a_person_has_read_or_was_sent()
+    {
+        await PublishSecretAsync("2");
+        var grant = new Protocol.V1.ConfigurationGrant(Protocol.V1.ConfigurationRight.ReadSecrets, "orders", "prod");
+        await Server.GrantAsync(Permission.Types.Type.Readwrite, grant.Key);
+
+        Assert.Equal("a=2", await ReadAsync("alice"));
+        await Client.Wait.UntilAsync(() => Reads().Count == 1, "the read is recorded");
+
+        await using var views = FollowAsync("alice").GetAsyncEnumerator(Cancellation);
+        Assert.Equal("a=2", await NextAsync(views));
+        await PublishSecretAsync("3");
+        Assert.Equal("a=3", await NextAsync(views));
+        await Client.Wait.UntilAsync(() => Reads().Contains("orders/prod release 2: a"), "the new value is recorded");
+        Assert.Equal(["orders/prod release 1: a", "orders/prod release 2: a"], Reads());
+
+        List<string> Reads() =>
+            [
+                .. from entry in Server.Server.Replica.View.Audit.Entries()
+                where entry.Event is { Action: "secret.reveal", User: "alice" }
+                select $"{entry.Event.Target} {entry.Event.Detail}",
+            ];
+    }
+
+    [Fact]
     public async Task A_share_opens_the_imported_layers_until_it_ends()
     {
         await PublishAsync("shared/default", "s=1");

@@ -4,6 +4,29 @@ namespace Concord.Tests.Contract;
 
 public sealed class RedisContractTests : AuthorizedReaderContract
 {
+    [Fact]
+    public async Task Only_the_fields_that_a_person_asks_for_are_recorded_as_read()
+    {
+        await Root.Configs.PutDraftAsync(
+            new("orders", "prod"),
+            new(Concord.Client.Configs.DocumentFormat.Properties, "a=1\nb=2\nc=3") { SecretKeys = ["a", "b"] },
+            "ann"
+        );
+        await Root.Configs.PublishAsync([new("orders", "prod")], new() { Author = "ann" });
+        using var client = await ConnectAsync("root");
+
+        await client.AskAsync("HGET orders/prod c");
+        await client.AskAsync("HMGET orders/prod b c");
+
+        await Client.Wait.UntilAsync(() => Reads().Any(), "the read is recorded");
+        Assert.Equal(["release 1: b"], Reads());
+
+        IEnumerable<string> Reads() =>
+            from entry in Server.Server.Replica.View.Audit.Entries()
+            where entry.Event.Action == "secret.reveal"
+            select entry.Event.Detail;
+    }
+
     protected override async Task<string> ReadAsync(string user = "root")
     {
         using var client = await ConnectAsync(user);

@@ -1,9 +1,7 @@
-using Concord.Mvcc;
 using Concord.Protocol.V1;
 using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Push;
-using Concord.Registry.Records;
 using Concord.Store;
 using InstanceState = Concord.Registry.Model.InstanceState;
 
@@ -19,36 +17,21 @@ public sealed class InstanceEnvironmentTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _centre.DisposeAsync();
 
     [Theory]
-    [InlineData("prod", "any p", false)]
-    [InlineData("Production", "any p", false)]
-    [InlineData("dev", "any d", false)]
-    [InlineData("", "any d p", false)]
-    [InlineData("default", "any d p", false)]
-    [InlineData("staging", "any d p", true)]
-    public async Task A_caller_gets_its_environment_once_the_service_is_known_there(
-        string caller,
-        string ids,
-        bool warns
-    )
+    [InlineData("prod", "any p")]
+    [InlineData("Production", "any p")]
+    [InlineData("dev", "any d")]
+    [InlineData("pr-18", "any")]
+    [InlineData("", "any d p")]
+    [InlineData("default", "any d p")]
+    public async Task A_caller_gets_the_instances_of_its_environment_and_those_without_one(string caller, string ids)
     {
         await AddAsync("p:prod", "d:dev", "any:");
 
         Assert.Equal(ids, _centre.Ids(From(caller)));
-        Assert.Equal(warns, _centre.Resolve(From(caller)).Services[0].Warning.Length > 0);
     }
 
     [Fact]
-    public async Task A_strict_server_gives_no_other_environment()
-    {
-        await AddAsync("d:dev", "any:");
-        var reader = new RegistryReader(new(TestAdmission.Create(), _centre.Bare) { HasStrictEnvironments = true });
-
-        Assert.Equal("any", Assert.Single((await reader.InstancesAsync(From("prod"), Stop)).Instances).Id);
-        Assert.Equal(2, (await reader.InstancesAsync(From(""), Stop)).Instances.Count);
-    }
-
-    [Fact]
-    public async Task An_outage_sends_nobody_to_another_environment_until_an_operator_forgets_this_one()
+    public async Task An_outage_sends_nobody_to_another_environment()
     {
         await _centre.StartHubAsync();
         await AddAsync("p:prod", "d1:dev", "d2:dev");
@@ -58,23 +41,7 @@ public sealed class InstanceEnvironmentTests : IAsyncDisposable
 
         await _centre.Writer.DeregisterAsync("shop", "p", 0, Stop);
         using var following = await InstancesSubscription.StartAsync(_centre.Hub, _centre.Store, From("prod"), 0, Stop);
-        Assert.Empty((await NextAsync()).Full.Instances);
-
-        var known = KeyRange.Single(RegistryKeys.Environment("prod", "shop"));
-        _centre.Bare.Apply(new WriteCommand(new DeleteOperation(known)));
-        var next = NextAsync();
-        await Client.Wait.UntilAsync(
-            () =>
-            {
-                _centre.Time.Advance(RegistryFollower.Window);
-                return next.IsCompleted;
-            },
-            "the follower hears of it"
-        );
-        Assert.Equal(2, (await next).Delta.Set.Count);
-
-        async Task<WatchServicesResponse> NextAsync() =>
-            WatchServicesResponse.Parser.ParseFrom((await following.NextAsync()).Span[5..]);
+        Assert.Empty(WatchServicesResponse.Parser.ParseFrom((await following.NextAsync()).Span[5..]).Full.Instances);
     }
 
     [Fact]

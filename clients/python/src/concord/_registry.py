@@ -29,7 +29,6 @@ class Discovery(Worker):
         self._transport = transport
         self._path = ["services", service, "instances"]
         self._query = {**query, "healthy": "true"}
-        self._warnings: set[str] = set()
         self._read(0)
         self._begin()
 
@@ -45,10 +44,6 @@ class Discovery(Worker):
         answer = self._transport.request("GET", self._path, self._query, wait=wait, cancellation=self._closed)
         self._instances = tuple(_instance(one) for one in answer["instances"] if one["endpoints"])
         self._query.update(since=answer["revision"], view=answer["view"])
-        warnings = {service["warning"] for service in answer["services"] if service.get("warning")}
-        for warning in warnings - self._warnings:
-            log.warning("%s", warning)
-        self._warnings = warnings
 
 
 class Registration(Worker):

@@ -104,11 +104,7 @@ internal sealed partial class EurekaFleet(RegistryStore store, TimeProvider time
         }
 
         var present = state.InstancesFrom("").ToDictionary(static one => (one.Service, one.Id));
-
-        // The empty id renews each service, because it may have become known in an environment.
-        var known = _snapshot.Services.SelectMany(static one =>
-            one.Value.Present.Keys.Append("").Select(id => (one.Key, id))
-        );
+        var known = _snapshot.Services.SelectMany(static one => one.Value.Present.Keys.Select(id => (one.Key, id)));
         foreach (var (service, id) in known.Union(present.Keys))
         {
             Note(service, id, present.GetValueOrDefault((service, id)));

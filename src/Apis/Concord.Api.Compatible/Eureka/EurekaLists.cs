@@ -96,7 +96,7 @@ internal sealed class EurekaLists(AdapterRegistry registry, EurekaFleet fleet, S
                     ? new Audience(environment, null, 0)
                     : new Audience(environment, store.User, keys.Auth.Revision),
                 all.Version,
-                earlier => new(all, state, environment, store.HasStrictEnvironments, earlier),
+                earlier => new(all, state, environment, earlier),
                 static view => view.HeldBytes
             );
             return make(EurekaFormat.Of(http), view, all);

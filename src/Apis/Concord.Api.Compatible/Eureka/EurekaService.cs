@@ -57,7 +57,7 @@ internal sealed class EurekaService(long version, ImmutableSortedDictionary<stri
             : this;
 
     /// <summary>The environments whose instances a caller gets, its own first. Each is followed by a comma.</summary>
-    public string SelectionFor(RegistryState state, string service, string environment, bool isStrict)
+    public string SelectionFor(RegistryState state, string service, string environment)
     {
         RegistryInstance[] samples =
         [
@@ -68,8 +68,8 @@ internal sealed class EurekaService(long version, ImmutableSortedDictionary<stri
         ];
         return string.Concat(
             EnvironmentScope
-                .Of(state, service, samples, environment, isStrict)
-                .Instances.ToArray()
+                .Of(state.Rights, service, samples, environment)
+                .ToArray()
                 .OrderBy(one => one.Environment != environment)
                 .ThenBy(static one => one.Environment, StringComparer.Ordinal)
                 .Select(static one => one.Environment + Comma)

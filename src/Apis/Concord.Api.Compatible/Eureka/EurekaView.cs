@@ -19,7 +19,7 @@ internal sealed class EurekaView
     private readonly List<int> _changed = [];
 
     /// <param name="earlier">The view of another snapshot. Its work on unchanged services is used again.</param>
-    public EurekaView(EurekaSnapshot fleet, RegistryState state, string environment, bool isStrict, EurekaView? earlier)
+    public EurekaView(EurekaSnapshot fleet, RegistryState state, string environment, EurekaView? earlier)
     {
         var (known, at) = (earlier?._parts ?? [], 0);
         var counts = new Dictionary<string, int>();
@@ -49,7 +49,7 @@ internal sealed class EurekaView
 
         Part PartOf(string name, EurekaService service)
         {
-            var selection = service.SelectionFor(state, name, environment, isStrict);
+            var selection = service.SelectionFor(state, name, environment);
             var listing = service.Listing(selection);
             return new(name, service.Version, selection, listing.StatusCounts, listing.Delta.Length > 0);
         }

@@ -27,12 +27,12 @@ internal sealed class IdentitiesService(
     {
         var caller = context.Context().Caller;
         var state = (await store.ReadForPageAsync(context.CancellationToken)).Auth;
-        return state.User(caller?.User ?? "") is { } user
+        return state.AccountOf(caller?.User ?? "") is { } user
             ? new()
             {
-                User = user.Name,
+                User = caller!.User,
                 Roles = { user.Roles },
-                Subject = caller!.Subject ?? "",
+                Subject = caller.Subject ?? "",
                 HasPassword = !user.HasNoPassword,
             }
             : new();

@@ -43,6 +43,9 @@ internal sealed class OverviewService(
     public override Task<ListSecretsResponse> ListSecrets(ListSecretsRequest request, ServerCallContext context) =>
         For(context).SecretsAsync(request, context.CancellationToken);
 
+    public override Task<Handover> GetHandover(GetHandoverRequest request, ServerCallContext context) =>
+        For(context).HandoverAsync(request.User, context.CancellationToken);
+
     public override Task<AcknowledgeAbortResponse> AcknowledgeAbort(
         AcknowledgeAbortRequest request,
         ServerCallContext context

@@ -31,7 +31,6 @@ public static class RegistrySlice
         )
         {
             SizeBytesMax = ResourceLimits.BeyondQuota(options.QuotaBackendBytes, ProcessLimits.MemoryBytes),
-            HasStrictEnvironments = options.RegistryStrictEnvironments,
         });
         services.AddSingleton(new ExpiryRules(options.RegistryExpiryShare));
         services.AddSingleton(static provider => new RegistryRoom(

@@ -43,9 +43,7 @@ internal sealed class RolloutRegistry(RegistryStore registry, RegistrySignals si
         caller is null || registry.For(caller).State().Rights.MaySee(service);
 
     private static RegistryInstance[] Scoped(RegistryState state, string service, string environment) =>
-        EnvironmentScope
-            .Of(state, service, state.Instances(service).ToArray(), environment, isStrict: false)
-            .Instances.ToArray();
+        EnvironmentScope.Of(state.Rights, service, state.Instances(service).ToArray(), environment).ToArray();
 
     /// <summary>The default id of a registration is HOST-PORT.</summary>
     public static IEnumerable<string> HostsOf(RegistryInstance one)

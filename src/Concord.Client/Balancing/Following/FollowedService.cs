@@ -43,7 +43,6 @@ internal sealed class FollowedService : IAsyncDisposable
     private ServiceView? _counted;
     private ServiceView? _unsaved;
     private RouteRulesFollower? _rules;
-    private string? _warning;
     private bool _isTooLarge;
     private bool _isDisposed;
 
@@ -220,7 +219,6 @@ internal sealed class FollowedService : IAsyncDisposable
                     }
                     else if (ViewOf(news) is { } view)
                     {
-                        LogWarning(view.Services is [var summary] ? summary.Warning : null);
                         if (!TryTake(view))
                         {
                             // The watch ends, because it keeps the view too.
@@ -258,16 +256,6 @@ internal sealed class FollowedService : IAsyncDisposable
 
     private static ServiceView? ViewOf(ServiceWatchEvent news) =>
         (news as ServiceWatchEvent.Full)?.View ?? (news as ServiceWatchEvent.Changed)?.View;
-
-    private void LogWarning(string? warning)
-    {
-        if (warning is not null && warning != _warning)
-        {
-            ClientLog.OtherEnvironments(_log, warning);
-        }
-
-        _warning = warning;
-    }
 
     /// <summary>Without a former view, the pools become empty. Otherwise this process would never be ready.</summary>
     private void KeepFormerView()

@@ -85,7 +85,10 @@ public sealed record ConfigurationGrant(ConfigurationRight Right, string Applica
             || (withDefaults && environment == Defaults)
         );
 
+    /// <summary>A trust rule replaces the placeholders by the names of a workload.</summary>
     private static bool IsName(string text) =>
         text.Length is > 0 and <= NameCharactersMax
-        && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '*');
+        && text.Replace("{app}", "", StringComparison.Ordinal)
+            .Replace("{env}", "", StringComparison.Ordinal)
+            .All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '*');
 }

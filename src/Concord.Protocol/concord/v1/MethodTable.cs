@@ -93,6 +93,7 @@ internal static class MethodTable
             ["Overview/GetUsage"] = ConfigRead,
             ["Overview/SearchFlags"] = ConfigRead,
             ["Overview/ListSecrets"] = ConfigRead,
+            ["Overview/GetHandover"] = Root | ConfigRead,
             ["Overview/AcknowledgeAbort"] = ConfigEdit,
             ["Regions/ListRegions"] = Root | Read,
             ["Regions/ChangeRegions"] = Root,

@@ -50,14 +50,18 @@ public sealed class AccessRights
     /// <summary>The permissions of a user who has only this role.</summary>
     public static AccessRights OfRole(AuthRole role) => OfRoles.GetValue(role, Of);
 
-    internal static AccessRights Of(AuthUser user, AuthState state)
+    internal static AccessRights Of(AuthUser user, AuthState state, WorkloadName? workload = null)
     {
         if (user.IsRoot)
         {
             return Everything;
         }
 
-        var roles = user.Roles.Select(state.Role).OfType<AuthRole>().Select(OfRole).ToList();
+        var roles = user
+            .Roles.Select(state.Role)
+            .OfType<AuthRole>()
+            .Select(role => OfRole(workload?.FillIn(role) ?? role))
+            .ToList();
         return roles is [var only]
             ? only
             : new(

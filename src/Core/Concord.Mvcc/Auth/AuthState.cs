@@ -43,6 +43,15 @@ public sealed record AuthState
 
     public AuthUser? User(string name) => Users.GetValueOrDefault(name);
 
+    /// <summary>The stored user that a caller acts as. For a <see cref="WorkloadName"/>, it is that of its rule.</summary>
+    public AuthUser? AccountOf(string caller) =>
+        User(caller)
+        ?? (
+            WorkloadName.Parse(caller) is { } workload && User(workload.Rule) is { HasNoPassword: true } rule
+                ? rule
+                : null
+        );
+
     public AuthRole? Role(string name) => Roles.GetValueOrDefault(name);
 
     /// <summary>Looks up the permissions of a caller.</summary>
@@ -62,7 +71,7 @@ public sealed record AuthState
             return StoreError.UserEmpty;
         }
 
-        if (User(caller.User) is not { } user)
+        if (AccountOf(caller.User) is not { } user)
         {
             return caller.IsMachine ? StoreError.AuthOldRevision : StoreError.PermissionDenied;
         }
@@ -72,7 +81,7 @@ public sealed record AuthState
             return StoreError.AuthOldRevision;
         }
 
-        rights = user.Rights(this);
+        rights = user.Name == caller.User ? user.Rights(this) : user.RightsOfWorkload(this, caller.User);
         return StoreError.None;
     }
 }

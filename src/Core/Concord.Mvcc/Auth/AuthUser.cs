@@ -7,8 +7,12 @@ namespace Concord.Mvcc.Auth;
 /// </summary>
 public sealed class AuthUser
 {
-    // Several threads may compute it at once. They get the same result.
+    /// <summary>Beyond this number of applications and environments, their permissions are computed again.</summary>
+    private const int WorkloadsMax = 20_000;
+
+    // Several threads may compute them at once. They get the same results.
     private volatile AccessRights? _rights;
+    private volatile ImmutableDictionary<string, AccessRights> _workloads = [];
 
     internal AuthUser(
         string name,
@@ -60,6 +64,19 @@ public sealed class AuthUser
 
         var rights = AccessRights.Of(this, state);
         _rights = rights;
+        return rights;
+    }
+
+    /// <param name="caller">A <see cref="WorkloadName"/> of this rule.</param>
+    internal AccessRights RightsOfWorkload(AuthState state, string caller)
+    {
+        var known = _workloads;
+        if (!known.TryGetValue(caller, out var rights))
+        {
+            rights = AccessRights.Of(this, state, WorkloadName.Parse(caller));
+            _workloads = (known.Count < WorkloadsMax ? known : []).Add(caller, rights);
+        }
+
         return rights;
     }
 }

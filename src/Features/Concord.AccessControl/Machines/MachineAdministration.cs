@@ -59,6 +59,11 @@ public sealed class MachineAdministration(
         store.Require(Feature.TrustRules);
         Check(machines.State, rule.Name, rule.Roles);
         var (user, trust) = (MachineDirectory.RulePrefix + rule.Name, TrustedIssuer.Of(rule));
+        if (trust.MapsWorkloads)
+        {
+            store.Require(Feature.MappedWorkloads);
+        }
+
         AuthChange[] removal = replace && machines.ByUser.ContainsKey(user) ? [new DeleteUser(user)] : [];
         if (removal.Length == 0)
         {

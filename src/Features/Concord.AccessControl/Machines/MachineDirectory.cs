@@ -7,7 +7,7 @@ namespace Concord.AccessControl.Machines;
 public sealed class MachineDirectory(IStore store, TimeProvider time, ILogger<MachineDirectory> logger)
 {
     public const string TokenPrefix = "token:";
-    public const string RulePrefix = "jwt:";
+    public const string RulePrefix = WorkloadName.RulePrefix;
 
     private readonly Lock _lock = new();
     private volatile MachineSet _current = new(AuthState.Initial, []);

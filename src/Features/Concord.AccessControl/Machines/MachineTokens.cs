@@ -64,7 +64,7 @@ public sealed class MachineTokens(
 
     /// <inheritdoc cref="Machine.BeginCall"/>
     public IDisposable? BeginCall(Caller caller) =>
-        directory.Current.ByUser.GetValueOrDefault(caller.User)?.BeginCall();
+        directory.Current.ByUser.GetValueOrDefault(WorkloadName.Parse(caller.User)?.Rule ?? caller.User)?.BeginCall();
 
     public async ValueTask<(Caller? Caller, AuthRefusal Refusal)> IdentifyAsync(
         string token,
@@ -149,8 +149,13 @@ public sealed class MachineTokens(
     {
         // Several rules can match with different keys: Kubernetes clusters often have the same issuer name.
         var verdict = new Verdict(null, "no trust rule matches its issuer, audience and claims");
-        foreach (var rule in machines.Rules.Where(rule => rule.Credential.Trust!.Matches(jwt.Claims)))
+        foreach (var rule in machines.Rules)
         {
+            if (rule.Credential.Trust!.UserFor(rule.User, jwt.Claims) is not { } user)
+            {
+                continue;
+            }
+
             if (await rule.Keys!.ForAsync(jwt.KeyId, cancellation) is not { } keys)
             {
                 verdict = new(null, $"the keys of {rule.User} cannot be loaded", AuthRefusal.Unavailable);
@@ -163,6 +168,7 @@ public sealed class MachineTokens(
             {
                 var caller = machines.CallerOf(rule) with
                 {
+                    User = user,
                     Subject = jwt.Subject,
                     ExpiresUnixMs = jwt.Expires.ToUnixTimeMilliseconds(),
                 };

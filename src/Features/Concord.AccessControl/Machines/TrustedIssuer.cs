@@ -17,6 +17,9 @@ internal sealed record TrustedIssuer(
     /// <summary>Enough for a hundred keys, or for all authorities of an operating system.</summary>
     public const int BytesMax = 256 << 10;
 
+    /// <summary>Its claims have <see cref="WorkloadClaims">placeholders</see>. In older rules, those are plain text.</summary>
+    public bool MapsWorkloads { get; init; }
+
     /// <exception cref="IdentityException">The rule is incomplete or malformed.</exception>
     public static TrustedIssuer Of(JwtTrustRule rule)
     {
@@ -50,19 +53,43 @@ internal sealed record TrustedIssuer(
             IssuerClient.ChainPolicy(rule.CertificateAuthority);
         }
 
-        return new(rule.Issuer, rule.Audience, new(rule.Claims), rule.Keys, rule.KeysUrl, rule.CertificateAuthority);
+        var mapping = rule.Claims.Values.Where(WorkloadClaims.HasPlaceholder).ToList();
+        if (mapping.Count > 0 && WorkloadClaims.ProblemOf(mapping) is { } problem)
+        {
+            throw IdentityException.Invalid(
+                "claims",
+                problem,
+                "Write one such as sub=system:serviceaccount:{env}:{app}."
+            );
+        }
+
+        return new(rule.Issuer, rule.Audience, new(rule.Claims), rule.Keys, rule.KeysUrl, rule.CertificateAuthority)
+        {
+            MapsWorkloads = mapping.Count > 0,
+        };
     }
 
     /// <summary>If several rules match a JWT, the one that fixes the most characters applies.</summary>
-    public int Specificity() => Claims.Values.Sum(static pattern => pattern.Length - pattern.AsSpan().Count('*'));
+    public int Specificity() =>
+        Claims.Values.Select(PatternOf).Sum(static pattern => pattern.Length - pattern.AsSpan().Count('*'));
 
-    public bool Matches(JsonElement claims) =>
+    /// <summary>The name under which the sender of a JWT acts. Null if the JWT does not match.</summary>
+    /// <param name="user">That of this rule.</param>
+    public string? UserFor(string user, JsonElement claims) =>
+        !Matches(claims) ? null
+        : !MapsWorkloads ? user
+        : WorkloadClaims.Map(user, Claims.Where(static one => WorkloadClaims.HasPlaceholder(one.Value)), claims)?.User;
+
+    private bool Matches(JsonElement claims) =>
         ClaimPath.Values(claims, "iss") is [var issuer]
         && issuer == Issuer
         && ClaimPath.Values(claims, "aud")?.Contains(Audience) == true
         && Claims.All(claim =>
-            ClaimPath.Values(claims, claim.Key)?.Any(value => NamePattern.Matches(claim.Value, value)) == true
+            ClaimPath.Values(claims, claim.Key)?.Any(value => NamePattern.Matches(PatternOf(claim.Value), value))
+            == true
         );
+
+    private string PatternOf(string claim) => MapsWorkloads ? WorkloadClaims.AsWildcards(claim) : claim;
 
     private static void Require(bool holds, string field, string message, string remedy)
     {

@@ -76,7 +76,7 @@ internal sealed record Protection(PublishPolicy Policy, Scope Scope, IReadOnlyLi
     public ConfigException? Refuses(ConfigState state, Actor actor)
     {
         var (auth, name) = (state.Store.Auth, NameFor(state.Rights));
-        var user = auth.IsEnabled ? auth.User(actor.User) : null;
+        var user = auth.IsEnabled ? auth.AccountOf(actor.User) : null;
         var rights = ConfigRights.Of(state.Store, actor.User);
         if (rights is null || !Grants(rights, ConfigurationRight.Approve))
         {

@@ -38,41 +38,51 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     public async Task<ResolvedView> GetAsync(ConfigQuery query, CancellationToken cancellation)
     {
         var isNewest = await store.TryCatchUpAsync(cancellation);
-        return Cached()
+        var view = Cached()
             ?? await ReadViewAsync(
                 query,
                 isNewest,
                 state => hub.Resolver.Get(state, query, "view").Delivered,
                 cancellation
             );
+        store.NoteShown(query.Key.Scope, view.Release, view.Access.Shown);
+        return view;
 
         ResolvedView? Cached() =>
             hub.Resolver.TryGet(store.State(), query) is { HeldBytes: <= SmallViewBytes } hit ? hit.Delivered : null;
     }
 
     /// <summary>As <see cref="GetAsync(ConfigQuery, CancellationToken)"/>, for a caller that may be a person.</summary>
-    public async Task<ResolvedView> GetAsync(ConfigQuery query, SecretAccess secrets, CancellationToken cancellation)
+    /// <param name="revealedKey">If it is not empty, only the secrets at and below this key are revealed.</param>
+    public async Task<ResolvedView> GetAsync(
+        ConfigQuery query,
+        SecretAccess secrets,
+        CancellationToken cancellation,
+        string revealedKey = ""
+    )
     {
-        if (secrets is not (SecretAccess.Deliver or SecretAccess.Reveal))
+        if (secrets == SecretAccess.Deliver)
         {
-            var isNewest = await store.TryCatchUpAsync(cancellation);
-            return await ReadViewAsync(query, isNewest, state => Inspect(state, query), cancellation);
+            return await GetAsync(query, cancellation);
         }
 
-        var view = await GetAsync(query, cancellation);
-        if (secrets == SecretAccess.Reveal && view.Secrets.Count > 0)
+        Explanation.CheckPrefix(revealedKey);
+        var view = await ReadViewAsync(query, await store.TryCatchUpAsync(cancellation), Read, cancellation);
+        foreach (
+            var entry in view.Access.Shown is { } shown
+                ? SecretReads.EntriesOf(query.Key.Scope, view.Release, shown)
+                : []
+        )
         {
-            var keys = view.Settings.Where(static one => one.Mask is not null).Select(static one => one.Key);
-            await store.RecordAsync(
-                new("secret.reveal", $"{query.Key.Application}/{query.Key.Environment}")
-                {
-                    Detail = $"release {view.Release}: {string.Join(", ", keys)}",
-                },
-                cancellation
-            );
+            await store.RecordAsync(entry, cancellation);
         }
 
         return view;
+
+        ResolvedView Read(ConfigState state) =>
+            secrets == SecretAccess.Reveal
+                ? hub.Resolver.Get(state, query, "view").Stored.Revealed(state, revealedKey)
+                : Inspect(state, query);
     }
 
     /// <summary>One configuration as it is written: what is published, and its draft.</summary>

@@ -21,6 +21,9 @@ public sealed class ViewAuthorization(ConfigStore store)
 
     public string Address => store.Context?.Address ?? "";
 
+    /// <inheritdoc cref="ConfigStore.NoteShown"/>
+    public void NoteShown(ResolvedView view) => store.NoteShown(view.Key.Scope, view.Release, view.Access.Shown);
+
     /// <summary>The reason if the subscriber may not see the view; otherwise null.</summary>
     public ConfigError? Refusal(ResolvedView view)
     {

@@ -244,6 +244,7 @@ public sealed class ViewSubscription(
         if (_secrets is not null || published.View.Secrets.Count > 0)
         {
             (_secrets ??= new()).Add(version, published.View);
+            authorization.NoteShown(published.View);
         }
 
         // A delta has flat keys without types, and a poll is answered with all settings.

@@ -1,4 +1,5 @@
 using Concord.Configuration.Drafts;
+using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
@@ -72,10 +73,18 @@ public sealed record WrittenText(ConfigDocument Document, ViewAccess Access)
             }
         }
 
+        // The view lacks a secret that an upper layer overrides, but this text has it.
+        var shown = ShownSecrets.Of(
+            SecretSealer.SecretsOf(path, document).Select(static one => (one.Key, one.Value.Text))
+        );
+
         // The values are final, so nothing in them may be escaped.
         document = document with { KeepsReferences = false };
         document = texts.Count == 0 ? document : ValueReplacer.Replace(document, path.Name, texts);
-        var access = new ViewAccess(layers.Select(static one => one.Path)).WithSecrets(secrets.Values.Distinct());
+        var access = new ViewAccess(layers.Select(static one => one.Path)).WithSecrets(
+            secrets.Values.Distinct(),
+            shown
+        );
         return new(document, access);
 
         string Open(string mask) =>

@@ -52,6 +52,10 @@ public sealed class ConfigOverview(
     public Task<ListSecretsResponse> SecretsAsync(ListSecretsRequest request, CancellationToken cancellation) =>
         store.ReadAsync(state => SecretList.Of(state, request), cancellation);
 
+    /// <summary>For root: it is not filtered by the caller's rights.</summary>
+    public Task<Handover> HandoverAsync(string user, CancellationToken cancellation) =>
+        store.ReadAsync(state => new HandoverReport(state, user).Read(), cancellation);
+
     public Task<AcknowledgeAbortResponse> AcknowledgeAsync(
         AcknowledgeAbortRequest request,
         CancellationToken cancellation

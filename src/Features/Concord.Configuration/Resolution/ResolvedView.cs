@@ -64,7 +64,8 @@ public sealed class ResolvedView
     }
 
     /// <summary>The <see cref="Access"/> of the view that services get. It decrypts nothing.</summary>
-    internal ViewAccess DeliveryAccess => AccessWith(ViewSecrets.Of(this));
+    internal ViewAccess DeliveryAccess =>
+        ViewSecrets.Of(this) is { } secrets ? Layers.Access.WithSecrets(secrets.Sources) : Layers.Access;
 
     /// <summary>The decrypted secrets in the settings.</summary>
     public IReadOnlyCollection<string> Secrets { get; private init; } = [];
@@ -151,8 +152,9 @@ public sealed class ResolvedView
 
     /// <summary>The view with the values of its secrets; this object if it has none. It keeps the version of the masks,
     /// because people could test guesses against a hash of the values.</summary>
+    /// <param name="only">If it is not empty, the keys outside this group keep their masks.</param>
     /// <exception cref="ConfigException">This member lacks the master key.</exception>
-    internal ResolvedView Revealed(ConfigState state)
+    internal ResolvedView Revealed(ConfigState state, string only = "")
     {
         if (ViewSecrets.Of(this) is not { } secrets)
         {
@@ -160,14 +162,24 @@ public sealed class ResolvedView
         }
 
         var values = secrets.Open(state);
-        var revealed = Settings.Where(static one => SecretMask.IsIn(one.Value)).Select(Reveal).ToArray();
+        var revealed = Settings
+            .Where(static one => SecretMask.IsIn(one.Value))
+            .Where(IsWanted)
+            .Select(Reveal)
+            .ToArray();
+        var shown = ShownSecrets.Of(revealed.Select(static one => (one.Key, one.Mask!)));
         return new(Key, Layers, _tree, _stack, Settings.With(revealed), [.. Problems])
         {
             ProblemsOfMerge = ProblemsOfMerge,
             Version = Version,
-            Access = AccessWith(secrets),
+            Access = Layers.Access.WithSecrets(secrets.Sources, shown),
             Secrets = values.Values,
         };
+
+        bool IsWanted(ResolvedSetting setting) =>
+            only.Length == 0
+            || KeyText.IsAtOrBelow(setting.Key, only)
+            || KeyText.IsAtOrBelow(setting.Key, only.Replace('.', KeyText.Separator));
 
         ResolvedSetting Reveal(ResolvedSetting setting) =>
             new(
@@ -180,9 +192,6 @@ public sealed class ResolvedView
                 }
             );
     }
-
-    private ViewAccess AccessWith(ViewSecrets? secrets) =>
-        secrets is null ? Layers.Access : Layers.Access.WithSecrets(secrets.Sources);
 
     private static ResolvedView Merge(
         ConfigState state,

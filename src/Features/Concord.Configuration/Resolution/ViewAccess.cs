@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
@@ -20,6 +21,9 @@ public sealed class ViewAccess
     /// <param name="importer">Null for a direct read, which no share allows.</param>
     internal ViewAccess(IEnumerable<ConfigPath> sources, Importer? importer = null) =>
         (_sources, _importer) = ([.. sources], importer);
+
+    /// <summary>What the audit log says if a person reads the view. Null if it has no secret in clear text.</summary>
+    public ShownSecrets? Shown { get; private init; }
 
     /// <summary>The layers whose secrets the view has in clear text.</summary>
     private ConfigPath[] Secrets { get; init; } = [];
@@ -45,6 +49,7 @@ public sealed class ViewAccess
             : new(_sources.Union(other._sources), _importer ?? other._importer)
             {
                 Secrets = [.. Secrets.Union(other.Secrets)],
+                Shown = ShownSecrets.Union(Shown, other.Shown),
             };
 
     /// <summary>
@@ -52,11 +57,11 @@ public sealed class ViewAccess
     /// </summary>
     public ViewAccess Within(ViewLayers view) =>
         view.Access is { _importer: { } importer } outer && !_sources.Except(outer._sources).Any()
-            ? new(_sources, importer) { Secrets = Secrets }
+            ? new(_sources, importer) { Secrets = Secrets, Shown = Shown }
             : this;
 
-    internal ViewAccess WithSecrets(IEnumerable<ConfigPath> sources) =>
-        new(_sources, _importer) { Secrets = [.. sources] };
+    internal ViewAccess WithSecrets(IEnumerable<ConfigPath> sources, ShownSecrets? shown = null) =>
+        new(_sources, _importer) { Secrets = [.. sources], Shown = shown };
 
     /// <summary>True if a share gives the caller this layer of the view.</summary>
     internal bool IsShared(ConfigRights rights, ConfigPath path) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 
@@ -34,6 +35,8 @@ public sealed class ViewKey : IEquatable<ViewKey>
     public string Application { get; }
 
     public string Environment { get; }
+
+    public Scope Scope => new(Application, Environment);
 
     /// <summary>Lowest first.</summary>
     public IReadOnlyList<string> Names { get; }

@@ -5,6 +5,7 @@ using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Store;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Concord.Configuration.Storage;
 
@@ -14,15 +15,28 @@ public sealed class ConfigStore : CallerStore
     private readonly ConfigCaches _caches;
 
     /// <summary>For the server itself.</summary>
-    public ConfigStore(IStore store, AdmissionControl admission, Keyring? keyring = null)
-        : this(store, admission, null, isServer: true, new() { Keyring = keyring ?? Keyring.Empty }) { }
+    public ConfigStore(
+        IStore store,
+        AdmissionControl admission,
+        Keyring? keyring = null,
+        ILogger<SecretReads>? logger = null
+    )
+        : base(store, null, isServer: true)
+    {
+        Admission = admission;
+        _caches = new() { Keyring = keyring ?? Keyring.Empty };
+        SecretReads = new(store, logger ?? NullLogger<SecretReads>.Instance);
+    }
 
-    private ConfigStore(IStore store, AdmissionControl admission, Caller? caller, bool isServer, ConfigCaches caches)
-        : base(store, caller, isServer) => (Admission, _caches) = (admission, caches);
+    private ConfigStore(ConfigStore shared, Caller? caller)
+        : base(shared.Store, caller, isServer: false) =>
+        (Admission, _caches, SecretReads) = (shared.Admission, shared._caches, shared.SecretReads);
 
     public TimeProvider Time => Store.Time;
 
     public AdmissionControl Admission { get; }
+
+    public SecretReads SecretReads { get; }
 
     internal Keyring Keyring => _caches.Keyring;
 
@@ -43,11 +57,11 @@ public sealed class ConfigStore : CallerStore
 
     /// <summary>The store with the permissions, the work class and the memory account of one request.</summary>
     public ConfigStore For(RequestContext context) =>
-        new(Store, Admission, context.Caller, isServer: false, _caches)
-        {
-            Context = context,
-            IsForPage = context.IsForPage,
-        };
+        new(this, context.Caller) { Context = context, IsForPage = context.IsForPage };
+
+    /// <summary>Call it for each answer that has the values of a view.</summary>
+    public void NoteShown(Scope scope, long release, ShownSecrets? shown) =>
+        SecretReads.Note(Caller, Context?.Address ?? "", scope, release, shown);
 
     /// <summary>What the caller may do in a state.</summary>
     /// <exception cref="ConfigException">The caller's credentials were rejected.</exception>

@@ -7,21 +7,30 @@ namespace Concord.Registry.Checks;
 /// <summary>Checks for instances whose clients ask for none, but expect one from their own system.</summary>
 public sealed class ImplicitChecks(CheckTargets targets)
 {
-    /// <summary>
-    /// Null unless the servers may connect there, because a forbidden check would make a working instance critical. A
-    /// host name may lead to any address.
-    /// </summary>
-    public HealthCheck? TcpOf(InstanceEndpoint endpoint) =>
-        IPAddress.TryParse(endpoint.Host, out var address) && targets.Allows(address)
-            ? new(
-                HealthCheckKind.Tcp,
-                endpoint.Authority,
-                GrpcService: "",
-                TtlSeconds: 0,
-                IntervalMs: 3_000,
-                RegistryLimits.CheckTimeoutMsDefault,
-                SuccessesBeforePassing: 1,
-                FailuresBeforeCritical: 3
-            )
-            : null;
+    /// <exception cref="RegistryException">The servers may not connect there, so nothing would notice a crash.</exception>
+    public HealthCheck TcpOf(InstanceEndpoint endpoint)
+    {
+        // The address of a host name is judged at each check.
+        if (IPAddress.TryParse(endpoint.Host, out var address) && !targets.Allows(address))
+        {
+            throw new RegistryException(
+                RegistryErrorCode.InvalidRequest,
+                $"A persistent instance needs a health check, and the servers may not connect to {address}.",
+                "ip",
+                "Register it as ephemeral, or start the servers with --check-private-targets and its network. "
+                    + "The metadata concord.check=none registers it without a check."
+            );
+        }
+
+        return new(
+            HealthCheckKind.Tcp,
+            endpoint.Authority,
+            GrpcService: "",
+            TtlSeconds: 0,
+            IntervalMs: 3_000,
+            RegistryLimits.CheckTimeoutMsDefault,
+            SuccessesBeforePassing: 1,
+            FailuresBeforeCritical: 3
+        );
+    }
 }

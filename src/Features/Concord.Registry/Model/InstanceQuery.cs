@@ -15,8 +15,7 @@ public sealed class InstanceQuery : IEquatable<InstanceQuery>
         string version,
         IReadOnlyList<InstanceState> states,
         bool healthy,
-        string environment = "",
-        bool isStrict = false
+        string environment = ""
     )
     {
         Service = service;
@@ -27,11 +26,10 @@ public sealed class InstanceQuery : IEquatable<InstanceQuery>
         States = states;
         Healthy = healthy;
         Environment = environment;
-        IsStrict = isStrict;
         Text = string.Create(
             CultureInfo.InvariantCulture,
             $"{service}|{prefix}|{string.Join(',', tags)}|{zone}|{version}|"
-                + $"{string.Join(',', states.Select(static state => (int)state))}|{healthy}|{environment}|{isStrict}"
+                + $"{string.Join(',', states.Select(static state => (int)state))}|{healthy}|{environment}"
         );
     }
 
@@ -54,9 +52,6 @@ public sealed class InstanceQuery : IEquatable<InstanceQuery>
 
     /// <summary>The caller's environment. Empty if it names none.</summary>
     public string Environment { get; }
-
-    /// <summary>A service that is not known in the environment gives no instances of other environments.</summary>
-    public bool IsStrict { get; }
 
     /// <summary>All instances of one service, or the healthy ones.</summary>
     public bool IsWholeService => Service.Length > 0 && Zone.Length + Version.Length + Tags.Count + States.Count == 0;
@@ -115,8 +110,6 @@ public sealed class InstanceQuery : IEquatable<InstanceQuery>
     /// <summary>The same query from a caller in an environment.</summary>
     public InstanceQuery In(string environment, string field) =>
         new(Service, Prefix, Tags, Zone, Version, States, Healthy, RegistryNames.Environment(environment, field));
-
-    public InstanceQuery Strict() => new(Service, Prefix, Tags, Zone, Version, States, Healthy, Environment, true);
 
     public bool Concerns(string service) =>
         Service.Length > 0 ? Service == service : service.StartsWith(Prefix, StringComparison.Ordinal);

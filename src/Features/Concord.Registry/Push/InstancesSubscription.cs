@@ -88,7 +88,6 @@ public sealed class InstancesSubscription : IDisposable
     )
     {
         var (state, isNewest) = await store.ReadIfKnownAsync(cancellation);
-        query = store.Confine(query, state.Rights);
         state.Rights.RequireSee(query);
         var isAhead = knownRevision > state.Revision;
         var known = knownRevision > 0 && !isAhead ? knownRevision : 0;

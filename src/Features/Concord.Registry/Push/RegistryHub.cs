@@ -514,8 +514,7 @@ public sealed class RegistryFollower(
             }
             else if (RegistryKeys.IsUnder(change, RegistryKeys.EnvironmentsPrefix))
             {
-                var (_, service) = RegistryKeys.NameOf(change, RegistryKeys.EnvironmentsPrefix);
-                services?.Add(service);
+                // These keys concern only rights, and no view.
             }
             else if (RegistryKeys.IsUnder(change, RegistryKeys.CheckersPrefix))
             {

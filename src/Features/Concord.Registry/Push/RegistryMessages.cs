@@ -52,7 +52,6 @@ public static class RegistryMessages
             PanicPercent = service.PanicPercent,
             Tags = { service.Tags },
             Environments = { service.Environments },
-            Warning = service.Warning,
         };
 
     public static ZoneSummary Zone(ZoneView zone) =>

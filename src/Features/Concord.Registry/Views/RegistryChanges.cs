@@ -10,8 +10,8 @@ public static class RegistryChanges
     private const int ChangesMax = 50_000;
 
     /// <summary>
-    /// The instances whose record or maintenance has changed after a revision. An empty id means that the service has
-    /// become known in an environment. Null if any instance may have changed.
+    /// The instances whose record or maintenance has changed after a revision. Null if any instance may have
+    /// changed.
     /// </summary>
     public static HashSet<(string Service, string Id)>? Since(KeySpaceView view, long revision)
     {
@@ -34,10 +34,6 @@ public static class RegistryChanges
             else if (RegistryKeys.IsUnder(change, RegistryKeys.InstanceMaintenancePrefix))
             {
                 names.Add(RegistryKeys.NameOf(change, RegistryKeys.InstanceMaintenancePrefix));
-            }
-            else if (RegistryKeys.IsUnder(change, RegistryKeys.EnvironmentsPrefix))
-            {
-                names.Add((RegistryKeys.Tail(change, RegistryKeys.EnvironmentsPrefix).Split('/')[^1], ""));
             }
             else if (RegistryKeys.IsUnder(change, RegistryKeys.ZoneMaintenancePrefix))
             {

@@ -76,8 +76,8 @@ public sealed record ResolvedInstances(
                 .OrderBy(static one => one.Service, StringComparer.Ordinal)
         )
         {
-            var (instances, warning) = EnvironmentScope.Of(state, name, all, query.Environment, query.IsStrict);
-            var service = ServiceView.Of(name, instances.Span, state.PanicPercent(name)) with { Warning = warning };
+            var instances = EnvironmentScope.Of(state.Rights, name, all, query.Environment);
+            var service = ServiceView.Of(name, instances.Span, state.PanicPercent(name));
             var before = found.Count;
             foreach (var one in instances.Span)
             {

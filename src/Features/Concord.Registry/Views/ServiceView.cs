@@ -19,9 +19,6 @@ public sealed record ServiceView(
     /// <summary>The environments of the instances, in order.</summary>
     public IReadOnlyList<string> Environments { get; init; } = [];
 
-    /// <inheritdoc cref="EnvironmentScope.Warning"/>
-    public string Warning { get; init; } = "";
-
     public static ServiceView Of(string name, ReadOnlySpan<RegistryInstance> instances, int panicPercent)
     {
         var (healthy, counted, held) = (0, 0, 0);
@@ -56,7 +53,6 @@ public sealed record ServiceView(
         && Held == other.Held
         && IsPanic == other.IsPanic
         && PanicPercent == other.PanicPercent
-        && Warning == other.Warning
         && Environments.SequenceEqual(other.Environments)
         && Tags.SequenceEqual(other.Tags);
 }

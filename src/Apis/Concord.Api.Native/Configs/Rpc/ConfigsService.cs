@@ -309,7 +309,7 @@ public sealed class ConfigsService(
         };
         var view = await access
             .Reader(context.GetHttpContext())
-            .GetAsync(query, request.Secrets, context.CancellationToken);
+            .GetAsync(query, request.Secrets, context.CancellationToken, request.RevealedKey);
         var message = Messages.Effective(view);
         message.Rendered = render is { } format ? ViewRenderer.Render(view, format) : "";
         return message;

@@ -188,10 +188,7 @@ internal sealed record ServiceBody(
         bool Panic,
     int PanicPercent,
     IReadOnlyList<string> Tags,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Environments = null,
-    [property: Description("Present if the answer has instances of other environments than the caller's.")]
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-        string? Warning = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Environments = null
 )
 {
     public static ServiceBody Of(ServiceView view) =>
@@ -203,8 +200,7 @@ internal sealed record ServiceBody(
             view.IsPanic,
             view.PanicPercent,
             view.Tags,
-            view.Environments.Count > 0 ? view.Environments : null,
-            view.Warning.Length > 0 ? view.Warning : null
+            view.Environments.Count > 0 ? view.Environments : null
         );
 }
 

@@ -66,7 +66,12 @@ internal static class KeyPage
         try
         {
             var all = await visit.Configs.GetEffectiveAsync(
-                new() { View = view, Secrets = SecretAccess.Reveal },
+                new()
+                {
+                    View = view,
+                    Secrets = SecretAccess.Reveal,
+                    RevealedKey = model.Present.Published?.Key ?? visit.Query("key"),
+                },
                 cancellationToken: visit.Aborted
             );
             model = model with

@@ -53,11 +53,6 @@ public final class Discovery implements AutoCloseable {
         }
         instances = List.copyOf(found);
         next = target.with("since", answer.path("revision").asText()).with("view", answer.path("view").asText());
-        for (JsonNode service : answer.path("services")) {
-            if (service.hasNonNull("warning")) {
-                current.add(service.get("warning").asText());
-            }
-        }
         current.stream().filter(one -> !warnings.contains(one)).forEach(one -> Worker.LOG.log(WARNING, one));
         warnings = current;
     }
