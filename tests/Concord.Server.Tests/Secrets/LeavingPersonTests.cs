@@ -98,7 +98,7 @@ public sealed class LeavingPersonTests : IAsyncLifetime
             "config put shared/dev Token=hunter-5 --secret",
             "config put shared/test Token=hunter-6 --secret",
             "config share shared --with cart",
-            "config publish shared/default shared/dev shared/test cart/default -m m --emergency"
+            "config publish shared/default shared/dev shared/test cart/default -m m --emergency setup"
         );
         await _team.OkAsync("max", "config put orders/prod limit=9", "review request orders/prod -m m");
         await _team.OkAsync("amy", "review approve 1");
