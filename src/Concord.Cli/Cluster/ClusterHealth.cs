@@ -1,42 +1,97 @@
+using System.Text.Json.Serialization;
 using Concord.Cli.Status;
+using Concord.Client;
 using Concord.Client.Cluster;
+using ClusterJudgement = Concord.Protocol.V1.ClusterJudgement;
+using MemberStates = Concord.Protocol.V1.MemberStates;
 
 namespace Concord.Cli.Cluster;
 
-/// <summary>The JSON form of <c>concord cluster status</c>.</summary>
-internal sealed record ClusterHealth
+/// <summary>What each member says about itself. It is the JSON form of <c>concord cluster status</c>.</summary>
+internal sealed class ClusterHealth(ClusterJudgement judgement, IReadOnlyList<MemberHealth> members)
 {
     /// <summary>Every member runs, knows a leader and reports nothing wrong.</summary>
-    public required bool Healthy { get; init; }
+    public bool Healthy => members.All(static member => member.State == MemberStates.Healthy);
 
-    public required int Voters { get; init; }
+    public int Voters => judgement.Voters;
 
-    public required int HealthyVoters { get; init; }
+    public int HealthyVoters => judgement.HealthyVoters;
 
-    /// <summary>Voters that are needed to write.</summary>
-    public required int Majority { get; init; }
+    public int Majority => judgement.Majority;
 
-    /// <summary>How many healthy voters may fail before writes stop. Negative if writes have stopped already.</summary>
-    public required int MoreMayFail { get; init; }
+    public int MoreMayFail => judgement.MoreMayFail;
 
-    public required IReadOnlyList<MemberHealth> Members { get; init; }
+    public IReadOnlyList<MemberHealth> Members => members;
 
-    public static ClusterHealth Of(IReadOnlyList<(Member Member, EndpointStatus? Status)> asked)
+    [JsonIgnore]
+    public ClusterJudgement Judgement => judgement;
+
+    /// <summary>Asks every member, whichever endpoints are given.</summary>
+    public static async Task<ClusterHealth> AskAsync(Invocation call, CancellationToken stop)
+    {
+        var cluster = await MembersAsync(call, stop);
+        var asked = await Task.WhenAll(cluster.Members.Select(member => AskMemberAsync(call, member, stop)));
+        if (asked.Any(static one => one.Status is { LacksSession: true }))
+        {
+            var own = await EndpointStatus.AskContextAsync(call, stop);
+            asked =
+            [
+                .. asked.Select(one =>
+                    (one.Member, Array.Find(own, answer => answer.Status?.MemberId == one.Member.Id) ?? one.Status)
+                ),
+            ];
+        }
+
+        return Of(asked, cluster.HasEngine);
+    }
+
+    /// <summary>The committed members. Without a leader, the list comes from any member that answers.</summary>
+    private static async Task<ClusterMembership> MembersAsync(Invocation call, CancellationToken stop)
+    {
+        try
+        {
+            return await call.Client.Cluster.GetMembershipAsync(stop);
+        }
+        catch (ConcordException)
+        {
+            foreach (var endpoint in call.Endpoints)
+            {
+                var known = await EndpointStatus.AskAsync(call, endpoint, stop);
+                if (known.Members.Count > 0)
+                {
+                    return new(ClusterId: 0, LeaderId: 0, known.Members);
+                }
+            }
+
+            throw;
+        }
+    }
+
+    private static async Task<(Member Member, EndpointStatus? Status)> AskMemberAsync(
+        Invocation call,
+        Member member,
+        CancellationToken stop
+    )
+    {
+        EndpointStatus? status = null;
+        foreach (var url in member.ClientUrls)
+        {
+            status = await EndpointStatus.AskAsync(call, new(url), stop);
+            if (status.Status is not null)
+            {
+                break;
+            }
+        }
+
+        return (member, status);
+    }
+
+    private static ClusterHealth Of(IReadOnlyList<(Member Member, EndpointStatus? Status)> asked, bool hasEngine)
     {
         var newest = asked.Max(one => one.Status?.Status?.AppliedIndex ?? 0);
-        MemberHealth[] members = [.. asked.Select(one => MemberHealth.Of(one.Member, one.Status, newest, NameOf))];
-        var voters = members.Count(member => member.Role == "voter");
-        var healthy = members.Count(member => member is { Role: "voter", State: "healthy" });
-        var majority = (voters / 2) + 1;
-        return new()
-        {
-            Healthy = members.All(member => member.State == "healthy"),
-            Voters = voters,
-            HealthyVoters = healthy,
-            Majority = majority,
-            MoreMayFail = healthy - majority,
-            Members = members,
-        };
+        MemberHealth[] all = [.. asked.Select(one => MemberHealth.Of(one.Member, one.Status, newest, NameOf))];
+        string[] voters = [.. all.Where(static one => one.Role == "voter").Select(static one => one.State)];
+        return new(ClusterJudgement.Of(voters, hasEngine), all);
 
         string NameOf(ulong id) =>
             asked.Select(one => one.Member).FirstOrDefault(member => member.Id == id) is { Name.Length: > 0 } known
@@ -48,8 +103,6 @@ internal sealed record ClusterHealth
 /// <summary>If a member does not answer, its unknown fields are left out.</summary>
 internal sealed record MemberHealth
 {
-    public const string Unknown = "unknown";
-
     public required string Id { get; init; }
 
     public string? Name { get; init; }
@@ -57,10 +110,7 @@ internal sealed record MemberHealth
     /// <summary>voter, learner or joining.</summary>
     public required string Role { get; init; }
 
-    /// <summary>
-    /// healthy, unhealthy (it answers, but has no leader or reports errors), unreachable, new (never started) or
-    /// unknown (it did not get the session).
-    /// </summary>
+    /// <summary>One of <see cref="MemberStates"/>. It is unknown if the member did not get the session.</summary>
     public required string State { get; init; }
 
     public required bool IsLeader { get; init; }
@@ -92,11 +142,14 @@ internal sealed record MemberHealth
             Role = shown.Role,
             IsLeader = shown.IsLeader,
             State =
-                asked is null ? "new"
-                : asked.LacksSession ? Unknown
-                : status is null ? "unreachable"
-                : status is { LeaderId: not 0, Errors.Count: 0 } && !isOther ? "healthy"
-                : "unhealthy",
+                asked is { LacksSession: true }
+                    ? MemberStates.Unknown
+                    : MemberStates.Of(
+                        isStarted: asked is not null,
+                        answers: status is not null,
+                        hasLeader: status is { LeaderId: not 0 },
+                        hasErrors: isOther || status is { Errors.Count: > 0 }
+                    ),
             PeerUrls = member.PeerUrls,
             ClientUrls = member.ClientUrls,
             Revision = status?.Revision,

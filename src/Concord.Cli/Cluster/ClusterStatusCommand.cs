@@ -1,9 +1,7 @@
 using System.Globalization;
 using Concord.Cli.Contexts;
 using Concord.Cli.Output;
-using Concord.Cli.Status;
-using Concord.Client;
-using Concord.Client.Cluster;
+using MemberStates = Concord.Protocol.V1.MemberStates;
 
 namespace Concord.Cli.Cluster;
 
@@ -21,20 +19,7 @@ internal sealed class ClusterStatusCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var members = await MembersAsync(call, stop);
-        var asked = await Task.WhenAll(members.Select(member => AskAsync(call, member, stop)));
-        if (asked.Any(static one => one.Status is { LacksSession: true }))
-        {
-            var own = await EndpointStatus.AskContextAsync(call, stop);
-            asked =
-            [
-                .. asked.Select(one =>
-                    (one.Member, Array.Find(own, answer => answer.Status?.MemberId == one.Member.Id) ?? one.Status)
-                ),
-            ];
-        }
-
-        var health = ClusterHealth.Of(asked);
+        var health = await ClusterHealth.AskAsync(call, stop);
         if (call.WantsJson)
         {
             call.WriteJson(health, OutputJson.Pretty.ClusterHealth);
@@ -44,58 +29,17 @@ internal sealed class ClusterStatusCommand : CliCommand
             Write(call.Screen, health);
         }
 
-        if (health.Members.Any(static member => member.State == MemberHealth.Unknown))
+        if (health.Members.Any(static member => member.State == MemberStates.Unknown))
         {
             await call.Host.Out.FlushAsync(stop);
             call.ErrorScreen.Line("remedy: ", Visible.Of(ContextChoice.MembersRemedy(call.Context!)));
-            if (health.Members.All(static member => member.State is "healthy" or MemberHealth.Unknown))
+            if (health.Members.All(static member => member.State is MemberStates.Healthy or MemberStates.Unknown))
             {
                 return ExitCode.NotPermitted;
             }
         }
 
         return health.Healthy ? ExitCode.Ok : ExitCode.Unavailable;
-    }
-
-    /// <summary>The committed members. Without a leader, the list comes from any member that answers.</summary>
-    private static async Task<IReadOnlyList<Member>> MembersAsync(Invocation call, CancellationToken stop)
-    {
-        try
-        {
-            return (await call.Client.Cluster.GetMembershipAsync(stop)).Members;
-        }
-        catch (ConcordException)
-        {
-            foreach (var endpoint in call.Endpoints)
-            {
-                var known = await EndpointStatus.AskAsync(call, endpoint, stop);
-                if (known.Members.Count > 0)
-                {
-                    return known.Members;
-                }
-            }
-
-            throw;
-        }
-    }
-
-    private static async Task<(Member Member, EndpointStatus? Status)> AskAsync(
-        Invocation call,
-        Member member,
-        CancellationToken stop
-    )
-    {
-        EndpointStatus? status = null;
-        foreach (var url in member.ClientUrls)
-        {
-            status = await EndpointStatus.AskAsync(call, new(url), stop);
-            if (status.Status is not null)
-            {
-                break;
-            }
-        }
-
-        return (member, status);
     }
 
     private static void Write(Screen screen, ClusterHealth health)
@@ -114,7 +58,7 @@ internal sealed class ClusterStatusCommand : CliCommand
         {
             table.Row(
                 Ink.Strong(member.Name ?? member.Id),
-                new Ink(member.State, member.State == "healthy" ? Palette.Added : Palette.Problem),
+                new Ink(member.State, member.State == MemberStates.Healthy ? Palette.Added : Palette.Problem),
                 member.IsLeader ? "leader" : member.Role,
                 member.ClientUrls.Count == 0 ? "-" : string.Join(',', member.ClientUrls),
                 member.Revision?.ToString(CultureInfo.InvariantCulture) ?? "-",
@@ -133,27 +77,11 @@ internal sealed class ClusterStatusCommand : CliCommand
             }
         }
 
-        var unknown = health.Members.Count(static member => member is { Role: "voter", State: MemberHealth.Unknown });
+        var judgement = health.Judgement;
         screen.Line(
-            health.MoreMayFail switch
-            {
-                _ when unknown > 0 => new Ink(
-                    $"{health.HealthyVoters} of {health.Voters} voters are healthy; {unknown} could not be asked",
-                    Palette.Warning
-                ),
-                < 0 => new Ink(
-                    $"{health.HealthyVoters} of {health.Voters} voters are healthy, {health.Majority} are needed: "
-                        + $"nothing can be written",
-                    Palette.Problem
-                ),
-                0 => new Ink(
-                    $"{health.HealthyVoters} of {health.Voters} voters are healthy; none may fail",
-                    Palette.Warning
-                ),
-                _ => new Ink(
-                    $"{health.HealthyVoters} of {health.Voters} voters are healthy; {health.MoreMayFail} may fail"
-                ),
-            }
+            judgement.HasLostQuorum ? new Ink(judgement.Summary, Palette.Problem)
+            : judgement is { MoreMayFail: > 0, UnknownVoters: 0 } ? new Ink(judgement.Summary)
+            : new Ink(judgement.Summary, Palette.Warning)
         );
     }
 }

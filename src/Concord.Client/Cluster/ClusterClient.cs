@@ -88,7 +88,10 @@ public sealed class ClusterClient
                 var response = await _administration
                     .ListMembersAsync(new(), cancellationToken: cancellationToken)
                     .ResponseAsync.ConfigureAwait(false);
-                return new(response.ClusterId, response.LeaderId, [.. response.Members.Select(Of)]);
+                return new(response.ClusterId, response.LeaderId, [.. response.Members.Select(Of)])
+                {
+                    HasEngine = response.HasEngine,
+                };
             }
             catch (ConcordServerException error) when (error.Status == StatusCode.Unavailable && attempt < _endpoints)
             {

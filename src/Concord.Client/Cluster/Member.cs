@@ -27,7 +27,11 @@ public sealed record Member
 
 /// <summary>The members of the cluster that the majority has agreed on.</summary>
 /// <param name="LeaderId">0: there is no leader at present.</param>
-public sealed record ClusterMembership(ulong ClusterId, ulong LeaderId, IReadOnlyList<Member> Members);
+public sealed record ClusterMembership(ulong ClusterId, ulong LeaderId, IReadOnlyList<Member> Members)
+{
+    /// <summary>A Redis, etcd or ZooKeeper orders the changes, so the members need no majority.</summary>
+    public bool HasEngine { get; init; }
+}
 
 /// <summary>The result of a change of members.</summary>
 /// <param name="Added">The ids of the added members, in the order of the request.</param>

@@ -1,5 +1,7 @@
+using System.Text;
 using Concord.Api;
 using Concord.Api.Errors;
+using Concord.Connectors;
 using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.InProcess;
@@ -28,7 +30,14 @@ internal sealed class AdministrationService(
     {
         var members = await TryAsync(() => ListAsync(context), "See 'concord cluster status'.").ConfigureAwait(false);
         var status = store.Status;
-        var answer = new ListMembersResponse { ClusterId = status.ClusterId, LeaderId = status.LeaderId };
+        var answer = new ListMembersResponse
+        {
+            ClusterId = status.ClusterId,
+            LeaderId = status.LeaderId,
+            HasEngine =
+                store.View.Get(Encoding.UTF8.GetBytes(EngineRecords.StateKey)) is { } state
+                && EngineRecords.DecodeState(state.ValueSpan) is { IsDone: true, Store: > 0 },
+        };
         answer.Members.AddRange(members.Select(Show));
         return answer;
     }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Concord.AccessControl;
 using Concord.AccessControl.Logins;
 using Concord.AccessControl.Machines;
@@ -8,7 +7,6 @@ using Concord.Api;
 using Concord.Api.Etcd.Json;
 using Concord.Api.Native.Rpc;
 using Concord.Configuration.Delivery;
-using Concord.Connectors;
 using Concord.Http.InProcess;
 using Concord.Mvcc;
 using Concord.Operations;
@@ -68,16 +66,12 @@ internal sealed class ConsoleServer(
 
     public DateTimeOffset? BehindSince => leader.BehindSince;
 
-    public bool HasEngine =>
-        store.View.Get(Encoding.UTF8.GetBytes(EngineRecords.StateKey)) is { } state
-        && EngineRecords.DecodeState(state.ValueSpan) is { IsDone: true, Store: > 0 };
-
-    public async Task<(long Own, IReadOnlyDictionary<string, long> Others)> LagAsync()
+    public async Task<MemberAnswers> AskMembersAsync()
     {
         // The indexes come with the instances, and one answer serves all open pages.
-        await fleet.OthersAsync();
+        var silent = (await fleet.OthersAsync()).Silent;
         var (own, others) = lag.Last;
-        return (own, others);
+        return new(own, others, silent);
     }
 
     public CallInvoker ApiFor(HttpContext http) => Api.Intercept(PageMemory.Of(http));

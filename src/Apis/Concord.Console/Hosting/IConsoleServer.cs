@@ -13,6 +13,11 @@ namespace Concord.WebConsole.Hosting;
 /// new.</param>
 public sealed record Visitor(bool IsAccessChecked, string? User, string? Renewed);
 
+/// <param name="OwnLag">How many log entries this server is behind.</param>
+/// <param name="Lags">The same for each other server that has told it, by name.</param>
+/// <param name="Silent">The names of the servers that did not answer.</param>
+public sealed record MemberAnswers(long OwnLag, IReadOnlyDictionary<string, long> Lags, IReadOnlyList<string> Silent);
+
 /// <summary>The pages that need a right of their own.</summary>
 [Flags]
 public enum Openable
@@ -45,14 +50,10 @@ public interface IConsoleServer
     /// </summary>
     DateTimeOffset? BehindSince { get; }
 
-    /// <summary>A Redis, etcd or ZooKeeper keeps the data, so the servers need no majority.</summary>
-    bool HasEngine { get; }
-
     /// <summary>The keys that protect forms. They are the same on all members and after a restart.</summary>
     IXmlRepository KeyRing { get; }
 
-    /// <summary>How many log entries this server is behind, and by name each other server that answers.</summary>
-    Task<(long Own, IReadOnlyDictionary<string, long> Others)> LagAsync();
+    Task<MemberAnswers> AskMembersAsync();
 
     /// <summary>The <see cref="Api"/> for one page. Its answers count for the memory of that request.</summary>
     CallInvoker ApiFor(HttpContext http);

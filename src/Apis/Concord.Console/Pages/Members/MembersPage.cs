@@ -10,28 +10,30 @@ public sealed record MembersModel(
     StatusResponse Status,
     IReadOnlyList<AlarmMember> Alarms,
     ulong AskedId,
-    (long Own, IReadOnlyDictionary<string, long> Others) Lag
+    MemberAnswers Answers
 )
 {
-    private IEnumerable<ClusterMember> Voters => Cluster.Members.Where(static one => !one.IsLearner);
-
-    public int VoterCount => Voters.Count();
+    internal ClusterJudgement Judgement =>
+        ClusterJudgement.Of([.. Cluster.Members.Where(static one => !one.IsLearner).Select(StateOf)], Cluster.HasEngine);
 
     /// <summary>As this server sees it. A server that it cannot reach may still work.</summary>
-    public int Reachable => Voters.Count(static one => one.IsReachable);
-
-    /// <summary>How many more voters may be lost before nothing can be written.</summary>
-    public int MayFail => Math.Max(0, Reachable - ((VoterCount / 2) + 1));
+    public string StateOf(ClusterMember member) =>
+        MemberStates.Of(
+            isStarted: member.Name.Length > 0,
+            answers: member.IsReachable && !Answers.Silent.Contains(member.Name),
+            hasLeader: Status.Leader != 0,
+            hasErrors: Status.Errors.Count > 0
+        );
 
     /// <summary>Null if the member is silent, or if this server has nobody to compare itself with.</summary>
     public long? EntriesBehind(ClusterMember member)
     {
         if (member.Id == AskedId)
         {
-            return Status.Leader == AskedId || Lag.Others.Count > 0 ? Lag.Own : null;
+            return Status.Leader == AskedId || Answers.Lags.Count > 0 ? Answers.OwnLag : null;
         }
 
-        return Lag.Others.TryGetValue(member.Name, out var entries) ? entries : null;
+        return Answers.Lags.TryGetValue(member.Name, out var entries) ? entries : null;
     }
 
     public string NameOf(ulong id) =>
@@ -55,7 +57,7 @@ internal static class MembersPage
             cancellationToken: visit.Aborted
         );
         await visit.ShowAsync<Members>(
-            new MembersModel(cluster, status, alarms.Alarms, status.Header.MemberId, await visit.Server.LagAsync())
+            new MembersModel(cluster, status, alarms.Alarms, status.Header.MemberId, await visit.Server.AskMembersAsync())
         );
     }
 }
