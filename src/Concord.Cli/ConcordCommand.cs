@@ -16,6 +16,7 @@ using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Migrate;
 using Concord.Cli.Mirrors;
+using Concord.Cli.Production;
 using Concord.Cli.Regions;
 using Concord.Cli.Rollouts;
 using Concord.Cli.Schemas;
@@ -69,6 +70,8 @@ internal sealed class ConcordCommand : RootCommand
         Add(new CommandGroup("sync", "Deliver settings to the workloads of a platform.", new SyncKubernetesCommand()));
         Add(new LockCommand());
         Add(new ElectCommand());
+        Add(new InitCommand());
+        Add(new DoctorCommand());
         Add(new StatusCommand());
         Add(new VersionCommand());
         Add(ClusterCommands.Create());

@@ -34,6 +34,8 @@ namespace Concord.Cli.Output;
 /// </summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ErrorDocument))]
+[JsonSerializable(typeof(Production.DoctorReport))]
+[JsonSerializable(typeof(Production.InitReport))]
 [JsonSerializable(typeof(ApplicationList))]
 [JsonSerializable(typeof(Audit.AuditList))]
 [JsonSerializable(typeof(Mvcc.Audit.AuditVerdict))]

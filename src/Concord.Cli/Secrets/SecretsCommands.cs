@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Security.Cryptography;
 using Concord.Cli.Output;
 using Concord.Client.Secrets;
+using Concord.Configuration.Encryption;
 
 namespace Concord.Cli.Secrets;
 
@@ -22,13 +22,11 @@ internal static class SecretsCommands
 
 internal sealed class SecretsKeygenCommand() : CliCommand("keygen", "Print a new master key for --secrets-key-file.")
 {
-    private const int KeyBytes = 32;
-
     public override IReadOnlyList<string> Examples { get; } = ["concord secrets keygen"];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        await call.Host.Out.WriteAsync(Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes)) + "\n");
+        await call.Host.Out.WriteAsync(LocalMasterKey.Generate() + "\n");
         return ExitCode.Ok;
     }
 }

@@ -22,6 +22,7 @@ internal sealed class AdministrationService(
     MemberEditor editor,
     BackupLimit backups,
     RescueAudit audit,
+    FactsGathering facts,
     ServerOptions options,
     BackupSchedule? schedule = null
 ) : Protocol.V1.Cluster.ClusterBase
@@ -50,31 +51,15 @@ internal sealed class AdministrationService(
         return Task.FromResult(new ListProblemsResponse { Problems = { ClusterProblems.In(view, schedule, isRoot) } });
     }
 
-    public override Task<GetVersionsResponse> GetVersions(GetVersionsRequest request, ServerCallContext context)
-    {
-        // A member that defers speaks an old protocol with everybody, so it cannot tell what the others know.
-        var waitsFor = store.MembersWithout(FeatureLevels.Newest);
-        var answer = new GetVersionsResponse
-        {
-            Version = ServerVersion.Product,
-            DataNeeds = store.View.Audit.Level?.Release() ?? "",
-            UpgradesTo = FeatureLevels.Newest.Release(),
-            WaitsFor = { options.DefersNewFeatures && waitsFor.Count > 0 ? [options.Name] : waitsFor },
-        };
-        foreach (var member in cluster.Members)
-        {
-            var isSelf = member.Id == store.Status.MemberId;
-            answer.Members.Add(
-                new GetVersionsResponse.Types.Member
-                {
-                    Name = member.Name.Length > 0 ? member.Name : $"{member.Id:x}",
-                    Version = isSelf ? ServerVersion.Product : cluster.ReleaseOf(member.Id),
-                    IsReachable = isSelf || cluster.IsConnected(member.Id),
-                }
-            );
-        }
+    public override Task<GetVersionsResponse> GetVersions(GetVersionsRequest request, ServerCallContext context) =>
+        Task.FromResult(Versions());
 
-        return Task.FromResult(answer);
+    public override async Task<ClusterFacts> GetFacts(GetFactsRequest request, ServerCallContext context)
+    {
+        var answer = await TryAsync(() => facts.GatherAsync(context.GetHttpContext()), "See 'concord cluster status'.")
+            .ConfigureAwait(false);
+        answer.Versions = Versions();
+        return answer;
     }
 
     public override async Task<ReconfigureResponse> Reconfigure(ReconfigureRequest request, ServerCallContext context)
@@ -130,6 +115,33 @@ internal sealed class AdministrationService(
                 await SnapshotStream.SendAsync(store, maintenance, responseStream, context.CancellationToken);
             })
             .ConfigureAwait(false);
+    }
+
+    private GetVersionsResponse Versions()
+    {
+        // A member that defers speaks an old protocol with everybody, so it cannot tell what the others know.
+        var waitsFor = store.MembersWithout(FeatureLevels.Newest);
+        var answer = new GetVersionsResponse
+        {
+            Version = ServerVersion.Product,
+            DataNeeds = store.View.Audit.Level?.Release() ?? "",
+            UpgradesTo = FeatureLevels.Newest.Release(),
+            WaitsFor = { options.DefersNewFeatures && waitsFor.Count > 0 ? [options.Name] : waitsFor },
+        };
+        foreach (var member in cluster.Members)
+        {
+            var isSelf = member.Id == store.Status.MemberId;
+            answer.Members.Add(
+                new GetVersionsResponse.Types.Member
+                {
+                    Name = member.Name.Length > 0 ? member.Name : $"{member.Id:x}",
+                    Version = isSelf ? ServerVersion.Product : cluster.ReleaseOf(member.Id),
+                    IsReachable = isSelf || cluster.IsConnected(member.Id),
+                }
+            );
+        }
+
+        return answer;
     }
 
     private async Task<IReadOnlyList<Concord.Store.ClusterMember>> ListAsync(ServerCallContext context)

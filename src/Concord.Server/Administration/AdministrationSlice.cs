@@ -2,6 +2,7 @@ using Concord.Api;
 using Concord.Configuration.Delivery;
 using Concord.Operations;
 using Concord.Store;
+using Google.Protobuf;
 
 namespace Concord.Server.Administration;
 
@@ -16,6 +17,11 @@ internal static class AdministrationSlice
         services.AddSingleton<Rebalancer>();
         services.AddHostedService(static provider => provider.GetRequiredService<Rebalancer>());
         services.AddSingleton<RescueAudit>();
+        services.AddSingleton<OwnFacts>();
+        services.AddSingleton<FactsGathering>();
+        services.AddSingleton(static provider => new MemberAnswer(OwnFacts.Question, () =>
+            provider.GetRequiredService<OwnFacts>().Read().ToByteArray()
+        ));
         services.AddSingleton<AdministrationService>();
         services.AddSingleton<EngineKeeper>();
         services.AddHostedService(static provider => provider.GetRequiredService<EngineKeeper>());

@@ -1,5 +1,6 @@
 using Concord.AccessControl;
 using Concord.Backups;
+using Concord.Configuration.Approvals;
 using Concord.Kernel;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -43,6 +44,12 @@ internal static class FirstState
 
         BackupFounding.RequireNoBackupsSince(0, options.Backups.Target, cancellation);
         var space = new KeySpace();
+        if (options.InitialCanaryPolicy.Length > 0)
+        {
+            var error = space.Apply(new WriteCommand(ConfigPolicies.First(options.InitialCanaryPolicy))).Error;
+            Invariant.Check(error == StoreError.None, $"an empty store takes a policy, but got {error}");
+        }
+
         Protect(space, rootHash);
         var identity = founding.Identity with { HasDefaultRetention = true };
         new NewDataDirectory(disk.Root).Fill(new(identity, founding.First, space.Publish()), null, cancellation);

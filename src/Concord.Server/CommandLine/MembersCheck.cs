@@ -51,6 +51,14 @@ internal static class MembersCheck
             );
         }
 
+        if (options is { BootstrapsAutomatically: false, InitialCanaryPolicy.Length: > 0 })
+        {
+            yield return new(
+                "--initial-canary-policy",
+                "would have no effect; add --initial-cluster-state auto, or use 'concord policy set'"
+            );
+        }
+
         if (options is { BootstrapsAutomatically: true, Engine: not null })
         {
             yield return new("--initial-cluster-state", "is 'auto', but servers join through --engine; leave it out");

@@ -18,7 +18,7 @@ internal static class ServerCommand
             Examples:
               concord-server --dev                          a server with a demonstration, for experiments
               concord-server --data-dir /var/lib/concord    a single server
-            docs/operate/cluster.md shows how to start a cluster.
+            'concord init' writes the files of a cluster: docs/operate/production.md.
 
             Every option can also be set as an environment variable (--data-dir is CONCORD_DATA_DIR) or in the YAML file of
             --config-file (data-dir: …). Options take precedence over variables, and variables over the file. etcd's variables
@@ -50,7 +50,7 @@ internal static class ServerCommand
 
         var file = new Option<string>("--" + ServerFlags.ConfigFile)
         {
-            Description = "YAML file with settings",
+            Description = "YAML file with settings. Paths in it are relative to its folder",
             HelpName = "FILE",
         };
         command.Options.Add(file);

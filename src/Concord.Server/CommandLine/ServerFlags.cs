@@ -1,4 +1,6 @@
 using Concord.AccessControl;
+using Concord.Configuration.Model;
+using Concord.Documents.Model;
 using Concord.Engines;
 using Concord.Settings;
 
@@ -91,6 +93,14 @@ internal static class ServerFlags
             o => o.InitialRootPasswordFile,
             static (ref o, text) =>
                 FlagValue.NotEmpty(text, ref o, static (o, v) => o with { InitialRootPasswordFile = v })
+        ),
+        new(
+            "initial-canary-policy",
+            "APP/ENV",
+            "A cluster that --initial-cluster-state auto founds begins with a policy for these environments, such as "
+                + "*/prod: changes need a canary rollout, except 'flag off'. No effect later, or on a restore",
+            o => o.InitialCanaryPolicy,
+            CanaryPolicy
         ),
         new(
             "engine",
@@ -520,6 +530,19 @@ internal static class ServerFlags
         ),
         .. EtcdFlags.All,
     ];
+
+    private static string? CanaryPolicy(ref ServerOptions options, string text)
+    {
+        try
+        {
+            options = options with { InitialCanaryPolicy = ScopePattern.Parse(text, "pattern").ToString() };
+            return null;
+        }
+        catch (ConfigException)
+        {
+            return $"'{text}' does not name applications and environments; write APP/ENV, such as */prod";
+        }
+    }
 
     private static string? Engine(string text, ref ServerOptions options)
     {

@@ -41,6 +41,17 @@ internal static class ServerOptionsReader
                 continue;
             }
 
+            if (where == $"{path}: {flag.Name}")
+            {
+                var folder = Path.GetDirectoryName(Path.GetFullPath(path!))!;
+                if (RelativePaths.FindLeftBehind(flag, text, folder, Environment.CurrentDirectory) is { } moved)
+                {
+                    problems.Add(new(where, moved));
+                }
+
+                text = RelativePaths.Resolve(flag, text, folder);
+            }
+
             given.Add(flag.Name);
             if (flag.Set(ref options, text) is { } problem)
             {

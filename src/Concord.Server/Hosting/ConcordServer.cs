@@ -171,6 +171,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             );
             builder.Services.AddSingleton<ICluster>(static provider => provider.GetRequiredService<LocalReplica>());
             builder.Services.AddSingleton(keyring);
+            builder.Services.AddSingleton(new MemberTls(clientTls, peerTls));
             addServices?.Invoke(builder.Services);
             var app = builder.Build();
             Slices.Map(app);

@@ -27,6 +27,9 @@ public sealed partial class BackupSchedule(
 
     public TimeSpan Age => (store.Time.GetUtcNow() - (_job.LedgerOf(store.View)?.Time ?? _started)).Duration();
 
+    /// <summary>When the newest verified backup was taken. Null before the first one.</summary>
+    public DateTimeOffset? Newest => _job.LedgerOf(store.View) is { Target.Length: > 0 } ledger ? ledger.Time : null;
+
     public long NewestBytes => _job.LedgerOf(store.View)?.Bytes ?? 0;
 
     public long Failures => Volatile.Read(ref _failures);

@@ -79,6 +79,9 @@ public sealed record ServerOptions
     /// <summary>With it, a new cluster begins with access control. Empty: without.</summary>
     public string InitialRootPasswordFile { get; init; } = "";
 
+    /// <summary>The environments, as APP/ENV, for which a new cluster requires canaries. Empty: none.</summary>
+    public string InitialCanaryPolicy { get; init; } = "";
+
     public string InitialClusterToken { get; init; } = "concord-cluster";
 
     /// <summary>

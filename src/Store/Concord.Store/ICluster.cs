@@ -43,6 +43,10 @@ public interface ICluster
     Task HandOverAsync(ulong target, CancellationToken cancellation);
 }
 
+/// <summary>A service that answers one fixed question of <see cref="ICluster.AskOthersAsync"/>.</summary>
+/// <param name="Answer">It must not throw.</param>
+public sealed record MemberAnswer(string Question, Func<ReadOnlyMemory<byte>> Answer);
+
 /// <summary>One member of the cluster, as the members have agreed on it.</summary>
 /// <param name="Name">Empty until the member has started for the first time.</param>
 /// <param name="ClientUrls">Empty until the member has started for the first time.</param>

@@ -122,7 +122,7 @@ internal static partial class Samples
         Regions/GetGlobal Regions/SpreadRelease Regions/GetSpread Regions/PublishEverywhere Regions/UndoEverywhere
         Regions/StartRegionalRollout SecretKeys/GetStatus SecretKeys/Rotate Stores/AddMirror Stores/RemoveMirror
         Stores/ListMirrors Stores/MoveEngine Stores/GetEngine Webhooks/AddWebhook Webhooks/RemoveWebhook
-        Webhooks/TestWebhook Webhooks/Redeliver
+        Webhooks/TestWebhook Webhooks/Redeliver Cluster/GetFacts
         """;
 
     private const string Rest = $$"""

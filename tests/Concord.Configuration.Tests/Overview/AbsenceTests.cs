@@ -42,6 +42,23 @@ public sealed class AbsenceTests
     }
 
     [Fact]
+    public async Task A_required_rollout_does_not_complete_without_a_canary_while_an_instance_is_lost()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        await cluster.RunAsync(0, "", "policy set */prod --strategy canary --gate-timeout 1s");
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(cluster.Servers.ClientUrl(0));
+        using (await FollowAsync(channel.CreateCallInvoker(), "shop"))
+        {
+            await UntilAsync(cluster, "crashed applied");
+        }
+
+        await UntilAsync(cluster, "crashed lost");
+        await cluster.RollAsync("new", 0, "", "--strategy canary");
+
+        await cluster.UntilAsync("is paused", "rollout status shop/prod");
+    }
+
+    [Fact]
     public async Task Waiting_ends_with_5_if_a_pending_instance_vanishes()
     {
         await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 1);

@@ -100,6 +100,26 @@ public sealed class RolloutClusterTests
     }
 
     [Fact]
+    public async Task Only_the_first_release_of_a_service_skips_a_required_rollout_at_once()
+    {
+        await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
+        await cluster.RunAsync(0, "", "config put mail/default mode=old");
+        await cluster.RunAsync(0, "", "config publish mail/default -m defaults");
+        await cluster.RunAsync(0, "", "policy set */prod --strategy canary --gate-timeout 1s");
+
+        foreach (var application in new[] { "shop", "mail", "stock" })
+        {
+            await cluster.RunAsync(0, "", $"config put {application}/prod mode=new");
+            await cluster.RunAsync(0, "", $"rollout start {application}/prod -m new");
+        }
+
+        await cluster.UntilAsync("is completed. These are the first settings", "rollout status stock/prod");
+        await cluster.RunAsync(0, "new", "config get stock/prod");
+        await cluster.UntilAsync("is running.*It completes if none comes for 120 s", "rollout status shop/prod");
+        await cluster.UntilAsync("is running.*It completes if none comes for 120 s", "rollout status mail/prod");
+    }
+
+    [Fact]
     public async Task Another_service_does_not_replace_the_health_gate_of_a_required_rollout()
     {
         await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);

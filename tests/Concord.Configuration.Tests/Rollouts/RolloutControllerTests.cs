@@ -16,6 +16,7 @@ public sealed class RolloutControllerTests
     private readonly List<GateReading> _remote = [];
     private Rollout _rollout = null!;
     private CanarySet _canaries;
+    private Vacancy? _vacancy;
     private long _now;
 
     [Theory]
@@ -254,6 +255,37 @@ public sealed class RolloutControllerTests
     }
 
     [Fact]
+    public void A_first_release_without_instances_completes_at_once()
+    {
+        _fleet.Clear();
+        _vacancy = Vacancy.FirstRelease;
+        Start("50");
+        Assert.Equal(RolloutState.Completed, _rollout.State);
+    }
+
+    [Fact]
+    public void Another_release_completes_only_after_two_minutes_without_any_sign_of_a_fleet()
+    {
+        _fleet.Clear();
+        _vacancy = Vacancy.NobodyKnown;
+        Start("50");
+        Assert.Equal(RolloutState.Running, Run(110));
+
+        Run(1, isComplete: false);
+        Assert.Equal(RolloutState.Running, Run(110));
+        Assert.Equal(RolloutState.Completed, Run(20));
+    }
+
+    [Fact]
+    public void A_fleet_that_is_away_pauses_the_rollout()
+    {
+        _fleet.Clear();
+        _vacancy = Vacancy.FleetAway;
+        Start("50");
+        Assert.Equal(RolloutState.Paused, Run(1_000));
+    }
+
+    [Fact]
     public void A_step_waits_briefly_for_a_silent_member()
     {
         Start("50", isComplete: false);
@@ -305,7 +337,7 @@ public sealed class RolloutControllerTests
         {
             var next = _controller.Next(
                 _rollout,
-                new(_now, _now, new(2, _canaries, _fleet, _registered), isComplete, _remote)
+                new(_now, _now, new(2, _canaries, _fleet, _registered), isComplete, _remote) { Vacancy = _vacancy }
             );
             (_rollout, _canaries) = (next?.Next ?? _rollout, next?.Canaries ?? _canaries);
         }

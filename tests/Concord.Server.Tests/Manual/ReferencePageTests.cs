@@ -52,7 +52,8 @@ public sealed partial class ReferencePageTests
                 """
                 Generated from the help. `--data-dir` can also be the variable `CONCORD_DATA_DIR` or `ETCD_DATA_DIR`,
                 or the key `data-dir` in the YAML file of `--config-file`. Flags override variables, and variables the
-                file. [Further flags of etcd](etcd-compatibility.md#flags) are accepted too.
+                file. Paths in the file are relative to its folder.
+                [Further flags of etcd](etcd-compatibility.md#flags) are accepted too.
                 """,
                 Table(["Flag", "Default", "Meaning"], rows),
             ]

@@ -96,7 +96,12 @@ public sealed class ServerOptionsReaderTests
         // For a file that does not exist, the error names the flag that its key stands for.
         Assert.All(problems, problem => Assert.StartsWith("--peer-", problem.Where, StringComparison.Ordinal));
         Assert.Equal(
-            ("default.concord", "peer.crt", "1", LogLevel.Debug),
+            (
+                "default.concord",
+                Path.Join(Path.GetDirectoryName(_flags["config-file"]), "peer.crt"),
+                "1",
+                LogLevel.Debug
+            ),
             (options.DataDir, options.PeerTls.CertFile, options.AutoCompactionRetention, options.LogLevel)
         );
         Assert.Contains(options.WithoutEffect, text =>
@@ -145,6 +150,8 @@ public sealed class ServerOptionsReaderTests
     [InlineData("listen-client-urls", "127.0.0.1:2379", "is not a URL")]
     [InlineData("advertise-client-urls", "http://h:0", "nobody can connect to")]
     [InlineData("max-request-bytes", "99999999999", "out of range")]
+    [InlineData("initial-canary-policy", "prod", "write APP/ENV")]
+    [InlineData("initial-canary-policy", "*/prod", "would have no effect")]
     [InlineData("config-file", "/nowhere/at/all.yaml", "cannot read '/nowhere/at/all.yaml'")]
     [InlineData("name", "", "not a member name")]
     [InlineData("tls-min-version", "TLS1.1", "use TLS1.2 or TLS1.3")]

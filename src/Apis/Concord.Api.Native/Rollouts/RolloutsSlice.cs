@@ -38,10 +38,12 @@ public static class RolloutsSlice
         var census = app.Services.GetRequiredService<ClusterCensus>();
         var reports = app.Services.GetRequiredService<ReportRelay>();
         var programs = app.Services.GetRequiredService<ProgramDriver>();
+        var others = app.Services.GetServices<MemberAnswer>().ToDictionary(static one => one.Question);
         app.Services.GetRequiredService<ICluster>()
             .Answer(question =>
                 question switch
                 {
+                    _ when others.TryGetValue(question, out var other) => other.Answer(),
                     _ when ReportRelay.Answers(question) => reports.Answer(question),
                     _ when ProgramDriver.Answers(question) => programs.Answer(question),
                     _ => census.Answer(question),

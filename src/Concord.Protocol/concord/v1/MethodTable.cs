@@ -28,6 +28,7 @@ internal static class MethodTable
             ["Cluster/ListMembers"] = Read | WhileJoining,
             ["Cluster/ListProblems"] = Read,
             ["Cluster/GetVersions"] = Read,
+            ["Cluster/GetFacts"] = Root | Read,
             ["Cluster/Reconfigure"] = Root,
             ["Cluster/SaveSnapshot"] = Root | Streams,
             ["Configs/ListApplications"] = ConfigRead | Forwarded,

@@ -17,6 +17,38 @@ public sealed class ConfigPolicies(ConfigStore store)
     /// <summary>About four thousand usual policies. Each release reads them all.</summary>
     private const int BytesMax = 512 << 10;
 
+    /// <summary>Gives an empty store its policy: canaries, which must not delay a kill switch.</summary>
+    public static PutOperation First(string pattern) =>
+        ApprovalRecords.Put([new(pattern, 0, [], "canary", [], "UTC") { AllowsFlagOff = true }]);
+
+    /// <summary>
+    /// The published production environments that need neither an approval nor a rollout. Without any such policy for
+    /// production, it has <c>*/prod</c> even before the first release.
+    /// </summary>
+    public Task<List<string>> ListUnprotectedAsync(int limit, CancellationToken cancellation)
+    {
+        return store.ReadAsync(List, cancellation);
+
+        List<string> List(ConfigState state)
+        {
+            var guards = ApprovalRecords
+                .Policies(state)
+                .Where(static one => one.Approvals > 0 || one.Strategy.Length > 0)
+                .Select(static one => ScopePattern.Parse(one.Pattern, "pattern"))
+                .ToList();
+            var open =
+                from application in state.VisibleApplications()
+                from environment in state.PublishedEnvironments(application)
+                where EnvironmentNames.IsProduction(environment)
+                where !guards.Exists(one => one.IsReachedFrom(new(application, environment)))
+                select $"{application}/{environment}";
+            var guardsProduction = guards.Exists(static one =>
+                one.MatchesEnvironment("prod") || EnvironmentNames.IsProduction(one.Environment)
+            );
+            return [.. (guardsProduction ? open : open.DefaultIfEmpty("*/prod")).Take(limit)];
+        }
+    }
+
     public Task<List<PublishPolicy>> ListAsync(CancellationToken cancellation) =>
         store.ReadAsync(
             static state => ApprovalRecords.Policies(state).Where(one => MaySee(state, one)).ToList(),

@@ -17,4 +17,8 @@ public static class EnvironmentNames
             "development" => "dev",
             _ => null,
         };
+
+    /// <summary>True also for <c>prod-eu</c>, but not for <c>pre-prod</c>.</summary>
+    public static bool IsProduction(string environment) =>
+        environment.Split('-', '_', '.')[0] is "prod" or "production";
 }

@@ -32,8 +32,11 @@ public static class RestoredWork
 
     /// <summary>Turns a step forward into a pause. A failed gate still aborts.</summary>
     internal static Transition Hold(ConfigState state, Rollout rollout, Transition transition) =>
-        (transition.Canaries is not null || transition.Next.Passed > rollout.Passed)
-        && Unconfirmed(state, rollout.Release) is not null
+        (
+            transition.Canaries is not null
+            || transition.Next.Passed > rollout.Passed
+            || transition.Next.State == RolloutState.Completed
+        ) && Unconfirmed(state, rollout.Release) is not null
             ? new(
                 rollout with
                 {

@@ -16,6 +16,22 @@ internal sealed record Observation(
 {
     /// <summary>An aborted rollout of the same instances that still restarts its canaries, or 0.</summary>
     public long Recovering { get; init; }
+
+    /// <summary>Set only while a required rollout has found no instance that could be its canary.</summary>
+    public Vacancy? Vacancy { get; init; }
+}
+
+/// <summary>Why a rollout may have found no instance.</summary>
+internal enum Vacancy
+{
+    /// <summary>Its environments have no settings yet, so a service that needs them cannot have started.</summary>
+    FirstRelease,
+
+    /// <summary>Nobody misses an instance.</summary>
+    NobodyKnown,
+
+    /// <summary>Instances were lost or refused, and may come back.</summary>
+    FleetAway,
 }
 
 /// <summary>The next record. It must be written only if the one that it was made from is still stored.</summary>
@@ -33,6 +49,9 @@ internal sealed class RolloutController
 
     /// <summary>A step waits this long for a silent member. It may only be a moment behind the leader.</summary>
     private const long CensusMs = 3_000;
+
+    /// <summary>A fleet that is being deployed, or whose servers have restarted, is back within this time.</summary>
+    private const long FleetReturnMs = 120_000;
 
     /// <summary>A pod that stops may turn critical before the sync has reported that it is terminating.</summary>
     private const long PodNoticeMs = 10_000;
@@ -54,6 +73,7 @@ internal sealed class RolloutController
     private Streak _disconnected;
     private Streak _incomplete;
     private Streak _unhealthy;
+    private Streak _vacant;
     private long _bakedMs;
     private int _fewestPending;
 
@@ -84,7 +104,7 @@ internal sealed class RolloutController
         if (_phase != (stored.Steps.Count, stored.Passed, stored.State))
         {
             _phase = (stored.Steps.Count, stored.Passed, stored.State);
-            _passing = _blocked = _pending = _disconnected = _incomplete = default;
+            _passing = _blocked = _pending = _disconnected = _incomplete = _vacant = default;
             _bakedMs = stored.BakedMs;
             _fewestPending = int.MaxValue;
         }
@@ -235,10 +255,22 @@ internal sealed class RolloutController
             );
         }
 
+        var isVacant = seen is { Vacancy: Vacancy.NobodyKnown, IsComplete: true };
+        _vacant.Observe(isVacant, seen.NowMs);
         _incomplete.Observe(!seen.IsComplete, seen.NowMs);
         if (!seen.IsComplete && _incomplete.Ms < CensusMs)
         {
             return new(rollout);
+        }
+
+        if (seen.Vacancy == Vacancy.FirstRelease)
+        {
+            return new(WithoutCanary(rollout, "These are the first settings, and no instance runs yet."));
+        }
+
+        if (isVacant)
+        {
+            return new(AwaitFleet(rollout));
         }
 
         var step = rollout.Plan.Steps[rollout.Passed];
@@ -262,6 +294,25 @@ internal sealed class RolloutController
         };
         return new(begun, canaries);
     }
+
+    /// <summary>Only an emergency could end a pause here, although the policy has no instance to protect.</summary>
+    private Rollout AwaitFleet(Rollout rollout)
+    {
+        var waitMs = Math.Max(FleetReturnMs, rollout.Plan.TimeoutMs);
+        return _vacant.Ms >= waitMs
+            ? WithoutCanary(rollout, $"For {waitMs / 1000} s, no instance could be a canary.")
+            : rollout with
+            {
+                Reason = $"No connected instance can be a canary. It completes if none comes for {waitMs / 1000} s.",
+            };
+    }
+
+    private static Rollout WithoutCanary(Rollout rollout, string reason) =>
+        rollout with
+        {
+            State = RolloutState.Completed,
+            Reason = reason,
+        };
 
     private Rollout Bake(Rollout rollout, Observation seen)
     {

@@ -11,6 +11,7 @@ public sealed class RolloutDriver(
     IStore node,
     ConfigStore store,
     ClusterCensus census,
+    FleetInstances instances,
     IRolloutRegistry registry,
     GateClient gates,
     ILogger<RolloutDriver> logger
@@ -64,7 +65,9 @@ public sealed class RolloutDriver(
             if (node.Status is { Leads: true, Term: var term })
             {
                 leadership =
-                    leadership?.Term == term ? leadership : new(term, new(), new(census, registry, gates, store.Time));
+                    leadership?.Term == term
+                        ? leadership
+                        : new(term, new(), new(census, instances, registry, gates, store.Time));
                 wait = await RoundAsync(release, leadership, stopping);
             }
 

@@ -1,11 +1,16 @@
+using Concord.Configuration.Approvals;
+using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
+using Concord.Documents.Model;
+using Presence = Concord.Protocol.V1.ListInstancesResponse.Types.Presence;
 
 namespace Concord.Configuration.Rollouts;
 
 /// <summary>Gathers the observations of one rollout. While nothing changes, it reuses the last fleet.</summary>
 internal sealed class RolloutObserver(
     ClusterCensus census,
+    FleetInstances instances,
     IRolloutRegistry registry,
     GateClient gates,
     TimeProvider time
@@ -33,7 +38,37 @@ internal sealed class RolloutObserver(
                 .FirstOrDefault(other =>
                     state.Rollout(other)?.Scopes().Intersect(state.SourcesOf(rollout.Release)).Any() == true
                 ),
+            Vacancy =
+                rollout is { IsRequired: true, IsActive: true, Steps.Count: 0 }
+                && subscribers.All(static one => one.Uptake == Uptake.Unreported)
+                    ? await VacancyAsync(state, rollout)
+                    : null,
         };
+    }
+
+    private async Task<Vacancy> VacancyAsync(ConfigState state, Rollout rollout)
+    {
+        var reached = rollout.Scopes().SelectMany(scope => Protection.Reach(state, scope, name: null)).ToList();
+        if (!reached.Exists(HasSettings))
+        {
+            return Vacancy.FirstRelease;
+        }
+
+        await instances.OthersAsync();
+        var (known, silent) = instances.WithAbsent(
+            (view, _) => reached.Exists(new ScopePattern(view.Application, view.Environment).IsReachedFrom)
+        );
+        return silent.Count > 0 || known.Exists(static one => one.Status.Presence != Presence.Connected)
+            ? Vacancy.FleetAway
+            : Vacancy.NobodyKnown;
+
+        bool HasSettings(Scope scope) =>
+            state
+                .PublishedEnvironments(scope.Application)
+                .Any(one =>
+                    one == ConfigNames.DefaultEnvironment
+                    || new ScopePattern(scope.Application, one).IsReachedFrom(scope)
+                );
     }
 
     private Fleet FleetOf(ConfigState state, Rollout rollout, IReadOnlyList<Subscriber> subscribers)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Concord.Routing;
 
 namespace Concord.Http.Tls;
 
@@ -21,11 +22,6 @@ public sealed class SelfSignedCertificate(
     TimeProvider time
 )
 {
-    private const int SerialBytes = 16;
-
-    /// <summary>The certificate starts this much earlier, for clients whose clocks are slow.</summary>
-    private static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
-
     private readonly string[] _hosts = Hosts(urls);
 
     public string CertificateFile { get; } = Path.Combine(directory, name + ".crt");
@@ -79,39 +75,9 @@ public sealed class SelfSignedCertificate(
     private void Make()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("O=Concord, CN=concord-server", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        foreach (var host in _hosts)
-        {
-            if (IPAddress.TryParse(host, out var address))
-            {
-                names.AddIpAddress(address);
-            }
-            else
-            {
-                names.AddDnsName(host);
-            }
-        }
-
-        request.CertificateExtensions.Add(names.Build());
-        request.CertificateExtensions.Add(
-            new X509BasicConstraintsExtension(certificateAuthority: false, false, 0, critical: true)
-        );
-        request.CertificateExtensions.Add(
-            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true)
-        );
-        request.CertificateExtensions.Add(
-            new X509EnhancedKeyUsageExtension([new("1.3.6.1.5.5.7.3.1"), new("1.3.6.1.5.5.7.3.2")], critical: false)
-        );
-        var from = time.GetUtcNow() - Backdating;
-        var generator = X509SignatureGenerator.CreateForECDsa(key);
-        using var certificate = request.Create(
-            request.SubjectName,
-            generator,
-            from,
-            from.AddYears(years),
-            RandomNumberGenerator.GetBytes(SerialBytes)
-        );
+        var request = NewCertificates.ForServer("O=Concord, CN=concord-server", key, _hosts);
+        var from = time.GetUtcNow() - NewCertificates.Backdating;
+        using var certificate = NewCertificates.Sign(request, request.SubjectName, key, from, from.AddYears(years));
         Write(KeyFile, key.ExportPkcs8PrivateKeyPem(), UnixFileMode.UserRead | UnixFileMode.UserWrite);
         Write(
             CertificateFile,

@@ -54,6 +54,21 @@ public sealed class TlsPort
 
     public bool DemandsCertificate => _options.DemandsCertificate;
 
+    /// <summary>The end of the certificate in use, and of its authority if this port trusts that one.</summary>
+    public (DateTimeOffset Certificate, DateTimeOffset? Authority) Expiry()
+    {
+        var material = _files.Current;
+        X509Certificate2[] shown =
+        [
+            material.Certificate.TargetCertificate,
+            .. material.Certificate.IntermediateCertificates,
+        ];
+
+        // While an authority is being replaced, the file may have two with one name.
+        var issuers = material.Authorities?.Where(one => one.Subject == shown[^1].Issuer);
+        return (shown.Min(static one => one.NotAfter), issuers?.Max(static one => (DateTime?)one.NotAfter));
+    }
+
     /// <summary>The settings for the side that accepts the connection.</summary>
     /// <param name="address">The address of the client, for the log.</param>
     public SslServerAuthenticationOptions ForAccept(string address) => ForAccept(address, static _ => true);
