@@ -59,7 +59,7 @@ func WithTokenSource(source func(context.Context) (string, error)) Option {
 func WithTLS(settings *tls.Config) Option { return func(c *config) { c.tls = settings } }
 
 // WithTimeout sets the time until the next endpoint is tried. The default is 10 s, because a member without a quorum
-// needs 7 s for a read.
+// may need 7 s for a read.
 func WithTimeout(timeout time.Duration) Option { return func(c *config) { c.timeout = timeout } }
 
 // WithHost sets the name of this machine in the console. The default is [os.Hostname].

@@ -24,6 +24,9 @@ import (
 	"unicode"
 )
 
+// errStale comes with the answer of a member that has no leader.
+var errStale = errors.New("the member has no leader")
+
 // transport sends JSON requests, with failover between endpoints.
 type transport struct {
 	endpoints []string
@@ -91,10 +94,14 @@ func (t *transport) do(ctx context.Context, c call, result any) error {
 		}
 	}
 	var failures []error
+	var stale []byte
 	count, first := int64(len(t.endpoints)), t.preferred.Load()
 	for offset := range t.attempts() {
 		index := (first + offset) % count
 		answer, err := t.send(ctx, t.endpoints[index], c, authorization, body)
+		if errors.Is(err, errStale) && stale == nil {
+			stale = answer
+		}
 		if err == nil && result != nil {
 			err = decode(answer, result)
 		}
@@ -111,6 +118,9 @@ func (t *transport) do(ctx context.Context, c call, result any) error {
 		if ctx.Err() != nil {
 			break
 		}
+	}
+	if stale != nil && result != nil && decode(stale, result) == nil { // It is better than no answer.
+		return nil
 	}
 	return fmt.Errorf("%w: %w", ErrUnavailable, errors.Join(failures...))
 }
@@ -136,6 +146,9 @@ func (t *transport) send(ctx context.Context, endpoint string, c call, auth stri
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode == http.StatusOK && response.Header.Get("Concord-Stale") != "" {
+		return answer, errStale
+	}
 	if err != nil || response.StatusCode == http.StatusOK || response.StatusCode == http.StatusNoContent {
 		return answer, err
 	}

@@ -12,6 +12,7 @@ import ssl
 import subprocess
 import threading
 import time
+import urllib.error
 import urllib.parse
 import urllib.request
 from pathlib import Path
@@ -31,12 +32,13 @@ def until(read, expected):
 
 
 class Cluster(contextlib.ExitStack):
-    def start(self, folder):
+    def start(self, folder, can_be_cut=False):
         with contextlib.ExitStack() as held:
             ports = [held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(6)]
         self.ports, self.certificate = ports[:3], str(folder / "server.crt")
         urls = [f"https://127.0.0.1:{port}" for port in self.ports]
-        peers = [f"http://127.0.0.1:{port}" for port in ports[3:]]
+        self._links = [self.enter_context(Balancer([port])) for port in ports[3:] if can_be_cut]
+        peers = [f"http://127.0.0.1:{port}" for port in [link.server_address[1] for link in self._links] or ports[3:]]
         self._environment = {**CLEAN_ENVIRONMENT, "CONCORD_ENDPOINTS": urls[0], "CONCORD_CACERT": self.certificate}
         openssl = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=test
             -addext subjectAltName=IP:127.0.0.1 -keyout server.key -out server.crt"""
@@ -48,7 +50,7 @@ class Cluster(contextlib.ExitStack):
         for i, (url, peer) in enumerate(zip(urls, peers, strict=True)):
             flags = f"""--name n{i} --data-dir n{i} --initial-cluster {members} --secrets-key-file master.key
                 --listen-client-urls {url} --advertise-client-urls {url} --cert-file server.crt --key-file server.key
-                --listen-peer-urls {peer} --initial-advertise-peer-urls {peer}"""
+                --listen-peer-urls http://127.0.0.1:{ports[3 + i]} --initial-advertise-peer-urls {peer}"""
             server = subprocess.Popen(
                 [SERVER, *flags.split()], cwd=folder, env=CLEAN_ENVIRONMENT, stdout=log, stderr=log
             )
@@ -57,6 +59,20 @@ class Cluster(contextlib.ExitStack):
         self.run("auth enable --root-password -", "secret")
         self._environment |= {"CONCORD_USER": "root", "CONCORD_PASSWORD": "secret"}
         self.token = self.run("token create scenarios --role root --expires 1h").strip()
+
+    def cut(self, member):
+        """The member hears no other one, but clients still reach it. Returns when only the others have a leader."""
+        self._links[member].is_frozen = True
+        until(lambda: [self._is_ready(port) for port in self.ports], [i != member for i in range(3)])
+
+    def _is_ready(self, port):
+        url, tls = f"https://127.0.0.1:{port}/readyz", ssl.create_default_context(cafile=self.certificate)
+        try:
+            with urllib.request.urlopen(url, timeout=90, context=tls):
+                return True
+        except urllib.error.HTTPError as refusal:
+            refusal.close()
+            return False
 
     def request(self, path, body=None, method=None):
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}

@@ -250,6 +250,48 @@ class Scenarios(unittest.TestCase):
 
         clients.until("size", 2)
 
+    def test_a_member_without_a_leader_is_used_only_while_no_other_answers(self):
+        def register(name):
+            body = {"endpoints": [{"scheme": "http", "host": name, "port": 81}], "ttlSeconds": 300}
+            self.cluster.request(f"services/{self.app}/instances/{name}", body, "PUT")
+
+        def start(**variables):
+            """Only the member that will be cut off answers at first, so each client prefers it."""
+            clients = self.start(ENDPOINTS=f"{self.balancer.url},{other.url}", **variables)
+            clients.do("get", self.scope, {}, gives={"size": 1})
+            return clients
+
+        self.cluster = self.enterContext(Cluster())
+        self.cluster.start(Path(tempfile.mkdtemp(dir=self.folder)), can_be_cut=True)
+        other, self.balancer = (self.enterContext(Balancer([port])) for port in self.cluster.ports[1:])
+        other.is_up = False
+        self.publish(size=1)
+        self.cluster.run(f"config put {self.app}/dev --file - --format json", '{"size": 0}')
+        self.cluster.run(f"config publish {self.app}/dev -m test")
+        register("old")
+        self.cluster.run("role add reader")
+        self.cluster.run(f"role grant-config reader read {self.scope}")
+        token = self.cluster.run("token create reader --role reader --expires 1h").strip()
+        running, starting, granted = start(), start(), start(TOKEN=token)
+        running.do("subscribe", self.scope)
+        running.do("discover", self.app, "prod")
+
+        self.cluster.cut(2)
+        self.publish(size=2)
+        register("new")
+        self.cluster.run(f"service deregister {self.app} old")
+        self.cluster.run(f"role grant-config reader read {self.app}/dev")
+
+        starting.do("get", self.scope, {}, gives={"size": 1})
+        granted.do("get", f"{self.app}/dev", {}, gives={"error": "unavailable"})
+        running.do("instances", gives=["old http://old:81"])
+
+        other.is_up = True
+        starting.do("get", self.scope, {}, gives={"size": 2})
+        granted.do("get", f"{self.app}/dev", {}, gives={"size": 0})
+        running.until("size", 2)
+        running.until("instances", ["new http://new:81"])
+
     def test_names_and_labels_select_settings_and_every_client_reads_the_file_of_another(self):
         def start():
             clients = self.start()

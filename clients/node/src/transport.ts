@@ -15,7 +15,7 @@ export interface TransportOptions {
   token?: string | (() => string | Promise<string>);
   /** Default: the files in CONCORD_CACERT, CONCORD_CERT and CONCORD_KEY. */
   tls?: SecureContextOptions;
-  /** The time until the next endpoint is tried. Default: 10000; a member without a quorum needs 7 s for a read. */
+  /** The time until the next endpoint is tried. Default: 10000; a member without a quorum may need 7 s. */
   timeoutMs?: number;
 }
 
@@ -53,17 +53,23 @@ export class Transport {
     const target = `/v1/${path.map(encodeURIComponent).join("/")}?${encode({ ...call.query, wait: call.wait })}`;
     const headers = { "User-Agent": "concord-node", "Content-Type": "application/json", ...(await this.#signIn()) };
     const failures = new Set<string>();
+    const stale: T[] = [];
     const order = [...this.#endpoints.slice(this.#preferred), ...this.#endpoints.slice(0, this.#preferred)];
     for (const endpoint of order.length > 1 ? order : [...order, ...order]) {
       try {
-        const answer = await read(await this.#send(endpoint + target, { method, headers }, call));
-        this.#preferred = this.#endpoints.indexOf(endpoint);
-        return answer as T;
+        const response = await this.#send(endpoint + target, { method, headers }, call);
+        const answer = (await read(response)) as T;
+        if (!response.headers["concord-stale"]) {
+          this.#preferred = this.#endpoints.indexOf(endpoint);
+          return answer;
+        }
+        stale.push(answer);
       } catch (error) {
         if (error instanceof ConcordError || call.signal?.aborted) throw error;
         failures.add(`${endpoint}: ${describe(error)}`);
       }
     }
+    if (stale.length) return stale[0] as T; // The answer of a member without a leader is better than none.
     throw new UnavailableError(`No Concord server answers. ${[...failures].join("; ")}`);
   }
 

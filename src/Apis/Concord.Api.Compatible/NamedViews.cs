@@ -41,8 +41,11 @@ internal sealed partial class NamedViews(
         new(StoreFailure.NoLeader, "This member has no leader, and cannot tell whether the configuration exists.");
 
     /// <summary>False if this member may be behind. These clients give up sooner than an election ends.</summary>
-    public async ValueTask<bool> TryCatchUpAsync(CancellationToken cancellation) =>
-        store.HasLeader() && await store.TryCatchUpAsync(cancellation);
+    public async ValueTask<bool> TryCatchUpAsync(RequestContext request, CancellationToken? end = null)
+    {
+        request.IsBehind = !store.HasLeader() || !await store.TryCatchUpAsync(end ?? request.Cancellation);
+        return !request.IsBehind;
+    }
 
     /// <summary>Locates, authorizes and encodes under one permit, unless the reader's group has done that.</summary>
     /// <param name="isDelivered">The client gets the settings, so its instance is listed for a while.</param>

@@ -17,6 +17,7 @@ internal sealed class RedisPort(
     HashNames names,
     RedisListeners listeners,
     CallerAuthenticator callers,
+    LeaderMonitor leader,
     AdmissionControl admission,
     TimeProvider time,
     ILogger<RedisPort> logger
@@ -64,6 +65,9 @@ internal sealed class RedisPort(
     /// services would start without them.
     /// </summary>
     public bool IsReady => _ready.Task.IsCompleted;
+
+    /// <inheritdoc cref="LeaderMonitor.IsCutOff"/>
+    public bool IsCutOff => leader.IsCutOff;
 
     public void BecomeReady() => _ready.TrySetResult();
 

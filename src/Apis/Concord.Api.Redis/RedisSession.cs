@@ -290,6 +290,15 @@ internal sealed class RedisSession(
             return false;
         }
 
+        if ((!isAllowed || hash is null) && !_needsPermit && redisPort.IsCutOff)
+        {
+            // Redis has this error for a replica without its master. Only the newest state can tell what is missing.
+            reply.Error(
+                "MASTERDOWN This member has no leader, and may lack this key or permission. Ask another member."
+            );
+            return false;
+        }
+
         if (!isAllowed && !_needsPermit)
         {
             reply.Error(

@@ -69,6 +69,38 @@ public sealed partial class LeaderMonitor(IStore store, ServerOptions options, I
     /// </summary>
     public bool IsOutage => Volatile.Read(ref _looksWithout) >= LooksPerAbsence;
 
+    /// <summary>True if this member has received no changes for longer than an election takes.</summary>
+    public bool IsCutOff => IsOutage && !store.Status.ReceivesChanges;
+
+    /// <summary>
+    /// Runs the request of a client that has data and asks for changes. A member that is cut off would answer "no
+    /// change" for ever, so it refuses. The client keeps its data, and asks another member.
+    /// </summary>
+    /// <exception cref="StoreException">The member is cut off, or it becomes so during the wait.</exception>
+    public async Task<T> PollAsync<T>(Func<CancellationToken, Task<T>> poll, CancellationToken aborted)
+    {
+        var lost = Lost;
+        RefuseIfCutOff();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(aborted, lost);
+        try
+        {
+            return await poll(ending.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (lost.IsCancellationRequested && !aborted.IsCancellationRequested)
+        {
+            throw StoreFailures.LeaderLost();
+        }
+    }
+
+    /// <summary>As <see cref="PollAsync"/>, for a request that does not wait.</summary>
+    public void RefuseIfCutOff()
+    {
+        if (IsCutOff)
+        {
+            throw StoreFailures.LeaderLost();
+        }
+    }
+
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         new StoreFollower(store, store.Time, error => LogFailed(logger, error)).TickAsync(
             options.ElectionTimeout * AbsenceElections / LooksPerAbsence,

@@ -1,7 +1,10 @@
 using Concord.Admission;
+using Concord.Api.Errors;
+using Concord.Http;
 using Concord.Http.Calls;
 using Concord.Http.InProcess;
 using Concord.Mvcc.Auth;
+using Concord.Protocol.V1;
 using Concord.Store;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -24,18 +27,23 @@ public sealed class RequestScope(AdmissionControl admission, RequestDelegate han
             Work = policy.Work,
         };
         http.Features.Set(context);
-        if (policy.Work is not null)
-        {
-            // A client that does not read its response must not keep a permit.
-            http.Response.OnStarting(ReleasePermit, context);
-        }
-
+        http.Response.OnStarting(BeginResponse, http);
         await policy.Errors.RunAsync(http, handler).ConfigureAwait(false);
     }
 
-    private static Task ReleasePermit(object context)
+    private static Task BeginResponse(object state)
     {
-        ((RequestContext)context).ReleasePermit();
+        var http = (HttpContext)state;
+        var context = http.Context();
+
+        // A client that does not read its response must not keep a permit.
+        context.ReleasePermit();
+        if (context.IsBehind)
+        {
+            http.Response.Headers[ConcordHeaders.Stale] = "true";
+            RetryHint.CloseHttp1(http.Response);
+        }
+
         return Task.CompletedTask;
     }
 }

@@ -141,15 +141,14 @@ internal sealed record MemberHealth
             Name = shown.Name,
             Role = shown.Role,
             IsLeader = shown.IsLeader,
-            State =
-                asked is { LacksSession: true }
-                    ? MemberStates.Unknown
-                    : MemberStates.Of(
-                        isStarted: asked is not null,
-                        answers: status is not null,
-                        hasLeader: status is { LeaderId: not 0 },
-                        hasErrors: isOther || status is { Errors.Count: > 0 }
-                    ),
+            State = asked is { LacksSession: true }
+                ? MemberStates.Unknown
+                : MemberStates.Of(
+                    isStarted: asked is not null,
+                    answers: status is not null,
+                    hasLeader: status is { LeaderId: not 0 },
+                    hasErrors: isOther || status is { Errors.Count: > 0 }
+                ),
             PeerUrls = member.PeerUrls,
             ClientUrls = member.ClientUrls,
             Revision = status?.Revision,

@@ -12,7 +12,7 @@ namespace Concord.Cli.Snapshot;
 
 internal sealed class RestoreCommand : CliCommand
 {
-    private const long DefaultBump = RestoredMember.DefaultRevisionBump;
+    private const long DefaultBump = KeySpaceView.DefaultRevisionBump;
 
     private readonly Argument<string> _file = SnapshotPath.Argument("The backup: a file, or s3://BUCKET/PREFIX/NAME");
     private readonly FoundingOptions _founding = new();

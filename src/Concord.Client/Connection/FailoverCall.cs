@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Concord.Protocol.V1;
 using Grpc.Core;
 
 namespace Concord.Client.Connection;
@@ -12,6 +13,7 @@ namespace Concord.Client.Connection;
 /// <para>If there are several endpoints, a silent one is left soon (<see cref="EndpointProbe"/>). A write is sent only
 /// to an endpoint that has answered a moment ago, so that it is not lost in a frozen server. A slow read is sent to
 /// another server too, and the first answer counts.</para>
+/// <para>The stale answer of a member without a leader counts only if no other member answers.</para>
 /// </remarks>
 internal sealed class FailoverCall<TRequest, TResponse>(
     FailoverInvoker owner,
@@ -39,6 +41,7 @@ internal sealed class FailoverCall<TRequest, TResponse>(
 
     private volatile AsyncUnaryCall<TResponse>? _last;
     private volatile bool _disposed;
+    private AsyncUnaryCall<TResponse>? _stale;
 
     public AsyncUnaryCall<TResponse> Start() =>
         new(RunAsync(), _headers.Task, () => _last!.GetStatus(), () => _last!.GetTrailers(), Dispose);
@@ -54,11 +57,26 @@ internal sealed class FailoverCall<TRequest, TResponse>(
 
             return await FindAnswerAsync().ConfigureAwait(false);
         }
+        catch (ConcordException error) when (_stale is not null && !_disposed && !IsAboutRequest(error))
+        {
+            return await TakeAsync(_stale).ConfigureAwait(false);
+        }
         finally
         {
             _headers.TrySetCanceled(CancellationToken.None);
             EndAttempts();
         }
+    }
+
+    private static bool IsAboutRequest(ConcordException error) =>
+        error is ConcordServerException refused && RetryRules.IsAboutRequest(refused.Status);
+
+    /// <summary>Makes an attempt that has succeeded the answer of the call.</summary>
+    private async Task<TResponse> TakeAsync(AsyncUnaryCall<TResponse> answered)
+    {
+        _last = answered;
+        _headers.TrySetResult(await answered.ResponseHeadersAsync.ConfigureAwait(false));
+        return await answered.ResponseAsync.ConfigureAwait(false);
     }
 
     private async Task<TResponse> FindAnswerAsync()
@@ -84,6 +102,11 @@ internal sealed class FailoverCall<TRequest, TResponse>(
             }
             else if (_attempts.Count == 0)
             {
+                if (_stale is not null)
+                {
+                    return await TakeAsync(_stale).ConfigureAwait(false);
+                }
+
                 if (
                     round++ == RoundsMax
                     || failures.All(one => one is ConcordUnavailableException { NothingSent: true })
@@ -116,11 +139,20 @@ internal sealed class FailoverCall<TRequest, TResponse>(
                 }
                 else
                 {
-                    var response = await ended.Call.ResponseAsync.ConfigureAwait(false);
-                    _headers.TrySetResult(await ended.Call.ResponseHeadersAsync.ConfigureAwait(false));
-                    owner.Ring.Answered(ended.At);
+                    await ended.Call.ResponseAsync.ConfigureAwait(false);
+                    var headers = await ended.Call.ResponseHeadersAsync.ConfigureAwait(false);
                     Remove(ended);
-                    return response;
+                    if (!_isRead || headers.Get(ConcordHeaders.Stale) is null)
+                    {
+                        owner.Ring.Answered(ended.At);
+                        return await TakeAsync(ended.Call).ConfigureAwait(false);
+                    }
+
+                    _stale ??= ended.Call;
+                    owner.Ring.Heard(ended.At);
+                    owner.Ring.MoveOnFrom(ended.At);
+                    (tried ??= []).Add(ended.At);
+                    continue;
                 }
             }
             catch (RpcException error)

@@ -39,7 +39,7 @@ internal static partial class BackupFounding
             using var file = folder.Open(name, cancellation);
             var space = BackupContent.Read(
                 file,
-                RestoredMember.DefaultRevisionBump,
+                KeySpaceView.DefaultRevisionBump,
                 markCompacted: true,
                 progress: null,
                 cancellation

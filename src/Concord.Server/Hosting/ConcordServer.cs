@@ -406,6 +406,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             QuotaBytes = options.QuotaBackendBytes,
             RequestBytesMax = options.MaxRequestBytes,
             RequestTimeout = TimeSpan.FromSeconds(5) + 2 * options.ElectionTimeout,
+            ElectionWait = TimeSpan.FromSeconds(2) + 2 * options.ElectionTimeout,
             WatchProgressInterval = options.WatchProgressNotifyInterval,
         };
         return await LocalReplica.StartAsync(replica, disk, logging.CreateLogger<LocalReplica>(), cancellation);

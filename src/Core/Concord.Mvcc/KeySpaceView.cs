@@ -12,6 +12,12 @@ namespace Concord.Mvcc;
 /// </summary>
 public sealed class KeySpaceView
 {
+    /// <summary>
+    /// A restore raises the revision by this much. It is more than a busy cluster writes between two backups, and still
+    /// a tiny part of the 2⁶³ revisions that there are.
+    /// </summary>
+    public const long DefaultRevisionBump = 1_000_000_000;
+
     /// <summary>A read passes over so many deleted keys in about the time that it needs for an existing one.</summary>
     private const int DeletedPerKey = 8;
 
@@ -46,6 +52,13 @@ public sealed class KeySpaceView
 
     /// <summary>Zero if there was no compaction.</summary>
     public long CompactedRevision => _state.CompactedRevision;
+
+    /// <summary>
+    /// True if a restore has happened since a revision. Data without an audit log shows it only by the jump of its
+    /// revision. No command may depend on it: see <see cref="AuditLog.RestoredRevision"/>.
+    /// </summary>
+    public bool IsRestoredSince(long revision) =>
+        revision <= Audit.RestoredRevision || Revision - revision >= DefaultRevisionBump;
 
     /// <summary><see cref="KeySpace.SizeBytes"/> when the view was made.</summary>
     public long SizeBytes { get; }

@@ -71,19 +71,39 @@ public sealed class RegistryReader(RegistryStore store)
         }
     }
 
-    /// <summary>
-    /// The view for the answer of a long poll, as in <see cref="InstancesSubscription.Present"/>. One change wakes all
-    /// polls, and each of them makes its own JSON. So they take turns like lists.
-    /// </summary>
+    /// <summary>A long poll. It returns as in <see cref="InstancesSubscription.Present"/>.</summary>
+    /// <param name="known">The caller's view, as for <see cref="InstancesSubscription.StartAsync"/>.</param>
     /// <exception cref="StoreException">There is no room.</exception>
-    public ValueTask<(ResolvedInstances View, long Revision)> PresentAsync(
-        InstancesSubscription following,
-        long since,
+    public async Task<(ResolvedInstances View, long Revision)> PollAsync(
+        RegistryHub hub,
+        InstanceQuery query,
+        (long Revision, ulong Fingerprint) known,
+        TimeSpan wait,
         CancellationToken cancellation
     )
     {
-        var query = following.Published.View.Query;
-        return store.Lists.RunQueuedAsync(store, store.State(), query, Present, cancellation);
+        var (since, fingerprint) = known;
+        using var following = await InstancesSubscription.StartAsync(
+            hub,
+            store,
+            query,
+            since,
+            cancellation,
+            fingerprint
+        );
+        try
+        {
+            await following.WaitAsync(wait);
+        }
+        catch (OperationCanceledException)
+            when (hub.Stopping.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        {
+            // The server is stopping. The client gets the present state, and then asks another member.
+        }
+
+        // One change wakes all polls, and each of them makes its own JSON. So they take turns like lists.
+        query = following.Published.View.Query;
+        return await store.Lists.RunQueuedAsync(store, store.State(), query, Present, cancellation);
 
         (ResolvedInstances, long) Present(RegistryState state)
         {

@@ -140,7 +140,7 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
     {
         var state = await store.ReadAsync(cancellation);
         state.RequireRegister(service, id);
-        var known = RegistryPlanner.Require(state.Instance(service, id), service, id, generation);
+        var known = RegistryPlanner.Require(state, service, id, generation);
         if (!known.Record.NeedsRenewal)
         {
             throw new RegistryException(
@@ -224,7 +224,7 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
 
         (RegistryInstance, InstanceCheck) Find(RegistryState state)
         {
-            var known = RegistryPlanner.Require(state.Instance(service, id), service, id, 0);
+            var known = RegistryPlanner.Require(state, service, id, 0);
             return
                 known.Record.Checks?.FirstOrDefault(one => one.Id == checkId)
                     is { Check.Kind: HealthCheckKind.Ttl } found

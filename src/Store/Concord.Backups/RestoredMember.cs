@@ -12,12 +12,6 @@ namespace Concord.Backups;
 /// <summary>The first state of a member of a restored cluster. Each member computes it alone.</summary>
 public sealed record RestoredMember(MemberIdentity Identity, Membership Membership, KeySpaceView View)
 {
-    /// <summary>
-    /// This is more revisions than a busy cluster makes between two backups, and still a tiny part of the 2⁶³ that
-    /// there are.
-    /// </summary>
-    public const long DefaultRevisionBump = 1_000_000_000;
-
     /// <param name="founder">The identity that the flags would give the member of an empty cluster.</param>
     /// <param name="origin">The id of the cluster in the backup; 0 if it is unknown.</param>
     public static RestoredMember Of(KeySpace space, ulong origin, MemberIdentity founder, Membership membership)

@@ -6,8 +6,8 @@ using Concord.Store;
 namespace Concord.Replica;
 
 /// <summary>
-/// Passes calls to the leader: to this replica's node, or to another member over the peer connection. While there is no
-/// leader, the calls wait here. Only the replica's turns use this class.
+/// Passes calls to the leader: to this replica's node, or to another member over the peer connection. During an election,
+/// the calls wait here. If it takes too long, they are refused. Only the replica's turns use this class.
 /// </summary>
 /// <remarks>
 /// No command is applied twice. A command is sent to a leader once. It is sent again only if it is certain that it will
@@ -52,6 +52,7 @@ internal sealed class LeaderCalls
     /// </summary>
     private (MemberId Leader, long Number)? _unanswered;
     private int _ticksToCheck;
+    private long _ticksWithoutLeader;
 
     /// <param name="patienceTicks">How long to wait for the replies of a former leader. After a transfer of leadership
     /// it is alive and replies. If it is dead, its connection ends sooner. So this limit is for a former leader that is
@@ -65,6 +66,9 @@ internal sealed class LeaderCalls
         _calls = calls;
         _network = network;
     }
+
+    /// <inheritdoc cref="ReplicaOptions.ElectionWait"/>
+    public int ElectionWaitTicks { get; init; } = int.MaxValue;
 
     /// <summary>How many calls wait for a leader.</summary>
     public int Postponed => _postponed.Count;
@@ -230,9 +234,10 @@ internal sealed class LeaderCalls
         _network!.Send(member, new PeerMessage.LeavingAck(), LeavingAckBytes);
     }
 
-    /// <summary>A member has connected, perhaps again.</summary>
+    /// <summary>A member has connected, perhaps again. It may complete a majority, so calls wait again.</summary>
     public void Connected(MemberId member)
     {
+        _ticksWithoutLeader = 0;
         _leaving.Remove(member);
         _ticksToCheck = 0;
         Retry();
@@ -296,6 +301,7 @@ internal sealed class LeaderCalls
             }
         }
 
+        RefuseIfCutOff();
         while (_postponed.TryPeek(out var oldest) && _calls.Find(oldest) is null)
         {
             _postponed.Dequeue();
@@ -305,6 +311,19 @@ internal sealed class LeaderCalls
         {
             _ticksToCheck = _patienceTicks;
             ForgetTimedOut();
+        }
+    }
+
+    /// <summary>
+    /// A postponed call was certainly not executed, so its caller may repeat it at another member. Only ticks refuse,
+    /// so a caller that retries without a pause cannot keep the replica busy.
+    /// </summary>
+    private void RefuseIfCutOff()
+    {
+        _ticksWithoutLeader = _node.Leader.IsNone ? _ticksWithoutLeader + 1 : 0;
+        while (_ticksWithoutLeader > ElectionWaitTicks && _postponed.TryDequeue(out var number))
+        {
+            _calls.Fail(number, StoreFailures.CutOff());
         }
     }
 

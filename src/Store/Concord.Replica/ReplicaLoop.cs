@@ -114,7 +114,10 @@ internal sealed class ReplicaLoop
         _events = events;
         _calls = new(shared, options);
         node.WantsResult = token => _calls.Find(token.Value) is not null;
-        _leader = new(node, _calls, parts.Network, options.ElectionTicks, options.PendingBytesMax);
+        _leader = new(node, _calls, parts.Network, options.ElectionTicks, options.PendingBytesMax)
+        {
+            ElectionWaitTicks = (int)(options.ElectionWait / options.TickInterval),
+        };
         if (parts.Network is { } network)
         {
             _check = new(shared, network, node.Id, events, options.Steps?.RunOnThread);

@@ -126,6 +126,12 @@ public sealed record ReplicaOptions
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
     /// <summary>
+    /// How long the member may be without a leader before it refuses the calls that need one. Until then they wait,
+    /// so that an election fails no call.
+    /// </summary>
+    public TimeSpan ElectionWait { get; init; } = TimeSpan.FromSeconds(4);
+
+    /// <summary>
     /// How long a command may wait for others. Under steady load, <see cref="CommandGathering"/> may raise this limit.
     /// On Windows, a thread would wait for 15 milliseconds instead of one, so commands are not gathered there.
     /// </summary>

@@ -70,7 +70,7 @@ public static class AuthRefusals
             ),
             AuthRefusal.TooBusy => ("too_many_requests", "Too many sign-ins are waiting.", "Try again after a pause."),
             _ => (
-                "unavailable",
+                "no_leader",
                 "The user could not be checked: there is no leader, or it did not answer in time.",
                 "Try again, or ask another member."
             ),

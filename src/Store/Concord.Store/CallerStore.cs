@@ -102,10 +102,12 @@ public abstract class CallerStore(IStore store, Caller? caller, bool isServer)
         try
         {
             await CatchUpAsync(cancellation).ConfigureAwait(false);
+            Context?.IsBehind = false;
             return !IsForPage || store.Status.HasLeader;
         }
         catch (StoreException e) when (e.Failure is StoreFailure.NoLeader or StoreFailure.TimedOut)
         {
+            Context?.IsBehind = true;
             return false;
         }
     }

@@ -17,6 +17,12 @@ public sealed class RequestContext(AdmissionControl admission) : IDisposable
     /// <summary>A person waits for a web page, which shows this server's state at once if there is no leader.</summary>
     public bool IsForPage { get; init; }
 
+    /// <summary>The member could not catch up with a leader, so the answer comes from its own state.</summary>
+    public bool IsBehind { get; set; }
+
+    /// <summary>A change of configuration is committed, so no error may say that the request was not accepted.</summary>
+    public bool HasWritten { get; set; }
+
     /// <summary>Cancelled when the client has gone. A protocol with deadlines sets it before any work.</summary>
     public CancellationToken Cancellation { get; set; }
 

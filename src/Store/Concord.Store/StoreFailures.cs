@@ -59,6 +59,9 @@ public static class StoreFailures
                 + "Check that a majority of the members is running and connected."
         );
 
+    public static StoreException CutOff() =>
+        new(StoreFailure.NoLeader, "This member has no leader, and has not accepted the request.");
+
     public static StoreException NoLeaderForLease() =>
         new(
             StoreFailure.NoLeader,

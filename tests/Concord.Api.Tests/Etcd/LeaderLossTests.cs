@@ -1,7 +1,6 @@
 using Concord.Client;
 using Concord.Client.Registry;
 using Concord.Protocol.Etcd;
-using Concord.Settings;
 using Concord.Tests.Administration;
 using Concord.Tests.Client;
 using Google.Protobuf;
@@ -90,32 +89,5 @@ public sealed class LeaderLossTests
         await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key } }, Cancellation);
         Assert.True(await watch.ResponseStream.MoveNext(Cancellation));
         return watch;
-    }
-
-    /// <summary>Puts a proxy before the peer port of each member.</summary>
-    private sealed class PeerProxies : IAsyncDisposable
-    {
-        private readonly Dictionary<Uri, FreezingProxy> _proxies = [];
-
-        public FreezingProxy Of(Uri peer) =>
-            _proxies.TryGetValue(peer, out var proxy) ? proxy : _proxies[peer] = new(peer);
-
-        public ServerOptions Route(ServerOptions options) =>
-            options with
-            {
-                InitialAdvertisePeerUrls = [Of(options.ListenPeerUrls[0]).Endpoint],
-                InitialCluster =
-                [
-                    .. options.InitialCluster.Select(one => one with { PeerUrls = [Of(one.PeerUrls[0]).Endpoint] }),
-                ],
-            };
-
-        public async ValueTask DisposeAsync()
-        {
-            foreach (var proxy in _proxies.Values)
-            {
-                await proxy.DisposeAsync();
-            }
-        }
     }
 }

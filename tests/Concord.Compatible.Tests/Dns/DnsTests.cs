@@ -10,9 +10,14 @@ namespace Concord.Tests.Compatible.Dns;
 public sealed class DnsTests(SecuredCluster cluster) : SecuredClusterTests(cluster, "consul")
 {
     /// <summary>The response code, and the sorted records.</summary>
-    internal static async Task<string> LookUpAsync(AdapterHost host, string name, RecordType type = RecordType.A)
+    internal static async Task<string> LookUpAsync(
+        AdapterHost host,
+        string name,
+        RecordType type = RecordType.A,
+        int member = 0
+    )
     {
-        var response = Response.FromArray(await AnswerAsync(host, Query(name, type)));
+        var response = Response.FromArray(await AnswerAsync(host, Query(name, type), member));
         var records = response.AnswerRecords.Select(static record =>
             record switch
             {
@@ -178,6 +183,8 @@ public sealed class DnsTests(SecuredCluster cluster) : SecuredClusterTests(clust
     private static byte[] WithEdns(byte[] query, int offered, byte version = 0) =>
         [.. query[..11], 1, .. query[12..], 0, 0, 41, (byte)(offered >> 8), (byte)offered, 0, version, 0, 0, 0, 0];
 
-    private static Task<byte[]?> AnswerAsync(AdapterHost host, byte[] query) =>
-        host.Server().Services.GetRequiredService<DnsResponder>().AnswerAsync(query, isDatagram: true, "", default);
+    private static Task<byte[]?> AnswerAsync(AdapterHost host, byte[] query, int member = 0) =>
+        host.Server(member)
+            .Services.GetRequiredService<DnsResponder>()
+            .AnswerAsync(query, isDatagram: true, "", default);
 }

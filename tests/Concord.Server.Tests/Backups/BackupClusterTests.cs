@@ -1,10 +1,13 @@
 using Concord.Backups;
+using Concord.Client;
+using Concord.Mvcc;
 using Concord.Operations;
 using Concord.Server.Administration;
 using Concord.Settings;
 using Concord.Store;
 using Concord.Tests.Administration;
 using Concord.Tests.Cli;
+using Concord.Tests.Client;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Backups;
@@ -12,6 +15,63 @@ namespace Concord.Tests.Backups;
 [SystemTest]
 public sealed class BackupClusterTests
 {
+    /// <summary>The instance has a small generation from the empty cluster, and the backup has a larger one.</summary>
+    [Fact]
+    public async Task A_registration_in_a_backup_does_not_supersede_a_running_instance()
+    {
+        using var folder = new TemporaryDirectory();
+        var (backup, restoreFrom) = (Path.Combine(folder.Path, "backup"), "");
+        await using var cluster = await TestCluster.StartAsync(1, options =>
+            options with
+            {
+                Backups = new() { RestoreFrom = restoreFrom },
+            }
+        );
+        await RegisterAsync();
+        var saved = await RegisterAsync();
+        var run = await new CliStart { Endpoint = cluster.ClientUrl(0), Time = TimeProvider.System }.RunAsync([
+            "snapshot",
+            "save",
+            backup,
+        ]);
+        Assert.Equal(0, run.ExitCode);
+        await ReplaceAsync();
+        var running = await RegisterAsync();
+        Assert.True(running < saved);
+
+        restoreFrom = backup;
+        await ReplaceAsync();
+
+        Assert.Equal("unknown_instance", await RefusalAsync(running));
+        await RenewAsync(await RegisterAsync());
+        Assert.Equal("superseded", await RefusalAsync(saved));
+
+        ConcordClient Connect() => new(TestClients.Options(new Uri(cluster.ClientUrl(0))));
+
+        async Task<long> RegisterAsync()
+        {
+            await using var client = Connect();
+            return await client.Registry.RegisterEphemeralAsync(new() { Service = "stock", Id = "a" }, TimeSpan.FromMinutes(5));
+        }
+
+        async Task RenewAsync(long generation)
+        {
+            await using var client = Connect();
+            await client.Registry.RenewAsync("stock", "a", generation);
+        }
+
+        async Task<string> RefusalAsync(long generation) =>
+            (await Assert.ThrowsAsync<ConcordServerException>(() => RenewAsync(generation))).Code;
+
+        async Task ReplaceAsync()
+        {
+            var directory = cluster.Server(0).DataDirectory;
+            await cluster.StopAsync(0);
+            Directory.Delete(directory, recursive: true);
+            await cluster.StartAsync(0);
+        }
+    }
+
     [Fact]
     public async Task The_age_survives_restarts_and_a_restored_member_never_restores_again()
     {
@@ -42,7 +102,7 @@ public sealed class BackupClusterTests
         await cluster.UntilAsync(() => cluster.Server(0).Replica.Members.All(member => member.ClientUrls.Count > 0));
 
         Assert.NotEqual(old, Store(2).Status.ClusterId);
-        Assert.True(Store(2).View.Revision > RestoredMember.DefaultRevisionBump);
+        Assert.True(Store(2).View.Revision > KeySpaceView.DefaultRevisionBump);
         Assert.True(Store(2).HasDefaultRetention);
 
         await cluster.StopAsync(1);

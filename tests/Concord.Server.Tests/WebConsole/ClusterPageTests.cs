@@ -1,6 +1,7 @@
 using System.Net;
 using Concord.Operations;
 using Concord.Tests.Administration;
+using Concord.WebConsole.Pages.Members;
 
 namespace Concord.Tests.WebConsole;
 
@@ -82,6 +83,47 @@ public sealed class ClusterPageTests
                     .QuerySelectorAll("td.lag")
                     .Select(static cell => cell.TextContent),
             ];
+    }
+
+    [SystemTest]
+    [Fact]
+    public async Task A_member_that_is_connected_but_silent_does_not_count_as_healthy()
+    {
+        await using var network = new PeerProxies();
+        await using var cluster = await TestCluster.StartAsync(3, network.Route);
+        var leader = await cluster.LeaderAsync();
+        using var visitor = new Visitor(new Uri(cluster.ClientUrl(leader)));
+        await UntilAsync(() => SaysAsync("3 of 3 voters are healthy; 1 may fail"));
+
+        network.Of(new(cluster.PeerUrl((leader + 1) % 3))).Freeze();
+
+        await UntilAsync(() => SaysAsync("2 of 3 voters are healthy; none may fail"));
+
+        async Task<bool> SaysAsync(string text) =>
+            (await visitor.OpenAsync("cluster")).QuerySelector(".state")!.TextContent.Trim() == text;
+    }
+
+    [Theory]
+    [InlineData(true, false, "2 of 3 voters are healthy; none may fail")]
+    [InlineData(true, true, "2 of 3 voters are healthy; 1 may fail")]
+    [InlineData(false, false, "1 of 3 voters are healthy, 2 are needed: nothing can be written")]
+    [InlineData(false, true, "1 of 3 voters are healthy; none may fail")]
+    public void The_page_judges_by_answers_and_knows_engines(bool isSecondUp, bool hasEngine, string summary)
+    {
+        var cluster = new Protocol.V1.ListMembersResponse { HasEngine = hasEngine };
+        cluster.Members.Add(new Protocol.V1.ClusterMember { Name = "here", IsReachable = true });
+        cluster.Members.Add(new Protocol.V1.ClusterMember { Name = "second", IsReachable = isSecondUp });
+        cluster.Members.Add(new Protocol.V1.ClusterMember { Name = "frozen", IsReachable = true });
+
+        var page = new MembersModel(
+            cluster,
+            new() { Leader = 1 },
+            [],
+            1,
+            new(0, new Dictionary<string, long>(), ["frozen"])
+        );
+
+        Assert.Equal(summary, page.Summary);
     }
 
     [Fact]

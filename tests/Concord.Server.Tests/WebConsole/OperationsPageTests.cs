@@ -302,7 +302,7 @@ public sealed class OperationsPageTests(RestServer server) : IClassFixture<RestS
         var page = await _visitor.OpenAsync("cluster");
 
         Assert.Contains("if its disk fails, the data is lost", Text(page), StringComparison.Ordinal);
-        Assert.Contains("connected", Text(page), StringComparison.Ordinal);
+        Assert.Contains("1 of 1 voters are healthy; none may fail", Text(page), StringComparison.Ordinal);
     }
 
     [Fact]

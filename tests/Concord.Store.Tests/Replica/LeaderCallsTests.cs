@@ -14,6 +14,7 @@ namespace Concord.Tests.Replica;
 public sealed class LeaderCallsTests : IDisposable
 {
     private const int Patience = 10;
+    private const int ElectionWait = 3;
     private const int BytesMax = 1000;
     private static readonly MemberId Leader = new(2);
 
@@ -42,7 +43,7 @@ public sealed class LeaderCallsTests : IDisposable
         );
         var options = new ReplicaOptions { Identity = new(1, 1, "n1") };
         _calls = new(new(_watches, _node.View, 0, new(NullLogger.Instance), options), options);
-        _leader = new(_node, _calls, _network, Patience, BytesMax);
+        _leader = new(_node, _calls, _network, Patience, BytesMax) { ElectionWaitTicks = ElectionWait };
     }
 
     public void Dispose() => _watches.Dispose();
@@ -160,6 +161,58 @@ public sealed class LeaderCallsTests : IDisposable
     }
 
     [Fact]
+    public async Task Without_a_leader_a_command_waits_out_an_election_and_is_then_refused_and_never_sent()
+    {
+        _node.ReportConnectionRefused(Leader);
+        var write = ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default);
+        var answer = write.WaitAsync(default).AsTask();
+        Begin(write);
+        Tick(ElectionWait);
+        Assert.Equal(1, _calls.Count);
+
+        Tick(1);
+        Assert.Equal(0, _calls.Count);
+        _calls.Complete();
+        Assert.Equal(StoreFailure.NoLeader, (await Assert.ThrowsAsync<StoreException>(() => answer)).Failure);
+
+        _node.Receive(new RaftMessage.Heartbeat(Leader, _node.Id, new(2), LogIndex.Zero, 0));
+        _leader.LeaderChanged();
+        _leader.Flush();
+        Assert.Empty(_network.Messages.OfType<PeerMessage.Propose>());
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void A_member_that_is_cut_off_waits_again_only_when_another_one_has_connected(bool connects, int waiting)
+    {
+        _node.ReportConnectionRefused(Leader);
+        Tick(ElectionWait + 1);
+        if (connects)
+        {
+            _leader.Connected(Leader);
+        }
+
+        Begin(ReplicaRequest<KeySpaceView>.Of(RequestKind.Read, default, default));
+        Tick(1);
+
+        Assert.Equal(waiting, _calls.Count);
+    }
+
+    /// <summary>The leader may have got it, so its caller must not be told to repeat it.</summary>
+    [Fact]
+    public void A_command_that_was_sent_is_not_refused_when_the_leader_is_lost()
+    {
+        Begin(ReplicaRequest<CommandResult>.Of(RequestKind.Propose, new byte[1], default));
+        _leader.Flush();
+        _node.ReportConnectionRefused(Leader);
+
+        Tick(ElectionWait + 1);
+
+        Assert.Equal(1, _calls.Count);
+    }
+
+    [Fact]
     public void Without_a_leader_calls_that_have_timed_out_are_forgotten()
     {
         _node.ReportConnectionRefused(Leader);
@@ -271,6 +324,14 @@ public sealed class LeaderCallsTests : IDisposable
 
         Assert.True(group[1].TransferTarget.IsNone);
         Assert.NotNull(group[1].View.LeaseTtl(new(7)));
+    }
+
+    private void Tick(int count)
+    {
+        for (var tick = 0; tick < count; tick++)
+        {
+            _leader.Tick();
+        }
     }
 
     private void Begin(ReplicaRequest request) => _leader.Begin(_calls.Add(request), request);

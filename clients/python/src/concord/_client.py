@@ -21,7 +21,7 @@ class Client:
         token: A token, or a function that returns the current one. Default: CONCORD_TOKEN, CONCORD_TOKEN_FILE, or
             CONCORD_USER with CONCORD_PASSWORD.
         tls: Default: made from CONCORD_CACERT, CONCORD_CERT and CONCORD_KEY.
-        timeout: Seconds until the next endpoint is tried. A member without a quorum needs 7 for a read.
+        timeout: Seconds until the next endpoint is tried. A member without a quorum may need 7 for a read.
         host: The name of this machine in the console.
     """
 

@@ -78,7 +78,7 @@ class Transport:
         content = None if body is None else json.dumps(body).encode()
         cancellation = cancellation or Cancellation()
         timeout = timeout or self._timeout
-        failures = {}
+        failures, stale = {}, []
         first = self._preferred
         # A single endpoint may be a load balancer, which has other members.
         for offset in range(max(len(self._endpoints), 2)):
@@ -88,14 +88,18 @@ class Transport:
                 with contextlib.closing(self._connect(endpoint, timeout)) as link, cancellation.interrupting(link.sock):
                     link.sock.settimeout(timeout + (wait or 0))
                     link.request(method, endpoint.path.rstrip("/") + target, content, headers)
-                    answer = _read(link.getresponse())
+                    answer = _read(response := link.getresponse())
             except (OSError, http.client.HTTPException, UnavailableError) as error:
                 failures[index] = f"{endpoint.geturl()}: {error}"
                 if cancellation.is_set():
                     break
             else:
-                self._preferred = index
-                return answer
+                if not response.getheader("Concord-Stale"):
+                    self._preferred = index
+                    return answer
+                stale.append(answer)
+        if stale:  # The answer of a member without a leader is better than none.
+            return stale[0]
         raise UnavailableError(f"No Concord server answers. {'; '.join(failures.values())}", "unavailable")
 
     def _connect(self, endpoint: SplitResult, timeout: float) -> http.client.HTTPConnection:

@@ -126,15 +126,13 @@ internal sealed class ApolloApi(NamedViews views, CompatibleOptions options, Lon
 
     private async Task<Answer> ReadAsync(HttpContext http, ApolloNamespace name)
     {
-        var isNewest = await views.TryCatchUpAsync(http.Context().Cancellation);
+        var isNewest = await views.TryCatchUpAsync(http.Context());
         if ((await views.ReadAsync(http.Context(), name, isDelivered: true)).Answer is not var (text, _))
         {
-            throw isNewest
-                ? AdapterErrors.NotFound(
-                    $"{name.Key.Application}/{name.Key.Environment}/{name.Key.Names[0]} is not published.",
-                    "Publish or import it. To choose the environment, end the server's address with /env/NAME."
-                )
-                : NamedViews.Uncertain();
+            throw AdapterErrors.NotFound(
+                $"{name.Key.Application}/{name.Key.Environment}/{name.Key.Names[0]} is not published.",
+                "Publish or import it. To choose the environment, end the server's address with /env/NAME."
+            );
         }
 
         return !isNewest && Parameter(http, "releaseKey") is not (null or "-1") and var held && held != text.Md5
@@ -146,7 +144,7 @@ internal sealed class ApolloApi(NamedViews views, CompatibleOptions options, Lon
     {
         var (request, known) = (http.Context(), KnownOf(http));
         request.Retain((long)LongPolls.WaitBytes * known.Length);
-        var isNewest = await views.TryCatchUpAsync(request.Cancellation);
+        var isNewest = await views.TryCatchUpAsync(request);
         var positions = new ViewPosition[known.Length];
         var changes = await FindChangesAsync();
         using var timeout = new CancellationTokenSource(LongPolls.TimeMax, time);

@@ -67,9 +67,14 @@ internal sealed class ApolloSignatures(ConfigStore store, ConfigReader reader)
         try
         {
             // The key may have been published at another member a moment ago.
-            return await FindAsync()
-                ?? (await store.TryCatchUpAsync(http.RequestAborted) ? await FindAsync() : null)
-                ?? Invalid;
+            if (await FindAsync() is { } known)
+            {
+                return known;
+            }
+
+            await store.Read(http.RequestAborted);
+            await Task.Yield();
+            return await FindAsync() ?? Invalid;
         }
         catch (ConfigException e) when (e.Error.Code != ConfigErrorCode.SecretsUnavailable)
         {

@@ -150,16 +150,6 @@ internal sealed class ConsulCatalog(
             return (view, view.Revision);
         }
 
-        using var following = await InstancesSubscription.StartAsync(hub, store, query, asked.Index, aborted);
-        try
-        {
-            await following.WaitAsync(asked.Wait);
-        }
-        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
-        {
-            // The server is stopping. The client gets the present state, and then asks another member.
-        }
-
-        return await reader.PresentAsync(following, asked.Index, aborted);
+        return await asked.BlockAsync(end => reader.PollAsync(hub, query, (asked.Index, 0), asked.Wait, end));
     }
 }

@@ -29,15 +29,21 @@ internal sealed class ConsulDocuments(
 
     public async Task ReadAsync(KeyRead read)
     {
+        var (index, body) = await read.Query.BlockAsync(cancellation => PollAsync(read, cancellation));
+        await read.RespondAsync(index, body);
+    }
+
+    private async Task<(long Index, byte[]? Body)> PollAsync(KeyRead read, CancellationToken cancellation)
+    {
         var (asked, request, name) = (read.Query, read.Query.Http.Context(), NameOf(read));
-        if (!await views.TryCatchUpAsync(request.Cancellation) && asked.Index > store.View.Revision)
+        if (!await views.TryCatchUpAsync(request) && asked.Index > store.View.Revision)
         {
             throw StoreFailures.BehindClient();
         }
 
         using var timeout = new CancellationTokenSource(asked.SettingsWait, store.Time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
-            request.Cancellation,
+            cancellation,
             lifetime.ApplicationStopping,
             timeout.Token
         );
@@ -49,13 +55,13 @@ internal sealed class ConsulDocuments(
                 await views.WaitAsync(request, position, end.Token, asked.Linger);
                 (position, answer) = await views.ReadAsync(request, name);
             }
-            catch (OperationCanceledException) when (!request.Cancellation.IsCancellationRequested)
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
                 break;
             }
         }
 
-        await read.RespondAsync(answer.Index, answer.Body);
+        return (answer.Index, answer.Body);
     }
 
     /// <summary>The entries for a list that has the store's keys too.</summary>

@@ -90,6 +90,12 @@ internal sealed class ConsulQuery
         return Task.CompletedTask;
     }
 
+    /// <summary>As in Consul, a blocking query needs a leader, unless it has <c>?stale</c>.</summary>
+    public Task<T> BlockAsync<T>(Func<CancellationToken, Task<T>> query) =>
+        Index == 0 || Http.Request.Query.ContainsKey("stale")
+            ? query(Http.RequestAborted)
+            : Http.RequestServices.GetRequiredService<LeaderMonitor>().PollAsync(query, Http.RequestAborted);
+
     /// <summary>A parameter without a value is on.</summary>
     public bool Flag(string name) =>
         Http.Request.Query.ContainsKey(name)

@@ -15,6 +15,7 @@ internal sealed class DnsResponder(
     LargeDatagrams large,
     IStore store,
     NewMember member,
+    LeaderMonitor leader,
     AdmissionControl admission,
     CompatibleOptions options
 )
@@ -114,12 +115,15 @@ internal sealed class DnsResponder(
         };
         try
         {
-            return member.IsBehind ? new(ResponseCode.ServerFailure) : await zone.LookUpAsync(question, request);
+            var answer = member.IsBehind ? new(ResponseCode.ServerFailure) : await zone.LookUpAsync(question, request);
+
+            // A resolver caches that a name is missing. After a failure, it asks its next server.
+            return answer.Code == ResponseCode.NameError && leader.IsCutOff ? new(ResponseCode.ServerFailure) : answer;
         }
         catch (Exception e) when (ApiError.In(e) is { } error)
         {
             return new(
-                error.Kind is ErrorKind.Unauthenticated or ErrorKind.PermissionDenied
+                error.Kind is ErrorKind.Unauthenticated or ErrorKind.PermissionDenied && !leader.IsCutOff
                     ? ResponseCode.Refused
                     : ResponseCode.ServerFailure
             );

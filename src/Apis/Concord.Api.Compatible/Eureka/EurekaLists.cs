@@ -5,7 +5,12 @@ using Concord.Registry.Model;
 namespace Concord.Api.Compatible.Eureka;
 
 /// <summary>The calls that read. Every client polls for the whole fleet, so those share their work.</summary>
-internal sealed class EurekaLists(AdapterRegistry registry, EurekaFleet fleet, SharedAnswers shared)
+internal sealed class EurekaLists(
+    AdapterRegistry registry,
+    EurekaFleet fleet,
+    SharedAnswers shared,
+    LeaderMonitor leader
+)
 {
     private static readonly InstanceQuery Everything = InstanceQuery.OfServices("", "");
 
@@ -14,10 +19,13 @@ internal sealed class EurekaLists(AdapterRegistry registry, EurekaFleet fleet, S
             EurekaDocument.OfList(format, view.All(all), view.StatusCounts)
         );
 
-    public Task DeltaAsync(HttpContext http) =>
-        FromFleetAsync(http, static (format, view, all) =>
+    public Task DeltaAsync(HttpContext http)
+    {
+        leader.RefuseIfCutOff();
+        return FromFleetAsync(http, static (format, view, all) =>
             EurekaDocument.OfList(format, view.Delta(all), view.StatusCounts)
         );
+    }
 
     public Task VipAsync(HttpContext http, Func<EurekaEntry, string> addressesOf)
     {

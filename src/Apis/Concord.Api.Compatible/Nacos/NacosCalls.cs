@@ -35,8 +35,13 @@ internal interface INacosWay
 }
 
 /// <summary>Authenticates and dispatches calls. Errors are in the body, and the gRPC status is always OK.</summary>
-internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, NacosCallers callers, NacosBypass bypass)
-    : Request.RequestBase
+internal sealed class NacosCalls(
+    NacosConfigs configs,
+    NacosNaming naming,
+    NacosCallers callers,
+    IStore store,
+    NacosBypass bypass
+) : Request.RequestBase
 {
     /// <summary>On this type, clients try again. On their request's own type, they believe the error.</summary>
     private const string Retry = "ErrorResponse";
@@ -62,6 +67,7 @@ internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, Nacos
         var type = request.Head?.Type ?? "";
         var (answerType, answer, handle) = RouteOf(type);
         (answer["resultCode"], answer["errorCode"]) = (200, 0);
+        RequestContext? context = null;
         try
         {
             answer["requestId"] = request.RequestId();
@@ -79,7 +85,7 @@ internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, Nacos
             }
             else if (handle is not null)
             {
-                using var caller = await way.IdentifyAsync(request);
+                using var caller = context = await way.IdentifyAsync(request);
                 connection.Anonymous?.Dispose();
                 var body = JsonSerializer.Deserialize(request.Json(), NacosJson.Default.NacosRequest);
                 var call = new NacosCall(connection, caller, body ?? throw new JsonException(), answer);
@@ -93,7 +99,7 @@ internal sealed class NacosCalls(NacosConfigs configs, NacosNaming naming, Nacos
         {
             return Refuse(answerType, 400, $"The request is not valid at {ConfigNames.Shorten(e.Path ?? "$")}.");
         }
-        catch (Exception e) when (ApiError.In(e) is { } error)
+        catch (Exception e) when (ApiError.In(e)?.For(context, store) is { } error)
         {
             return error.Kind switch
             {

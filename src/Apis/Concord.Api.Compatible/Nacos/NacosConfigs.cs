@@ -39,7 +39,7 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
                     call,
                     key,
                     held.Md5 ?? "",
-                    isNewest ??= await views.TryCatchUpAsync(call.Context.Cancellation)
+                    isNewest ??= await views.TryCatchUpAsync(call.Context)
                 )
             )
             {
@@ -99,7 +99,7 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
                         await documents.WaitAsync(context, position, polls, end);
                     }
 
-                    while (position is null && !await views.TryCatchUpAsync(end))
+                    while (position is null && !await views.TryCatchUpAsync(context, end))
                     {
                         await Task.Delay(LeaderCheckInterval, time, end);
                     }

@@ -27,11 +27,9 @@ internal sealed class NacosDocuments(NamedViews views, DubboMetadata metadata, N
     /// <summary>The content for a client that asks for it.</summary>
     public async Task<NacosContent> DeliverAsync(RequestContext request, NacosDataId name)
     {
-        var isNewest = await views.TryCatchUpAsync(request.Cancellation);
-        return (await ReadAsync(request, name, isDelivered: true)).Content is { } content ? content
-            : isNewest
-                ? throw AdapterErrors.NotFound("Nothing is published under this data id.", "See 'concord config list'.")
-            : throw NamedViews.Uncertain();
+        await views.TryCatchUpAsync(request);
+        return (await ReadAsync(request, name, isDelivered: true)).Content
+            ?? throw AdapterErrors.NotFound("Nothing is published under this data id.", "See 'concord config list'.");
     }
 
     public async Task<(NacosPosition Position, NacosContent? Content)> ReadAsync(
@@ -87,7 +85,7 @@ internal sealed class NacosDocuments(NamedViews views, DubboMetadata metadata, N
             throw AdapterErrors.ReadOnly();
         }
 
-        await views.TryCatchUpAsync(request.Cancellation);
+        await views.TryCatchUpAsync(request);
         await (
             (await views.ReadAsync(request, name)).Answer is null
                 ? metadata.WriteAsync(request, entry, content, casMd5)

@@ -40,7 +40,7 @@ internal sealed class NacosHttpConfigs(NacosDocuments documents, NamedViews view
     {
         var held = Parse(form["Listening-Configs"] ?? "");
         request.Retain((long)LongPolls.WaitBytes * held.Count);
-        if (!await views.TryCatchUpAsync(request.Cancellation))
+        if (!await views.TryCatchUpAsync(request))
         {
             // The client's content may be newer than this member's.
             throw NamedViews.Uncertain();

@@ -107,7 +107,7 @@ internal sealed class SpringApi(NamedViews views, CompatibleOptions options) : I
     {
         var context = http.Context();
         context.ReleasePermit();
-        request = request with { IsNewest = await views.TryCatchUpAsync(context.Cancellation) };
+        request = request with { IsNewest = await views.TryCatchUpAsync(context) };
         try
         {
             return (

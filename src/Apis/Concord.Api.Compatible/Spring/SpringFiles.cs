@@ -36,7 +36,7 @@ internal sealed partial class SpringFiles(Reading reading, SpringRequest request
             request.Label.Branch.Length > 0 && reading.Names.StartingWith(ForeignSystems.Spring, $"{branch}/").Any();
         if (request.Label.NeedsBranch && !isBranch)
         {
-            throw request.IsNewest ? request.Label.Unknown() : NamedViews.Uncertain();
+            throw request.Label.Unknown();
         }
 
         var areOwn = request

@@ -31,7 +31,7 @@ internal sealed class NativeInterceptor : Interceptor
         }
         catch (Exception e) when (ApiError.In(e) is { } error)
         {
-            throw RpcErrors.Of(error);
+            throw RpcErrors.Of(error.For(context.GetHttpContext()));
         }
     }
 
@@ -58,7 +58,7 @@ internal sealed class NativeInterceptor : Interceptor
         }
         catch (Exception e) when (ApiError.In(e) is { } error)
         {
-            throw RpcErrors.Of(error);
+            throw RpcErrors.Of(error.For(call.GetHttpContext()));
         }
     }
 

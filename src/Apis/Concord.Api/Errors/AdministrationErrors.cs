@@ -58,6 +58,7 @@ public static class AdministrationErrors
                 error.Message,
                 afterSilence
             ),
+            StoreFailure.NoLeader => Make(StatusCode.Unavailable, ApiError.NoLeader, error.Message),
             _ => Make(StatusCode.Unavailable, "unavailable", error.Message),
         };
 

@@ -9,6 +9,8 @@ namespace Concord.Api.Errors;
 public sealed record ApiError(ErrorKind Kind, string Word, string Message, string Remedy)
     : RequestError(Message, "", Remedy)
 {
+    public const string NoLeader = "no_leader";
+
     private const string OutcomeUnknown = "Check in the history whether it was written, then try again.";
 
     public static ApiError OutOfMemory { get; } =
@@ -55,8 +57,8 @@ public sealed record ApiError(ErrorKind Kind, string Word, string Message, strin
             StoreFailure.TooManyRequests => (ErrorKind.Overloaded, "too_many_requests", "Try again after a pause."),
             StoreFailure.NoLeader => (
                 ErrorKind.Unavailable,
-                "no_leader",
-                "Try again. If the error stays, check that a majority of the members is running."
+                NoLeader,
+                "Try again, or use another member. If the error stays, check that a majority of the members is running."
             ),
             StoreFailure.Stopped => (ErrorKind.Unavailable, "stopped", "Ask another member."),
             StoreFailure.TimedOut => (ErrorKind.Unavailable, "timed_out", OutcomeUnknown),

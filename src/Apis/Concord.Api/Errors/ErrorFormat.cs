@@ -34,7 +34,7 @@ public abstract class ErrorFormat
         }
         catch (Exception e) when (!http.Response.HasStarted && ApiError.In(e) is { } error)
         {
-            await WriteAsync(http, error).ConfigureAwait(false);
+            await WriteAsync(http, error.For(http)).ConfigureAwait(false);
         }
     }
 }

@@ -12,6 +12,12 @@ public static class ConcordHeaders
     public const string Node = "Concord-Node";
 
     /// <summary>
+    /// A header of a response, also over REST. The member has no leader and answers from its own state. Clients ask the
+    /// other members, and use this answer only if none has a better one.
+    /// </summary>
+    public const string Stale = "Concord-Stale";
+
+    /// <summary>
     /// A trailer of etcd's <c>Status</c>: the version of Concord. The answer has the version of etcd's API.
     /// </summary>
     public const string Version = "concord-version";

@@ -54,15 +54,21 @@ public sealed class LoginSessions(IStore store, TokenKeyRotation keys, TimeProvi
         try
         {
             // Another member may have added or revoked it a moment ago. People also need it without a leader.
-            var view = await store.ReadForPageAsync(cancellation);
-            await Task.Yield();
-            return Find(view, Login.IdOf(token)) is { } login && IsValid(view, login)
-                ? (CallerOf(login), AuthRefusal.None)
-                : (null, AuthRefusal.InvalidToken);
+            // Only the newest state can tell that it has ended.
+            var caller = await FindAsync(store.ReadForPageAsync(cancellation))
+                ?? await FindAsync(store.ReadAsync(cancellation));
+            return (caller, caller is null ? AuthRefusal.InvalidToken : AuthRefusal.None);
         }
         catch (StoreException)
         {
             return (null, AuthRefusal.Unavailable);
+        }
+
+        async ValueTask<Caller?> FindAsync(ValueTask<KeySpaceView> read)
+        {
+            var view = await read;
+            await Task.Yield();
+            return Find(view, Login.IdOf(token)) is { } login && IsValid(view, login) ? CallerOf(login) : null;
         }
     }
 

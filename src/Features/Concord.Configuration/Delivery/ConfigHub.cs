@@ -41,7 +41,7 @@ public sealed class ConfigHub : IDisposable
         _time = time;
         Resolver = new(new(store.Admission.Budget(MemoryPool.ConfigViews).Open("")));
         Keys = new(store, Pushes.News);
-        CatchUp = new(store, time);
+        CatchUp = new(time);
         Absent = new(store, time, Pushes.News);
         Polls = new(time, ended => Remove(ended.Connection), silent => Absent.Ended(silent, "It has stopped polling."));
         Reads = new(time, _ => Pushes.News.Tell());
@@ -280,7 +280,6 @@ public sealed class ConfigHub : IDisposable
 
     private void OnTick()
     {
-        CatchUp.Tick();
         Polls.Expire();
         Reads.Expire();
         Absent.Expire();

@@ -224,7 +224,7 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         {
             throw StoreFailures.BehindClient();
         }
-        catch (ConfigException e) when (isNewest == false && Known.IsMissing(e.Error))
+        catch (ConfigException e) when (isNewest == false && Known.NeedsNewestState(e.Error))
         {
             throw Known.Uncertain(query.Key, e.Error);
         }
@@ -298,7 +298,8 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         {
             return await store.RunAsync(WorkClass.ConfigRead, read, cancellation);
         }
-        catch (ConfigException e) when (!isNewest && store.Context?.IsForPage != true && Known.IsMissing(e.Error))
+        catch (ConfigException e)
+            when (!isNewest && store.Context?.IsForPage != true && Known.NeedsNewestState(e.Error))
         {
             // A page says itself that its server has no leader.
             throw Known.Uncertain(query.Key, e.Error);

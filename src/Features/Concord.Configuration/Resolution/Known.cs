@@ -219,13 +219,14 @@ internal static class Known
         return true;
     }
 
-    /// <summary>True if the error says that a view does not exist. Only the newest state can tell that.</summary>
-    public static bool IsMissing(ConfigError error) =>
+    /// <summary>True if a view is missing or forbidden. Only the newest state can tell that.</summary>
+    public static bool NeedsNewestState(ConfigError error) =>
         error.Code
             is ConfigErrorCode.UnknownApplication
                 or ConfigErrorCode.UnknownEnvironment
                 or ConfigErrorCode.UnknownConfiguration
-                or ConfigErrorCode.UnknownRelease;
+                or ConfigErrorCode.UnknownRelease
+                or ConfigErrorCode.PermissionDenied;
 
     /// <summary>
     /// Replaces such an error at a member that may be behind. A service would believe the error and fail to start, and
@@ -236,7 +237,7 @@ internal static class Known
             new ConfigError(
                 ConfigErrorCode.NoLeader,
                 $"This member cannot reach a leader, so it cannot tell whether this view of "
-                    + $"{key.Application}/{key.Environment} is published.",
+                    + $"{key.Application}/{key.Environment} is published and may be read.",
                 missing.Field,
                 "Use another member. If the error stays, check that a majority of the members is running."
             )

@@ -208,6 +208,7 @@ public sealed class ConfigStore : CallerStore
             QuotaRule.Overdraft => await Store.ProposeOverQuotaAsync(command, cancellation),
             _ => await Store.ProposeAsync(command, cancellation),
         };
+        Context?.HasWritten |= result is { IsOk: true, Result: not TransactionResult { Succeeded: false } };
         return result.Error switch
         {
             StoreError.None => result,

@@ -12,7 +12,7 @@ internal static class DrainPlanner
     public static RegistryPlan? Undo(RegistryState state, string service, string id, long now)
     {
         state.RequireRegister(service, id);
-        var known = RegistryPlanner.Require(state.Instance(service, id), service, id, 0);
+        var known = RegistryPlanner.Require(state, service, id, 0);
         if (known.Record.State != InstanceState.Draining)
         {
             return null;
@@ -46,7 +46,7 @@ internal static class DrainPlanner
     )
     {
         var required = state.RequireRegister(service, id);
-        var known = RegistryPlanner.Require(state.Instance(service, id), service, id, 0);
+        var known = RegistryPlanner.Require(state, service, id, 0);
         var encoded = RegistryRecords.Encode(InstanceOverride.Apply(wanted, known.Record));
         if (encoded.AsSpan().SequenceEqual(RegistryRecords.Encode(known.Record)))
         {

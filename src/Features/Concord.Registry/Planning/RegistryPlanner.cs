@@ -74,7 +74,7 @@ public static class RegistryPlanner
         generation = registration.Continues && known is not null ? known.Record.Generation : generation;
         if (generation != 0)
         {
-            Require(known, service, id, generation);
+            Require(state, service, id, generation);
         }
         else if (known is null && state.CountInstances(service) >= RegistryLimits.InstancesPerService)
         {
@@ -219,7 +219,7 @@ public static class RegistryPlanner
     )
     {
         var required = state.RequireRegister(service, id);
-        var known = Require(state.Instance(service, id), service, id, generation);
+        var known = Require(state, service, id, generation);
         var writes = new List<Operation>
         {
             new PutOperation(RegistryKeys.Beat(service, id), default) { Lease = lease },
@@ -262,7 +262,7 @@ public static class RegistryPlanner
     )
     {
         var required = state.RequireRegister(service, id);
-        var known = Require(state.Instance(service, id), service, id, generation);
+        var known = Require(state, service, id, generation);
 
         // Without a stream that accepts its reports, an instance reports by a call that names its generation.
         if ((isOwn || generation != 0) && StaysDrained(known.Record, next))
@@ -327,7 +327,7 @@ public static class RegistryPlanner
     )
     {
         var required = state.RequireRegister(service, id);
-        var known = Require(state.Instance(service, id), service, id, generation);
+        var known = Require(state, service, id, generation);
         if (known.Record.Node != node)
         {
             throw new RegistryException(
@@ -374,7 +374,7 @@ public static class RegistryPlanner
             return null;
         }
 
-        Require(known, service, id, generation);
+        Require(state, service, id, generation);
         return Known([Unchanged(known)], Removal(known), required);
     }
 
@@ -543,9 +543,9 @@ public static class RegistryPlanner
     }
 
     /// <summary>Returns the instance; throws unless it exists and has this generation (0: any).</summary>
-    public static RegistryInstance Require(RegistryInstance? known, string service, string id, long generation)
+    public static RegistryInstance Require(RegistryState state, string service, string id, long generation)
     {
-        if (known is null)
+        if (state.Instance(service, id) is not { } known)
         {
             throw new RegistryException(
                 RegistryErrorCode.UnknownInstance,
@@ -555,8 +555,9 @@ public static class RegistryPlanner
             );
         }
 
+        // The generations in a backup say nothing about those that another store has given out since.
         return generation == 0 || known.Record.Generation == generation ? known
-            : generation < known.Record.Generation
+            : generation < known.Record.Generation && !state.Store.IsRestoredSince(known.Record.Generation)
                 ? throw new RegistryException(
                     RegistryErrorCode.Superseded,
                     $"{service}/{id} was registered again since, as generation {known.Record.Generation}; "
@@ -564,7 +565,6 @@ public static class RegistryPlanner
                     "generation",
                     "Give each process its own id, or stop the one that has this id."
                 )
-            // The store was restored from a copy that is older than the registration.
             : throw new RegistryException(
                 RegistryErrorCode.UnknownInstance,
                 $"{service}/{id} has generation {known.Record.Generation}; the store does not know {generation}.",

@@ -311,12 +311,7 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
 
         try
         {
-            var known = RegistryPlanner.Require(
-                state.Instance(key.Service, key.Id),
-                key.Service,
-                key.Id,
-                claim.Generation
-            );
+            var known = RegistryPlanner.Require(state, key.Service, key.Id, claim.Generation);
 
             // This stream must not keep instances alive that the earlier one has added to its lease since.
             var keepsOthers = claim.Lease == _resumedLease && state.Store.CountLeaseKeys(claim.Lease) > 1;

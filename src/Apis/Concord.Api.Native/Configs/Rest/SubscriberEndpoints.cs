@@ -144,7 +144,7 @@ internal static class SubscriberEndpoints
         TimeProvider time
     )
     {
-        var (http, query, leaderLost) = (request.Http, request.Query(), leader.Lost);
+        var (http, query) = (request.Http, request.Query());
         var poll = new Poll(request.Known(), RegistryRest.Wait(wait ?? DefaultWait))
         {
             Report = WithRetry(await ReadReportAsync(http, time), retry),
@@ -154,27 +154,12 @@ internal static class SubscriberEndpoints
             throw Invalid("A report needs the name of its instance.", "instance", "Add ?instance=NAME.");
         }
 
-        // Services must be able to start during an outage, so only a poll that waits is ended.
+        // Services must be able to start during an outage, so only a poll that waits is refused.
         var waits = poll.Wait > TimeSpan.Zero && poll.Known.Version.Length > 0;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
-            http.RequestAborted,
-            waits ? leaderLost : default
-        );
-        try
-        {
-            await AnswerAsync(http, query, poll, await access.Reader(http).PollEventAsync(query, poll, ending.Token));
-        }
-        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
-        {
-            throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.NoLeader,
-                    "This member has no leader, so it may miss releases.",
-                    "",
-                    "Keep your settings, and poll another member."
-                )
-            );
-        }
+        var answer = waits ? leader.PollAsync(ReadAsync, http.RequestAborted) : ReadAsync(http.RequestAborted);
+        await AnswerAsync(http, query, poll, await answer);
+
+        Task<WatchEvent.Full> ReadAsync(CancellationToken end) => access.Reader(http).PollEventAsync(query, poll, end);
     }
 
     /// <summary>All pollers of a view share the bytes of its event. A slow one does not keep the view.</summary>

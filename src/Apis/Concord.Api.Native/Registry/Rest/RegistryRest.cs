@@ -134,6 +134,7 @@ internal static class RegistryRest
         string? after,
         RegistryAccess access,
         RegistryHub hub,
+        LeaderMonitor leader,
         HttpContext http
     )
     {
@@ -179,25 +180,11 @@ internal static class RegistryRest
             );
         }
 
-        using var following = await InstancesSubscription.StartAsync(
-            hub,
-            access.Store(http),
-            query,
-            since.Value,
-            http.RequestAborted,
-            View(view)
+        var (reader, fingerprint) = (access.Reader(http), View(view));
+        var (present, revision) = await leader.PollAsync(
+            end => reader.PollAsync(hub, query, (since.Value, fingerprint), timeLimit, end),
+            http.RequestAborted
         );
-        try
-        {
-            await following.WaitAsync(timeLimit);
-        }
-        catch (OperationCanceledException)
-            when (hub.Stopping.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)
-        {
-            // The server is stopping. It answers with the current state, and the next request goes to another server.
-        }
-
-        var (present, revision) = await access.Reader(http).PresentAsync(following, since.Value, http.RequestAborted);
         return Answer(http, present, revision);
     }
 

@@ -14,7 +14,12 @@ public sealed record MembersModel(
 )
 {
     internal ClusterJudgement Judgement =>
-        ClusterJudgement.Of([.. Cluster.Members.Where(static one => !one.IsLearner).Select(StateOf)], Cluster.HasEngine);
+        ClusterJudgement.Of(
+            [.. Cluster.Members.Where(static one => !one.IsLearner).Select(StateOf)],
+            Cluster.HasEngine
+        );
+
+    public string Summary => Judgement.Summary;
 
     /// <summary>As this server sees it. A server that it cannot reach may still work.</summary>
     public string StateOf(ClusterMember member) =>
@@ -57,7 +62,13 @@ internal static class MembersPage
             cancellationToken: visit.Aborted
         );
         await visit.ShowAsync<Members>(
-            new MembersModel(cluster, status, alarms.Alarms, status.Header.MemberId, await visit.Server.AskMembersAsync())
+            new MembersModel(
+                cluster,
+                status,
+                alarms.Alarms,
+                status.Header.MemberId,
+                await visit.Server.AskMembersAsync()
+            )
         );
     }
 }

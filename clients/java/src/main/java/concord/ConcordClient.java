@@ -257,7 +257,7 @@ public final class ConcordClient implements AutoCloseable {
         /**
          * Sets the time until the next endpoint is tried.
          *
-         * @param timeout by default 10 seconds. A member without a quorum needs 7 for a read.
+         * @param timeout by default 10 seconds. A member without a quorum may need 7 for a read.
          * @return this builder
          */
         public Builder timeout(Duration timeout) {

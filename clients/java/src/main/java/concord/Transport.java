@@ -56,21 +56,29 @@ final class Transport {
             request.header("Authorization", credentials);
         }
         var failures = new LinkedHashSet<String>();
+        JsonNode stale = null;
         int first = preferred;
         // A single endpoint may be a load balancer, which has other members.
         for (int offset = 0; offset < Math.max(endpoints.size(), 2); offset++) {
             int index = (first + offset) % endpoints.size();
             request.uri(URI.create(endpoints.get(index) + target.path() + target.query()));
             try {
-                JsonNode answer = read(http.send(request.build(), head -> bodyWithin(timeout)));
-                preferred = index;
-                return answer;
+                HttpResponse<byte[]> response = http.send(request.build(), head -> bodyWithin(timeout));
+                JsonNode answer = read(response);
+                if (response.headers().firstValue("Concord-Stale").isEmpty()) {
+                    preferred = index;
+                    return answer;
+                }
+                stale = stale == null ? answer : stale;
             } catch (IOException e) {
                 failures.add(endpoints.get(index) + ": " + (e.getMessage() == null ? e : e.getMessage()));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new ConcordException("interrupted", "The thread was interrupted.", e);
             }
+        }
+        if (stale != null) {
+            return stale; // The answer of a member without a leader is better than none.
         }
         throw new UnavailableException("No Concord server answers. " + String.join("; ", failures));
     }
