@@ -19,7 +19,7 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
 
     [Theory]
     [InlineData("concord", "GET /v1/apps/shop/prod/effective", "old-value")]
-    [InlineData("concord", "GET /v1/apps/shop/prod/effective/poll?wait=0", "old-value")]
+    [InlineData("concord", "POST /v1/apps/shop/prod/effective/poll?wait=0", "old-value")]
     [InlineData("concord", Instances, "old-host")]
     [InlineData("spring", "GET /shop/prod", "old-value")]
     [InlineData("consul", "GET /v1/health/service/stock", "old-host")]
@@ -39,7 +39,7 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
 
     [Theory]
     [InlineData("concord", "GET /v1/apps/cart/prod/effective")]
-    [InlineData("concord", "GET /v1/apps/cart/prod/effective/poll?wait=0")]
+    [InlineData("concord", "POST /v1/apps/cart/prod/effective/poll?wait=0")]
     [InlineData("concord", "GET /v1/apps/cart/prod/configurations/application")]
     [InlineData("concord", $"{Instances}/new")]
     [InlineData("concord", "GET /v1/services/billing/instances")]
@@ -60,7 +60,7 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
     public async Task Polls_for_changes_are_refused()
     {
         var list = (await cluster.AskAsync("concord", Instances, cluster.Service)).Json;
-        const string Poll = "GET /v1/apps/shop/prod/effective/poll";
+        const string Poll = "POST /v1/apps/shop/prod/effective/poll";
         var view = (await cluster.AskAsync("concord", $"{Poll}?wait=0", cluster.Service)).Json.GetProperty("id");
         var since = list.GetProperty("revision");
 
@@ -96,7 +96,7 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
 
     [Theory]
     [InlineData("config get shop/prod", "new-value")]
-    [InlineData("config effective cart/prod", "cart-value")]
+    [InlineData("config get cart/prod", "cart-value")]
     [InlineData("service show stock", "new-host")]
     [InlineData("flag on shop/prod checkout -m test", "checkout")]
     public async Task A_command_whose_first_endpoint_is_the_member_uses_another(string command, string output)
