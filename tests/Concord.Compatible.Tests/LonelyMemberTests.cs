@@ -171,7 +171,7 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
         Assert.Equal(["+OK", ":1", "-MASTERDOWN", "-MASTERDOWN"], replies);
     }
 
-    /// <summary>Three members. One of them has missed a release, a replaced instance, new rights and a sign-in.</summary>
+    /// <summary>One of three members has missed a release, a replaced instance, new rights and a sign-in.</summary>
     public sealed class Partition : IAsyncLifetime
     {
         private readonly PeerProxies _network = new();

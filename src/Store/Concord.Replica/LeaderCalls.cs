@@ -6,8 +6,8 @@ using Concord.Store;
 namespace Concord.Replica;
 
 /// <summary>
-/// Passes calls to the leader: to this replica's node, or to another member over the peer connection. During an election,
-/// the calls wait here. If it takes too long, they are refused. Only the replica's turns use this class.
+/// Passes calls to the leader: to this replica's node, or to another member over the peer connection. During an
+/// election, the calls wait here. If it takes too long, they are refused. Only the replica's turns use this class.
 /// </summary>
 /// <remarks>
 /// No command is applied twice. A command is sent to a leader once. It is sent again only if it is certain that it will

@@ -20,7 +20,7 @@ public sealed class RequestContext(AdmissionControl admission) : IDisposable
     /// <summary>The member could not catch up with a leader, so the answer comes from its own state.</summary>
     public bool IsBehind { get; set; }
 
-    /// <summary>A change of configuration is committed, so no error may say that the request was not accepted.</summary>
+    /// <summary>A change of configuration is committed, so no error may say that nothing was written.</summary>
     public bool HasWritten { get; set; }
 
     /// <summary>Cancelled when the client has gone. A protocol with deadlines sets it before any work.</summary>

@@ -51,7 +51,10 @@ public sealed class BackupClusterTests
         async Task<long> RegisterAsync()
         {
             await using var client = Connect();
-            return await client.Registry.RegisterEphemeralAsync(new() { Service = "stock", Id = "a" }, TimeSpan.FromMinutes(5));
+            return await client.Registry.RegisterEphemeralAsync(
+                new() { Service = "stock", Id = "a" },
+                TimeSpan.FromMinutes(5)
+            );
         }
 
         async Task RenewAsync(long generation)
