@@ -7,4 +7,5 @@ namespace Concord.Engines;
 /// to accept it.
 /// </param>
 /// <param name="IsRefused">No server starts on such a store, and no cluster moves there.</param>
-public sealed record EngineRisk(string Text, bool IsFailover = false, bool IsRefused = false);
+/// <param name="IsVolatile">The store does not persist its writes. An operator has to accept that too.</param>
+public sealed record EngineRisk(string Text, bool IsFailover = false, bool IsRefused = false, bool IsVolatile = false);

@@ -91,12 +91,6 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     public int CountPieces(string snapshot) =>
         RunAsync(stop => CountPiecesAsync(snapshot, stop), CancellationToken.None).GetAwaiter().GetResult();
 
-    /// <summary>It may wait behind a large block of the log, so it has the timeout of a transfer.</summary>
-    public int CountPiecesAtRecord(string snapshot) =>
-        RunAsync(stop => CountPiecesAtRecordAsync(snapshot, stop), CancellationToken.None, isLongRead: true)
-            .GetAwaiter()
-            .GetResult();
-
     public void Remove(string snapshot) =>
         RunAsync(
                 async stop =>
@@ -168,6 +162,17 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
         CancellationToken stop
     );
 
+    /// <summary>
+    /// Writes a record that has a new snapshot. A store that can lose acknowledged pieces must check them in this step.
+    /// </summary>
+    protected virtual Task<StoreAnswer> AdoptAsync(
+        long version,
+        byte[] record,
+        string snapshot,
+        long firstNeeded,
+        CancellationToken stop
+    ) => WriteAsync(version, record, block: null, firstNeeded, stop);
+
     protected abstract Task<StoreAnswer> ConfirmAsync(long version, bool showsLife, CancellationToken stop);
 
     protected abstract Task<StoreAnswer> ReadBlocksAsync(long first, long end, CancellationToken stop);
@@ -182,9 +187,6 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     protected abstract Task<byte[]?> LoadPieceAsync(string snapshot, int number, CancellationToken stop);
 
     protected abstract Task<int> CountPiecesAsync(string snapshot, CancellationToken stop);
-
-    protected virtual Task<int> CountPiecesAtRecordAsync(string snapshot, CancellationToken stop) =>
-        CountPiecesAsync(snapshot, stop);
 
     protected abstract Task RemoveAsync(string snapshot, CancellationToken stop);
 
@@ -258,8 +260,11 @@ public abstract class EngineStore(Action<VoterStoreException?> report) : IVoterS
     {
         (long Number, byte[] Data)? block = write.Block is { } added ? (added.Number, Encode(added.Entries)) : null;
         await _pace.WaitAsync(block?.Data.Length ?? 0).ConfigureAwait(false);
-        return await WriteAsync(write.Version, write.Record.Encode(), block, write.Record.FirstBlock, stop)
-            .ConfigureAwait(false);
+        var record = write.Record;
+        var written = write.AdoptsSnapshot
+            ? AdoptAsync(write.Version, record.Encode(), record.SnapshotName, record.FirstBlock, stop)
+            : WriteAsync(write.Version, record.Encode(), block, record.FirstBlock, stop);
+        return await written.ConfigureAwait(false);
     }
 
     private async Task AskAsync(StoreRequest request, Action<StoreAnswer> answer)

@@ -25,9 +25,18 @@ internal sealed class RedisStore : EngineStore
     /// first number that is still needed. If there was no record, there may still be an old log, because somebody has
     /// deleted only the record.
     /// </summary>
+    /// <remarks>
+    /// A third key is a snapshot that the record adopts. A failover can lose pieces and leave the version as it was, so
+    /// they are counted here. They are numbered from 0, so piece count - 1 is the end only if none is missing. The
+    /// answer is 0 if one is.
+    /// </remarks>
     private static readonly byte[] WriteScript = Encoding.ASCII.GetBytes(
-        """
+        $"""
         if (redis.call('HGET', KEYS[1], 'version') or '0') ~= ARGV[1] then return -1 end
+        if KEYS[3] then
+          local last = redis.call('HGET', KEYS[3], tostring(redis.call('HLEN', KEYS[3]) - 1))
+          if not last or string.byte(last) ~= {SnapshotPiece.End} then return 0 end
+        end
         if ARGV[1] == '0' then redis.call('DEL', KEYS[2]) end
         if ARGV[5] ~= '' then redis.call('XADD', KEYS[2], ARGV[4] .. '-0', 'b', ARGV[5]) end
         redis.call('HSET', KEYS[1], 'version', ARGV[2], 'record', ARGV[3])
@@ -113,7 +122,24 @@ internal sealed class RedisStore : EngineStore
             );
     }
 
-    protected override async Task<StoreAnswer> WriteAsync(
+    protected override Task<StoreAnswer> WriteAsync(
+        long version,
+        byte[] record,
+        (long Number, byte[] Data)? block,
+        long firstNeeded,
+        CancellationToken stop
+    ) => WriteAsync([_record, _log], version, record, block, firstNeeded, stop);
+
+    protected override Task<StoreAnswer> AdoptAsync(
+        long version,
+        byte[] record,
+        string snapshot,
+        long firstNeeded,
+        CancellationToken stop
+    ) => WriteAsync([_record, _log, Text(_snapshots + snapshot)], version, record, block: null, firstNeeded, stop);
+
+    private async Task<StoreAnswer> WriteAsync(
+        ReadOnlyMemory<byte>[] keys,
         long version,
         byte[] record,
         (long Number, byte[] Data)? block,
@@ -130,9 +156,8 @@ internal sealed class RedisStore : EngineStore
                 [
                     Text("EVAL"),
                     WriteScript,
-                    Text("2"),
-                    _record,
-                    _log,
+                    Text(keys.Length),
+                    .. keys,
                     Text(version),
                     Text(next),
                     record,
@@ -145,9 +170,9 @@ internal sealed class RedisStore : EngineStore
                 stop
             )
             .ConfigureAwait(false);
-        if (Number(answer) < 0)
+        if (Number(answer) <= 0)
         {
-            return new StoreAnswer.Outdated();
+            return Number(answer) == 0 ? new StoreAnswer.Incomplete() : new StoreAnswer.Outdated();
         }
 
         _trimmed = firstNeeded;
@@ -199,11 +224,11 @@ internal sealed class RedisStore : EngineStore
         return piece.Kind == RespKind.Null ? null : piece.Bytes.ToArray();
     }
 
-    protected override Task<int> CountPiecesAsync(string snapshot, CancellationToken stop) =>
-        CountPiecesAsync(_pieces, snapshot, stop);
-
-    protected override Task<int> CountPiecesAtRecordAsync(string snapshot, CancellationToken stop) =>
-        CountPiecesAsync(_connection, snapshot, stop);
+    protected override async Task<int> CountPiecesAsync(string snapshot, CancellationToken stop) =>
+        (int)Number(
+            await AskAsync(_pieces, [Text("HLEN"), Text(_snapshots + snapshot)], isRead: true, stop)
+                .ConfigureAwait(false)
+        );
 
     protected override Task RemoveAsync(string snapshot, CancellationToken stop) =>
         AskAsync(
@@ -242,12 +267,6 @@ internal sealed class RedisStore : EngineStore
         long.TryParse(value.Bytes.Span, CultureInfo.InvariantCulture, out var number)
             ? number
             : throw new VoterStoreException("The store has answered with a text instead of a number.");
-
-    private async Task<int> CountPiecesAsync(RedisConnection connection, string snapshot, CancellationToken stop) =>
-        (int)Number(
-            await AskAsync(connection, [Text("HLEN"), Text(_snapshots + snapshot)], isRead: true, stop)
-                .ConfigureAwait(false)
-        );
 
     /// <param name="isRead">The command may be repeated, because Redis or a firewall may have closed a connection that
     /// was silent for a while.</param>
@@ -302,12 +321,13 @@ internal sealed class RedisStore : EngineStore
             )
             .ConfigureAwait(false);
         var sync = flushing.Items is [_, var value] ? value.Text : null;
-        if (persistence.GetValueOrDefault("aof_enabled") == "0")
+        if (persistence.GetValueOrDefault("aof_enabled") is not "1" and var hasLog)
         {
             risks.Add(
                 new(
-                    $"{_address} only saves snapshots, so it can lose minutes of acknowledged writes. "
-                        + $"Set appendonly to yes."
+                    $"{_address} {(hasLog is null ? "does not say that it keeps a" : "keeps no")} log of its writes, "
+                        + "so a crash can lose acknowledged writes, or all data. Set appendonly to yes.",
+                    IsVolatile: true
                 )
             );
         }

@@ -64,6 +64,21 @@ public sealed class StoreVoterTests
         Assert.Equal(new SnapshotWork.Remove("old"), Work());
     }
 
+    [Fact]
+    public void A_copy_that_the_store_finds_incomplete_is_removed_and_made_again()
+    {
+        Lead();
+        var record = _voter.Record!;
+        Save("new");
+        Assert.True(Assert.IsType<StoreRequest.Write>(_voter.Next()).AdoptsSnapshot);
+
+        _voter.Answer(new StoreAnswer.Incomplete());
+
+        Assert.Equal(new SnapshotWork.Remove("new"), Work());
+        _voter.Snapshots.Removed("new", succeeded: true);
+        Assert.IsType<SnapshotWork.Save>(_voter.Snapshots.Next(record));
+    }
+
     /// <summary>Another leader may have removed the copy.</summary>
     [Theory]
     [InlineData(false)]

@@ -64,10 +64,36 @@ public sealed class RedisFailoverTests : EngineServers
 
         // Without its Sentinel, the connection for snapshots stays with the old master.
         await redis.KillAsync(2);
-        store.SavePiece("after", 0, "x"u8.ToArray());
+        store.SavePiece("after", 0, new[] { SnapshotPiece.End });
 
-        Assert.Equal("x", (await redis.AskAsync(0, "HGET {concord:c}:snapshot:after 0")).Text);
-        Assert.Equal(0, store.CountPiecesAtRecord("after"));
+        Assert.Equal("1", (await redis.AskAsync(0, "HLEN {concord:c}:snapshot:after")).Text);
+        Assert.IsType<StoreAnswer.Incomplete>(await store.AskAsync(Adoption("after"), Cancellation));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_snapshot_is_adopted_only_with_all_its_pieces(int lost)
+    {
+        await using var redis = await RealStore.StartAsync("redis");
+        using var store = new EngineAddress(redis.Url).Open("c", static _ => { });
+        byte[][] pieces =
+        [
+            [SnapshotPiece.Body],
+            [SnapshotPiece.Body],
+            [SnapshotPiece.End],
+        ];
+        foreach (var number in Enumerable.Range(0, pieces.Length).Where(number => number != lost))
+        {
+            store.SavePiece("s", number, pieces[number]);
+        }
+
+        Assert.IsType<StoreAnswer.Incomplete>(await store.AskAsync(Adoption("s"), Cancellation));
+
+        // Version 0 still fits, so the first write has changed nothing.
+        store.SavePiece("s", lost, pieces[lost]);
+        Assert.IsType<StoreAnswer.Done>(await store.AskAsync(Adoption("s"), Cancellation));
     }
 
     [Fact]
@@ -119,6 +145,12 @@ public sealed class RedisFailoverTests : EngineServers
                 Cancellation
             );
     }
+
+    private static StoreRequest.Write Adoption(string snapshot) =>
+        new(0, StoreRecord.New(7, new(MemberId.FirstStore)) with { SnapshotName = snapshot }, null)
+        {
+            AdoptsSnapshot = true,
+        };
 
     /// <summary>Afterwards, a server without data must find each acknowledged write in Redis.</summary>
     private async Task WhileWritingAsync(string url, Func<Task> faults, string? urlAfter = null)

@@ -14,7 +14,11 @@ public abstract record StoreRequest
     /// <summary>Replace the record and add a block, if the record still has this version.</summary>
     /// <param name="Block">Null if only the record changes. Its number is the <see cref="StoreRecord.NextBlock"/> of
     /// the record before.</param>
-    public sealed record Write(long Version, StoreRecord Record, StoreBlock? Block) : StoreRequest;
+    public sealed record Write(long Version, StoreRecord Record, StoreBlock? Block) : StoreRequest
+    {
+        /// <summary>The record names a new snapshot, which replaces a part of the log. There is no block.</summary>
+        public bool AdoptsSnapshot { get; init; }
+    }
 
     /// <summary>
     /// Ask whether the record still has this version. The answer must not come from an outdated copy of the record.
@@ -44,6 +48,9 @@ public abstract record StoreAnswer
 
     /// <summary>Another server has changed the record, and nothing was done.</summary>
     public sealed record Outdated : StoreAnswer;
+
+    /// <summary>The store lacks a piece of the snapshot that a write would adopt, and nothing was done.</summary>
+    public sealed record Incomplete : StoreAnswer;
 
     public sealed record Blocks(IReadOnlyList<RaftMessage.AppendEntries> Messages) : StoreAnswer;
 

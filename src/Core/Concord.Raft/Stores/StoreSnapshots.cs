@@ -179,6 +179,14 @@ public sealed class StoreSnapshots
         return null;
     }
 
+    /// <summary>The store has lost a piece of the saved snapshot, so the copy is made again.</summary>
+    internal void Incomplete(string name)
+    {
+        _saved = null;
+        _unused.Add(name);
+        Report(false);
+    }
+
     /// <summary>Called when it is unknown whether the record now has the saved snapshot.</summary>
     /// <param name="before">The name of the snapshot that the record had before.</param>
     internal void MaybeAdopted(string before) => _replaced = before;

@@ -385,8 +385,14 @@ public sealed class StoreVoter
         var before = _known!.Value.Record;
         var replacesOld = IsOld(before);
         var started = _ticks;
-        return Ask(new StoreRequest.Write(version, record, block), answer =>
+        var adopts = record.SnapshotName != before.SnapshotName;
+        return Ask(new StoreRequest.Write(version, record, block) { AdoptsSnapshot = adopts }, answer =>
         {
+            if (answer is StoreAnswer.Incomplete)
+            {
+                Snapshots.Incomplete(record.SnapshotName);
+            }
+
             var isTrusted = answer is StoreAnswer.Lost && _options.Broken.HasFlag(BrokenStoreRules.TrustsLostWrites);
             if (answer is not StoreAnswer.Done && !isTrusted)
             {

@@ -45,10 +45,6 @@ public interface IVoterStore : IDisposable
     /// <exception cref="VoterStoreException">There was no answer.</exception>
     int CountPieces(string snapshot);
 
-    /// <summary>Counts on the node that has the record. During a failover, parts may still go to the old one.</summary>
-    /// <exception cref="VoterStoreException">There was no answer.</exception>
-    int CountPiecesAtRecord(string snapshot) => CountPieces(snapshot);
-
     /// <summary>Removes the parts of a snapshot.</summary>
     /// <exception cref="VoterStoreException">Some parts may be left.</exception>
     void Remove(string snapshot);

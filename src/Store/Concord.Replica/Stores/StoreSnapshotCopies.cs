@@ -126,8 +126,8 @@ internal sealed class StoreSnapshotCopies
         BinaryPrimitives.WriteUInt32LittleEndian(end.AsSpan(1 + sizeof(long)), checksum);
         store.SavePiece(name, number, end);
 
-        // This copy will replace the log. A store that has failed over meanwhile may have lost the first pieces.
-        if (store.CountPiecesAtRecord(name) != number + 1)
+        // This copy will replace the log. Its first pieces may have been lost or removed meanwhile.
+        if (store.CountPieces(name) != number + 1)
         {
             throw new VoterStoreException("The store has lost a part of the copy. It is made again.");
         }
