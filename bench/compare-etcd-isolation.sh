@@ -52,7 +52,7 @@ member() {
   line=(--name "n$i" --data-dir "$WORK/$name-$i" --listen-client-urls "http://$SUBNET.1$i:2379" --advertise-client-urls "http://$SUBNET.1$i:2379"
     --listen-peer-urls "http://$SUBNET.1$i:2380" --initial-advertise-peer-urls "http://$SUBNET.1$i:2380" --initial-cluster "$initial")
   case "$name" in
-    concord) ip netns exec "$NET-$i" "$CONCORD" "${line[@]}" --log-level warn >>"$WORK/$name-$i.log" 2>&1 & ;;
+    concord) ip netns exec "$NET-$i" "$CONCORD" "${line[@]}" --allow-anonymous --log-level warn >>"$WORK/$name-$i.log" 2>&1 & ;;
     etcd) ip netns exec "$NET-$i" etcd "${line[@]}" --logger zap --log-level error >>"$WORK/$name-$i.log" 2>&1 & ;;
   esac
   PIDS[$i]=$!

@@ -70,6 +70,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(new LockCommand());
         Add(new ElectCommand());
         Add(new StatusCommand());
+        Add(new ReadyCommand());
         Add(new VersionCommand());
         Add(ClusterCommands.Create());
         Add(EngineCommands.Create());

@@ -17,7 +17,7 @@ internal static class HelpSections
         new(Everyday, "login logout whoami context config flag secrets review rollout service run validate plan apply"),
         new(
             Operating,
-            "status version cluster snapshot auth user role session token trust policy audit webhook sync migrate"
+            "status ready version cluster snapshot auth user role session token trust policy audit webhook sync migrate"
         ),
         new(Advanced, "schema render mirror kv lock elect engine region global members event keyring completion"),
     ];

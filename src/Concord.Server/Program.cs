@@ -45,7 +45,8 @@ static async Task<int> RunAsync(ServerOptions options, CancellationToken cancell
     try
     {
         // The wait for the others has no time limit, and the first process of a container has no default handler.
-        using var waiting = options.BootstrapsAutomatically
+        var mayWait = options.BootstrapsAutomatically || options.FoundsWithRoot || Exposure.NeedingUsers(options).Any();
+        using var waiting = mayWait
             ? PosixSignalRegistration.Create(PosixSignal.SIGTERM, static _ => Environment.Exit(ExitCode.Stopped))
             : null;
         server = await ConcordServer.StartAsync(options, logging, cancellation);

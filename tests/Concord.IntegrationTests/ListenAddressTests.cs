@@ -54,6 +54,7 @@ public sealed class ListenAddressTests : IDisposable
                 Built.Server,
                 "--data-dir",
                 _folder["data"],
+                "--allow-anonymous",
                 flag,
                 urls,
             ]

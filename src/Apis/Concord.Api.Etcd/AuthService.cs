@@ -38,8 +38,11 @@ internal sealed class AuthService(
         AuthDisableRequest request,
         ServerCallContext context
     ) =>
-        options.RequireProtection && Exposure.Find(options, isAccessChecked: false).FirstOrDefault() is { } open
-            ? throw EtcdErrors.InvalidChange($"this server was started with --require-protection, and {open}")
+        Exposure.NeedingUsers(options).FirstOrDefault() is { } open
+            ? throw EtcdErrors.InvalidChange(
+                $"without access control, anybody who reaches {UrlText.Of(open)} would be served; "
+                    + "first start all members with --allow-anonymous"
+            )
             : new() { Header = await ChangeAsync(new DisableAuth(), context).ConfigureAwait(false) };
 
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)

@@ -10,7 +10,8 @@ internal static class MemberStartCommand
 
     /// <param name="members">All members after the change; others that are not started have no name and are left
     /// out.</param>
-    public static string Of(NewMemberArgument newcomer, IReadOnlyList<Member> members)
+    /// <param name="isOpen">The cluster has no access control.</param>
+    public static string Of(NewMemberArgument newcomer, IReadOnlyList<Member> members, bool isOpen)
     {
         var cluster = members
             .Where(member => member.Name.Length > 0)
@@ -35,6 +36,12 @@ internal static class MemberStartCommand
                 "--peer-client-cert-auth",
             ]
             : [];
+        // The present members have needed the same confirmation.
+        string[] confirmation =
+            new Uri(newcomer.PeerUrls[0]).IsLoopback ? []
+            : isOpen ? ["--allow-anonymous"]
+            : peerFiles.Length == 0 ? ["--allow-anonymous-peers"]
+            : [];
         string[] words =
         [
             "concord-server",
@@ -54,6 +61,7 @@ internal static class MemberStartCommand
             string.Join(',', cluster),
             "--initial-cluster-state",
             "existing",
+            .. confirmation,
             .. clientFiles,
             .. peerFiles,
         ];

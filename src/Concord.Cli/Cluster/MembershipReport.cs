@@ -18,6 +18,9 @@ internal static class MembershipReport
         [
             .. newcomers.Select(one => new NewMember(one.Text.PeerUrls, one.IsLearner, one.Replaces?.Id ?? 0)),
         ];
+
+        // This comes first, because the cluster may have no quorum between the change and the start of a new member.
+        var isOpen = add.Length > 0 && !(await call.Client.Users.GetStatusAsync(stop)).Enabled;
         var (ids, leader, members) = await call.Client.Cluster.ReconfigureAsync(
             add,
             [.. leaving.Select(member => member.Id)],
@@ -36,7 +39,7 @@ internal static class MembershipReport
                         one.Text.Name,
                         one.Text.PeerUrls,
                         one.Replaces is { } replaced ? MemberArguments.Hex(replaced.Id) : null,
-                        MemberStartCommand.Of(one.Text, members)
+                        MemberStartCommand.Of(one.Text, members, isOpen)
                     )
             ),
         ];

@@ -56,13 +56,21 @@ internal sealed class ClusterEngine : IDisposable
 
     /// <summary>Makes sure that a cluster may use the store as it is set up, and logs its risks.</summary>
     /// <param name="acceptsFailover">An operator knows that a failover can lose acknowledged writes.</param>
+    /// <param name="acceptsVolatile">An operator knows that a crash of the store can lose all data.</param>
     /// <exception cref="VoterStoreException">There was no answer, or the store must not be used.</exception>
-    public async Task ChooseAsync(bool acceptsFailover, CancellationToken cancellation)
+    public async Task ChooseAsync(bool acceptsFailover, bool acceptsVolatile, CancellationToken cancellation)
     {
         var risks = await Store.RisksAsync(cancellation).ConfigureAwait(false);
         if (risks.FirstOrDefault(static risk => risk.IsRefused) is { } refused)
         {
             throw new VoterStoreException(refused.Text);
+        }
+
+        if (!acceptsVolatile && risks.FirstOrDefault(static risk => risk.IsVolatile) is { } forgetful)
+        {
+            throw new VoterStoreException(
+                $"{forgetful.Text} To accept the loss instead, start the servers with --engine-volatile"
+            );
         }
 
         if (!acceptsFailover && risks.FirstOrDefault(static risk => risk.IsFailover) is { } failover)

@@ -51,7 +51,11 @@ internal static class EngineFounding
         );
         try
         {
-            await WaitAsync(() => engine.ChooseAsync(options.AcceptsEngineFailover, cancellation), cancellation)
+            await WaitAsync(
+                    () =>
+                        engine.ChooseAsync(options.AcceptsEngineFailover, options.AcceptsVolatileEngine, cancellation),
+                    cancellation
+                )
                 .ConfigureAwait(false);
             log.Uses(address.ToString());
             return engine;

@@ -487,7 +487,9 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
 
     private async Task RequireUsableAsync(ClusterEngine store, EngineMove move, CancellationToken cancellation)
     {
-        await store.ChooseAsync(move.AcceptsFailover, cancellation).ConfigureAwait(false);
+        await store
+            .ChooseAsync(move.AcceptsFailover, options.AcceptsVolatileEngine, cancellation)
+            .ConfigureAwait(false);
         if (store.Address.NeedsNewFeatures)
         {
             replica.Require(Feature.StoreConnections);

@@ -60,7 +60,15 @@ internal static class MemberFounding
         ServerOptions options,
         PeerOptions peers,
         CancellationToken cancellation
-    ) => AskAll(OthersOf(options), peers, cancellation).Any(answer => answer.Facts?.ClusterId == cluster);
+    ) => IsRunning(cluster, OthersOf(options), peers, cancellation);
+
+    /// <summary>Whether a member of this cluster answers at one of the peer addresses.</summary>
+    public static bool IsRunning(
+        ulong cluster,
+        IEnumerable<Uri> urls,
+        PeerOptions peers,
+        CancellationToken cancellation
+    ) => AskAll(urls, peers, cancellation).Any(answer => answer.Facts?.ClusterId == cluster);
 
     internal static MemberIdentity Found(ServerOptions options)
     {

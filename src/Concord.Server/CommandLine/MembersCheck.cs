@@ -64,9 +64,9 @@ internal static class MembersCheck
             );
         }
 
-        if (options is { BootstrapsAutomatically: false, InitialRootPasswordFile.Length: > 0 })
+        if (options is { Dev: true, InitialRootPasswordFile.Length: > 0 })
         {
-            yield return new("--initial-root-password-file", "would have no effect; add --initial-cluster-state auto");
+            yield return new("--initial-root-password-file", "does not fit --dev, which has no users; leave one out");
         }
     }
 

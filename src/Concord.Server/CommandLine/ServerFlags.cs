@@ -86,11 +86,25 @@ internal static class ServerFlags
         new(
             "initial-root-password-file",
             "FILE",
-            "A cluster that --initial-cluster-state auto founds has access control from its first moment, "
-                + "with this password for root. No effect later",
+            "A new cluster has access control before it serves a client, with this password for root. "
+                + "Give it to all first members. No effect later",
             o => o.InitialRootPasswordFile,
             static (ref o, text) =>
                 FlagValue.NotEmpty(text, ref o, static (o, v) => o with { InitialRootPasswordFile = v })
+        ),
+        new(
+            "generate-root-password",
+            "",
+            "Like --initial-root-password-file, with a random password that the first leader writes to root-password "
+                + "in its data directory. No effect with that flag, --allow-anonymous or --dev",
+            o => o.GeneratesRootPassword ? "true" : "false",
+            static (ref o, text) =>
+                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
+                    o with
+                    {
+                        GeneratesRootPassword = v == "true",
+                    }
+                )
         ),
         new(
             "engine",
@@ -114,6 +128,20 @@ internal static class ServerFlags
                     }
                 )
         ),
+        new(
+            "engine-volatile",
+            "",
+            "Accept a Redis without appendonly as an engine, also for 'concord engine move'. "
+                + "If it crashes or restarts, acknowledged writes or all data can be lost",
+            o => o.AcceptsVolatileEngine ? "true" : "false",
+            static (ref o, text) =>
+                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
+                    o with
+                    {
+                        AcceptsVolatileEngine = v == "true",
+                    }
+                )
+        ),
         StoreFlags.EngineTls,
         new(
             "force-new-cluster",
@@ -131,10 +159,37 @@ internal static class ServerFlags
         ),
         .. WebFlags.All,
         new(
+            "allow-anonymous",
+            "",
+            "Serve other hosts without access control or client certificates. Anybody who connects can then read "
+                + "and change everything. Includes --allow-anonymous-peers",
+            o => o.AllowsAnonymous ? "true" : "false",
+            static (ref o, text) =>
+                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
+                    o with
+                    {
+                        AllowsAnonymous = v == "true",
+                    }
+                )
+        ),
+        new(
+            "allow-anonymous-peers",
+            "",
+            "Open the peer port without certificates, and gossip without a key, to other hosts. Anybody who reaches "
+                + "them can pretend to be a member, so close them with a firewall",
+            o => o.AllowsAnonymousPeers ? "true" : "false",
+            static (ref o, text) =>
+                FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
+                    o with
+                    {
+                        AllowsAnonymousPeers = v == "true",
+                    }
+                )
+        ),
+        new(
             "require-protection",
             "",
-            "Refuse to start if other hosts can reach an address that is not protected by TLS, "
-                + "access control and member certificates",
+            "Also refuse to start if other hosts can reach an address for clients that has no TLS",
             o => o.RequireProtection ? "true" : "false",
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>

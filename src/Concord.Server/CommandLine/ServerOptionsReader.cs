@@ -172,6 +172,14 @@ internal static class ServerOptionsReader
             );
         }
 
+        if (options.RequireProtection && (options.AllowsAnonymous || options.AllowsAnonymousPeers))
+        {
+            yield return new(
+                "--require-protection",
+                $"contradicts --allow-anonymous{(options.AllowsAnonymous ? "" : "-peers")}; leave one out"
+            );
+        }
+
         foreach (
             var problem in MembersCheck
                 .Check(options)

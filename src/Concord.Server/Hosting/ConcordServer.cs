@@ -92,12 +92,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         var advertised = options.AdvertiseClientUrls.Count > 0 ? options.AdvertiseClientUrls : ClientUrls;
         string[] urls = [.. advertised.Select(url => url.GetLeftPart(UriPartial.Authority))];
         var told = app.Services.GetService<ServerGossip>()?.AnnounceAsync(urls) ?? Task.CompletedTask;
-        var log = new HostLog(app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Concord.Server"));
-        _announced = Task.WhenAll(
-            told,
-            Task.Run(() => replica.AnnounceAsync(urls, _stopping.Token)),
-            ExposureCheck.WarnAsync(options, replica, log, _stopping.Token)
-        );
+        _announced = Task.WhenAll(told, Task.Run(() => replica.AnnounceAsync(urls, _stopping.Token)));
     }
 
     public ServerOptions Options { get; }
@@ -153,6 +148,7 @@ internal sealed class ConcordServer : IAsyncDisposable
         ClusterEngine? engine = null;
         try
         {
+            ExposureCheck.WarnOfClearText(options, new(logging.CreateLogger("Concord.Server")));
             engine = await EngineFounding.OpenAsync(options, logging, cancellation);
             gossip = GossipBinding.Of(options);
             var located = options with { DataDir = temporary ?? options.DataDir };
@@ -171,6 +167,7 @@ internal sealed class ConcordServer : IAsyncDisposable
             );
             builder.Services.AddSingleton<ICluster>(static provider => provider.GetRequiredService<LocalReplica>());
             builder.Services.AddSingleton(keyring);
+            builder.Services.AddSingleton<AnonymousGate>();
             addServices?.Invoke(builder.Services);
             var app = builder.Build();
             Slices.Map(app);
@@ -188,15 +185,18 @@ internal sealed class ConcordServer : IAsyncDisposable
                 engine = null;
             }
 
+            await ReplayAsync(replica, cancellation);
+            await MasterKeys.RequireRightAsync(options, keyring, replica, cancellation);
+            var access = new InitialAccess(replica, engine, located, logging);
+            await access.CreateRootAsync(cancellation);
+            await ExposureCheck.RequireUsersAsync(options, access, cancellation);
+
             // From now on, the keeper disposes it.
             app.Services.GetRequiredService<EngineKeeper>().Engine = engine;
             engine = null;
             app.MapTelemetry();
             app.Lifetime.ApplicationStopping.Register(() => BeginStop(app.Services));
             app.Lifetime.ApplicationStopping.Register(replica.BeginHandOver);
-            await ReplayAsync(replica, cancellation);
-            await MasterKeys.RequireRightAsync(options, keyring, replica, cancellation);
-            await ExposureCheck.RequireUsersAsync(options, replica, cancellation);
             if (options.ForceNewCluster)
             {
                 // The lost members may have acknowledged changes that this one does not have.
@@ -361,6 +361,10 @@ internal sealed class ConcordServer : IAsyncDisposable
         {
             await AutoBootstrap.PrepareAsync(disk, options, Peers, logging, cancellation);
         }
+        else if (engine is null && !disk.Exists(MemberFile.Path))
+        {
+            ExposureCheck.RequireProtectedFounding(options);
+        }
 
         var (tick, ticksPerHeartbeat) = TicksOf(options.HeartbeatInterval, options.HasPeerPort);
 
@@ -388,6 +392,9 @@ internal sealed class ConcordServer : IAsyncDisposable
             FirstMembership = founding.First,
             EmptyLogProblem = founding.Problem,
             ForceNewCluster = options.ForceNewCluster,
+            CheckOpenData = Exposure.NeedingUsers(options).Any()
+                ? new OpenDataCheck(options, Peers(founding.Identity), voter is null ? null : engine, cancellation).Run
+                : null,
             VoterStore = voter,
             Peers = Peers(founding.Identity),
             TickInterval = tick,
@@ -500,8 +507,10 @@ internal sealed class ConcordServer : IAsyncDisposable
         kestrel.Limits.Http2.KeepAlivePingTimeout =
             options.GrpcKeepaliveTimeout > TimeSpan.Zero ? options.GrpcKeepaliveTimeout : TimeSpan.MaxValue;
         kestrel.ConfigureEndpointDefaults(listen =>
-            listen.Use(ConnectionSlot.LeaveAtEnd).Use(InlineSockets.TakeTurns).Use(telemetry.Traffic.Count)
-        );
+        {
+            listen.Use(ConnectionSlot.LeaveAtEnd).Use(InlineSockets.TakeTurns).Use(telemetry.Traffic.Count);
+            AnonymousGate.PutIfNeeded(listen, options);
+        });
         foreach (var url in options.ListenClientUrls)
         {
             ClientPort.Listen(kestrel, url, tls, telemetry.Traffic);

@@ -1,89 +1,70 @@
+using Concord.Server.Bootstrap;
 using Concord.Server.Hosting.Logging;
 using Concord.Settings;
-using Concord.Store;
 
 namespace Concord.Server.Hosting;
 
 /// <summary>
-/// Warns at start about addresses that other hosts can reach without protection (<see cref="Exposure"/>). With
-/// <c>--require-protection</c> the server does not start then.
+/// Refuses a start that would serve other hosts without credentials (<see cref="Exposure"/>), as early as possible.
+/// docs/design/0070-safe-start.md.
 /// </summary>
 internal static class ExposureCheck
 {
-    /// <summary>A member that starts may have to catch up before it knows whether access control is on.</summary>
-    private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(10);
-
-    /// <summary>Checks the options, before any address is opened.</summary>
+    /// <summary>Checks the options, before any address or file is opened.</summary>
     /// <exception cref="ExposureException">An address would not be protected, and the options forbid that.</exception>
-    public static void RequireProtectedAddresses(ServerOptions options) =>
-        Require(options, Exposure.OfAddresses(options));
-
-    /// <summary>Checks the data, before the addresses for clients are opened.</summary>
-    /// <inheritdoc cref="RequireProtectedAddresses"/>
-    public static async Task RequireUsersAsync(ServerOptions options, IStore store, CancellationToken cancellation)
+    public static void RequireProtectedAddresses(ServerOptions options)
     {
+        if (options.RequireProtection && Exposure.OfAddresses(options).ToList() is { Count: > 0 } problems)
+        {
+            throw new ExposureException(problems, "--require-protection allows none of this.");
+        }
+
         if (
-            options.RequireProtection
-            && Exposure.OfMissingUsers(options).Any()
-            && !await IsAccessCheckedAsync(store, cancellation)
+            options is { AllowsAnonymous: false, AllowsAnonymousPeers: false }
+            && Exposure.OfPeers(options).ToList() is { Count: > 0 } open
         )
         {
-            Require(options, Exposure.OfMissingUsers(options));
+            throw new ExposureException(
+                open,
+                "If a firewall keeps others away from these ports, add --allow-anonymous-peers.",
+                "To keep a cluster without access control as it is, add --allow-anonymous instead."
+            );
         }
     }
 
-    public static async Task WarnAsync(ServerOptions options, IStore store, HostLog log, CancellationToken cancellation)
+    /// <summary>Checks a server with an empty data directory, before that is set up.</summary>
+    /// <inheritdoc cref="RequireProtectedAddresses"/>
+    public static void RequireProtectedFounding(ServerOptions options)
     {
-        foreach (var problem in Exposure.OfAddresses(options))
+        // A cluster that this server joins, and a backup, may have users.
+        if (
+            options is { InitialClusterState: "new", FoundsWithRoot: false, Backups.RestoreFrom.Length: 0 }
+            && Exposure.NeedingUsers(options).Any()
+        )
+        {
+            throw ExposureException.OfNewCluster(options);
+        }
+    }
+
+    /// <summary>Checks the newest state of the cluster, before the addresses for clients are opened.</summary>
+    /// <inheritdoc cref="RequireProtectedAddresses"/>
+    public static async Task RequireUsersAsync(
+        ServerOptions options,
+        InitialAccess access,
+        CancellationToken cancellation
+    )
+    {
+        if (Exposure.NeedingUsers(options).Any() && await access.IsOffAsync(cancellation))
+        {
+            throw access.IsNew ? ExposureException.OfNewCluster(options) : ExposureException.OfOpenCluster(options);
+        }
+    }
+
+    public static void WarnOfClearText(ServerOptions options, HostLog log)
+    {
+        foreach (var problem in Exposure.OfClearText(options))
         {
             log.Exposed(problem.ToString());
         }
-
-        if (
-            Exposure.OfMissingUsers(options).ToList() is { Count: > 0 } open
-            && !await IsAccessCheckedAsync(store, cancellation)
-            && !cancellation.IsCancellationRequested
-        )
-        {
-            foreach (var problem in open)
-            {
-                log.Exposed(problem.ToString());
-            }
-        }
-    }
-
-    private static void Require(ServerOptions options, IEnumerable<OptionProblem> found)
-    {
-        if (options.RequireProtection && found.ToList() is { Count: > 0 } problems)
-        {
-            throw new ExposureException(problems);
-        }
-    }
-
-    private static async Task<bool> IsAccessCheckedAsync(IStore store, CancellationToken cancellation)
-    {
-        if (store.View.Auth.IsEnabled)
-        {
-            return true;
-        }
-
-        using var timeLimit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeLimit.CancelAfter(CatchUpMax);
-        try
-        {
-            return (await store.ReadAsync(timeLimit.Token)).Auth.IsEnabled;
-        }
-        catch (Exception error) when (error is StoreException or OperationCanceledException)
-        {
-            // Without a majority, no other member has newer data.
-            return store.View.Auth.IsEnabled;
-        }
     }
 }
-
-/// <summary>The server does not start, because an address would not be protected.</summary>
-internal sealed class ExposureException(IEnumerable<OptionProblem> problems)
-    : Exception(
-        "--require-protection is set, and not everything is protected:"
-            + string.Concat(problems.Select(static problem => $"\n  {problem}"))
-    );

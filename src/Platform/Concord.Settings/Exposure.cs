@@ -10,7 +10,22 @@ public static class Exposure
         [.. OfAddresses(options), .. isAccessChecked ? [] : OfMissingUsers(options)];
 
     /// <summary>The result that follows from the options alone.</summary>
-    public static IEnumerable<OptionProblem> OfAddresses(ServerOptions options)
+    public static IEnumerable<OptionProblem> OfAddresses(ServerOptions options) =>
+        [.. OfClearText(options), .. OfPeers(options)];
+
+    /// <summary>
+    /// The addresses for clients that may serve only while access control is on. The port for metrics is not among
+    /// them: it has no data, and never asks for a user.
+    /// </summary>
+    public static IEnumerable<Uri> NeedingUsers(ServerOptions options) =>
+        ClientListeners(options).SelectMany(static one => one.Urls).Where(url => NeedsUsers(url, options));
+
+    /// <inheritdoc cref="NeedingUsers"/>
+    public static bool NeedsUsers(Uri url, ServerOptions options) =>
+        !options.AllowsAnonymous && IsOpenForAll(url, options);
+
+    /// <summary>The addresses for clients without TLS. A proxy or a mesh may add it, so they are allowed.</summary>
+    public static IEnumerable<OptionProblem> OfClearText(ServerOptions options)
     {
         if (
             options.ListenClientUrls.FirstOrDefault(static url => IsReachable(url) && url.Scheme == "http") is { } clear
@@ -48,7 +63,11 @@ public static class Exposure
                 );
             }
         }
+    }
 
+    /// <summary>The addresses for other members and agents. Access control does not protect them.</summary>
+    public static IEnumerable<OptionProblem> OfPeers(ServerOptions options)
+    {
         if (
             options.HasPeerPort
             && !options.PeerTls.DemandsCertificate
@@ -80,38 +99,14 @@ public static class Exposure
     /// <summary>If clients must show a certificate, the address is protected, even without users.</summary>
     public static IEnumerable<OptionProblem> OfMissingUsers(ServerOptions options)
     {
-        if (OpenForAll(options) is { } open)
+        foreach (var (flag, urls, harm) in ClientListeners(options))
         {
-            yield return new(
-                "--listen-client-urls",
-                $"{UrlText.Of(open)} is open to other hosts and access control is off: anybody who connects can read "
-                    + $"and change everything; first listen on a loopback address only, and run 'concord auth enable'"
-            );
-        }
-
-        if (
-            options.ListenRedisUrls.FirstOrDefault(url =>
-                IsReachable(url)
-                && (url.Scheme != ServerOptions.SecureRedisScheme || !options.ClientTls.DemandsCertificate)
-            ) is
-            { } redis
-        )
-        {
-            yield return new(
-                "--listen-redis-urls",
-                $"{UrlText.Of(redis)} is open to other hosts and access control is off: "
-                    + $"anybody who connects can read all published settings; use 'concord auth enable'"
-            );
-        }
-
-        foreach (var listener in options.Compatible.Listeners)
-        {
-            if (listener.Urls.FirstOrDefault(url => IsOpenForAll(url, options)) is { } api)
+            if (urls.FirstOrDefault(url => IsOpenForAll(url, options)) is { } open)
             {
                 yield return new(
-                    listener.Flag,
-                    $"{UrlText.Of(api)} is open to other hosts and access control is off: "
-                        + $"anybody who connects can use this API; use 'concord auth enable'"
+                    flag,
+                    $"{UrlText.Of(open)} is open to other hosts and access control is off: "
+                        + $"anybody who connects can {harm}"
                 );
             }
         }
@@ -123,8 +118,18 @@ public static class Exposure
     public static Uri? OpenForAll(ServerOptions options) =>
         options.ListenClientUrls.FirstOrDefault(url => IsOpenForAll(url, options));
 
+    private static IEnumerable<(string Flag, IReadOnlyList<Uri> Urls, string Harm)> ClientListeners(
+        ServerOptions options
+    ) =>
+        [
+            ("--listen-client-urls", options.ListenClientUrls, "read and change everything"),
+            ("--listen-redis-urls", options.ListenRedisUrls, "read all published settings"),
+            .. options.Compatible.Listeners.Select(static one => (one.Flag, one.Urls, "use this API")),
+        ];
+
     private static bool IsOpenForAll(Uri url, ServerOptions options) =>
-        IsReachable(url) && (url.Scheme != "https" || !options.ClientTls.DemandsCertificate);
+        IsReachable(url)
+        && !(url.Scheme is "https" or ServerOptions.SecureRedisScheme && options.ClientTls.DemandsCertificate);
 
     private static bool IsReachable(Uri url) => !url.IsLoopback;
 }

@@ -55,7 +55,13 @@ public sealed record ServerOptions
     /// </summary>
     public IReadOnlyList<string> HostWhitelist { get; init; } = [];
 
-    /// <summary>Refuse to start if other hosts can reach an unprotected address.</summary>
+    /// <summary>Any port may serve other hosts that show no credentials.</summary>
+    public bool AllowsAnonymous { get; init; }
+
+    /// <summary>The peer port and gossip may be open to other hosts that show no credentials.</summary>
+    public bool AllowsAnonymousPeers { get; init; }
+
+    /// <summary>The addresses for clients that other hosts can reach must have TLS too.</summary>
     public bool RequireProtection { get; init; }
 
     public IReadOnlyList<Uri> ListenPeerUrls { get; init; } = [new("http://localhost:2380")];
@@ -79,6 +85,17 @@ public sealed record ServerOptions
     /// <summary>With it, a new cluster begins with access control. Empty: without.</summary>
     public string InitialRootPasswordFile { get; init; } = "";
 
+    /// <summary>A new cluster without <see cref="InitialRootPasswordFile"/> gets a random password.</summary>
+    public bool GeneratesRootPassword { get; init; }
+
+    /// <summary>
+    /// If this server founds a cluster, it creates root. Packages ask for a random password, so the operator's wish for
+    /// an open server has priority over that.
+    /// </summary>
+    public bool FoundsWithRoot =>
+        InitialClusterState != "existing"
+        && (InitialRootPasswordFile.Length > 0 || (GeneratesRootPassword && !AllowsAnonymous && !Dev));
+
     public string InitialClusterToken { get; init; } = "concord-cluster";
 
     /// <summary>
@@ -97,6 +114,9 @@ public sealed record ServerOptions
 
     /// <summary>Use the engine although a failover there can lose acknowledged writes.</summary>
     public bool AcceptsEngineFailover { get; init; }
+
+    /// <summary>Use an engine although it does not persist its writes.</summary>
+    public bool AcceptsVolatileEngine { get; init; }
 
     /// <summary>TLS for the client addresses that are https. The other addresses are served without TLS.</summary>
     public TlsOptions ClientTls { get; init; } = new();

@@ -170,6 +170,9 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
         }
     }
 
+    /// <summary>The action gets the new setting in the replica's turn, before any reader can see it.</summary>
+    internal void BeforeAccessControlSwitches(Action<bool> action) => _shared.AccessControlSwitching = action;
+
     /// <summary>Connects this replica with a store that has a vote, or is about to get one.</summary>
     /// <param name="store">Null if the cluster has left its store.</param>
     internal void Use(Stores.VoterStoreOptions? store)

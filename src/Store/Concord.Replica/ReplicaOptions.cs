@@ -31,6 +31,12 @@ public sealed record ReplicaOptions
     /// </summary>
     public bool ForceNewCluster { get; init; }
 
+    /// <summary>
+    /// Called if neither the snapshot nor an entry of the log switches access control on, with the newest members and
+    /// the last index. The replica has written and sent nothing yet, and an exception ends the start.
+    /// </summary>
+    public Action<Membership, LogIndex>? CheckOpenData { get; init; }
+
     /// <summary>The store that has a vote in this cluster. Null if only servers vote.</summary>
     public Stores.VoterStoreOptions? VoterStore { get; init; }
 

@@ -1,4 +1,5 @@
 using Concord.Mvcc;
+using Concord.Mvcc.Auth;
 using Concord.Node;
 using Concord.Raft;
 using Concord.Storage;
@@ -42,6 +43,12 @@ internal static class ReplicaRecovery
             found.Snapshot ?? new(LogIndex.Zero, Term.Zero, options.FirstMembership ?? Membership.Of(id)),
             found.Entries.ToArray()
         );
+        if (options.CheckOpenData is { } check && !space.View.Auth.IsEnabled && !found.Entries.Any(MayEnableAuth))
+        {
+            var stored = new RaftCore(new() { Id = id, Seed = 1 }, recovered);
+            check(stored.Membership, stored.LastIndex);
+        }
+
         if (options.ForceNewCluster && recovered.Snapshot.Index + recovered.Entries.Length > LogIndex.Zero)
         {
             recovered = ContinueAlone(id, recovered, storage, events);
@@ -102,6 +109,24 @@ internal static class ReplicaRecovery
             string.Join(", ", before.Membership.Voters.Where(voter => voter != self))
         );
         return new(hardState, recovered.Snapshot, (LogEntry[])[.. recovered.Entries.Span, entry]);
+    }
+
+    private static bool MayEnableAuth(LogEntry entry)
+    {
+        try
+        {
+            return entry is { Kind: EntryKind.Command, Data.IsEmpty: false }
+                && CommandCodec.Decode(entry.Data) is AuthCommand command
+                && Enables(command.Change);
+        }
+        catch (FormatException)
+        {
+            // The replica reports the entry when it applies it.
+            return true;
+        }
+
+        static bool Enables(AuthChange change) =>
+            change is EnableAuth || (change is AuthBatch batch && batch.Changes.Any(Enables));
     }
 
     private static IEnumerable<MemberId> OthersOf(Membership membership, MemberId self) =>

@@ -38,6 +38,9 @@ internal sealed class ReplicaSharedState(
 
     public KeySpaceView View => _view;
 
+    /// <inheritdoc cref="LocalReplica.BeforeAccessControlSwitches"/>
+    public Action<bool>? AccessControlSwitching { get; set; }
+
     public ReplicaStatus Facts => _facts;
 
     /// <summary>The last result of <see cref="QuotaMonitor"/>.</summary>
@@ -119,6 +122,11 @@ internal sealed class ReplicaSharedState(
     public void Publish(KeySpaceView view)
     {
         var before = _view;
+        if (before.Auth.IsEnabled != view.Auth.IsEnabled)
+        {
+            AccessControlSwitching?.Invoke(view.Auth.IsEnabled);
+        }
+
         _view = view;
         Watches.Notify(view);
         if (!ReferenceEquals(before.Auth, view.Auth))

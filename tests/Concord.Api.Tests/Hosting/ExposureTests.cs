@@ -1,4 +1,5 @@
 using System.Net;
+using Concord.Server.CommandLine;
 using Concord.Server.Hosting;
 using Concord.Settings;
 using Concord.Tests.Tls;
@@ -49,7 +50,7 @@ public sealed class ExposureTests
                 "--listen-client-urls --cert-file",
                 "--listen-peer-urls --peer-trusted-ca-file",
                 "--gossip-listen --gossip-key-file",
-                "--listen-client-urls concord auth enable",
+                "--listen-client-urls access control is off",
             ],
             Exposure.Find(options, isAccessChecked: false).Select(static one => $"{one.Where} {Remedy(one.What)}")
         );
@@ -81,7 +82,7 @@ public sealed class ExposureTests
         );
 
         static string Remedy(string text) =>
-            new[] { "--cert-file", "--peer-trusted-ca-file", "--gossip-key-file", "concord auth enable" }.First(
+            new[] { "--cert-file", "--peer-trusted-ca-file", "--gossip-key-file", "access control is off" }.First(
                 remedy => text.Contains(remedy, StringComparison.Ordinal)
             );
     }
@@ -126,29 +127,65 @@ public sealed class ExposureTests
         Assert.Single(local.ClientUrls);
     }
 
+    [Theory]
+    [InlineData("listen-client-urls", "http://192.0.2.1:1", "--allow-anonymous.")]
+    [InlineData("listen-redis-urls", "redis://192.0.2.1:1", "--allow-anonymous.")]
+    [InlineData("listen-consul-urls", "http://192.0.2.1:1", "--allow-anonymous.")]
+    [InlineData("listen-dns-urls", "dns://192.0.2.1:1", "--allow-anonymous.")]
+    [InlineData("listen-peer-urls", "http://192.0.2.1:1", "--allow-anonymous-peers")]
+    [InlineData("gossip-listen", "192.0.2.1:1", "--allow-anonymous-peers")]
+    public async Task No_port_opens_to_other_hosts_without_credentials(string flag, string address, string remedy)
+    {
+        var error = await Assert.ThrowsAsync<ExposureException>(() =>
+            ConcordServer.StartAsync(Read((flag, address), ("dev", "true")).Options, NullLoggerFactory.Instance)
+        );
+
+        Assert.Contains($"--{flag}: ", error.Message, StringComparison.Ordinal);
+        Assert.Contains(remedy, error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
-    public async Task Unprotected_addresses_are_logged_at_start()
+    public void Open_peers_can_be_allowed_without_anonymous_clients()
+    {
+        var (options, _) = Read(
+            ("listen-client-urls", "http://192.0.2.1:1"),
+            ("listen-peer-urls", "http://192.0.2.1:2"),
+            ("listen-metrics-urls", "http://192.0.2.1:3"),
+            ("allow-anonymous-peers", "true")
+        );
+
+        ExposureCheck.RequireProtectedAddresses(options);
+        Assert.Equal(options.ListenClientUrls, Exposure.NeedingUsers(options));
+
+        var open = options with { AllowsAnonymousPeers = false, AllowsAnonymous = true };
+        ExposureCheck.RequireProtectedAddresses(open);
+        Assert.Empty(Exposure.NeedingUsers(open));
+    }
+
+    [Theory]
+    [InlineData("allow-anonymous")]
+    [InlineData("allow-anonymous-peers")]
+    public void A_demand_for_protection_has_no_exceptions(string flag) =>
+        Assert.Equal(
+            $"--require-protection: contradicts --{flag}; leave one out",
+            Assert.Single(Read((flag, "true"), ("require-protection", "true")).Problems).ToString()
+        );
+
+    [Fact]
+    public void An_address_without_tls_is_logged()
     {
         using var log = new RecordedLog();
         using var logging = new LoggerFactory([log]);
-        await using var server = await ConcordServer.StartAsync(
-            new() { ListenClientUrls = [new("http://127.0.0.1:0")] },
-            logging
+
+        ExposureCheck.WarnOfClearText(
+            new() { ListenClientUrls = [new("http://0.0.0.0:1")] },
+            new(logging.CreateLogger("test"))
         );
-        await ExposureCheck.WarnAsync(
-            server.Options with
-            {
-                ListenClientUrls = [new("http://0.0.0.0:1")],
-            },
-            server.Replica,
-            new(logging.CreateLogger("test")),
-            default
-        );
-        Assert.Equal(
-            2,
-            log.Warnings.Count(static line =>
-                line.Contains("Not protected: --listen-client-urls", StringComparison.Ordinal)
-            )
-        );
+
+        Assert.Contains("does not use TLS", Assert.Single(log.Warnings), StringComparison.Ordinal);
     }
+
+    private static (ServerOptions Options, IReadOnlyList<OptionProblem> Problems) Read(
+        params (string Name, string Value)[] flags
+    ) => ServerOptionsReader.Read(flags.ToDictionary(), static _ => null);
 }

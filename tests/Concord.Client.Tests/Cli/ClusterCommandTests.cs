@@ -49,10 +49,22 @@ public sealed class ClusterCommandTests : CliTests
             """
             + n4  b0  added; it gets its vote when it has caught up
               start it on its host (adapt the client addresses, the data directory and the names of certificate files if you must):
-                concord-server --name n4 --data-dir n4.concord --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://db-4.example.org:2379 --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls http://db-4.example.org:2380 --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380,n4=http://db-4.example.org:2380 --initial-cluster-state existing
+                concord-server --name n4 --data-dir n4.concord --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://db-4.example.org:2379 --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls http://db-4.example.org:2380 --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380,n4=http://db-4.example.org:2380 --initial-cluster-state existing --allow-anonymous
             """,
             run
         );
+    }
+
+    [Theory]
+    [InlineData("http://10.0.0.4:2380", "existing --allow-anonymous-peers")]
+    [InlineData("http://127.0.0.4:2380", "existing")]
+    public async Task In_a_cluster_with_users_the_command_line_allows_no_anonymous_clients(string url, string end)
+    {
+        Server.Auth.IsEnabled = true;
+
+        var run = await RunAsync("cluster", "add", $"n4={url}");
+
+        Assert.EndsWith(end, run.Out.TrimEnd(), StringComparison.Ordinal);
     }
 
     [Fact]

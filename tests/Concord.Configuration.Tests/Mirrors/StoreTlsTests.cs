@@ -40,6 +40,7 @@ public sealed class StoreTlsTests : IDisposable
             options with
             {
                 Engine = new(url),
+                AcceptsVolatileEngine = true,
                 EngineTls = files,
                 MirrorTls = $"127.0.0.1:{port}={mirrorFiles}",
                 HasPeerPort = true,

@@ -123,7 +123,7 @@ kubernetes() {
 # Starts a member of a cluster on its own host, such as n2 on 10.0.0.2, with further flags.
 member() {
   local name=$1 host=http://10.0.0.${1#n}
-  printf '%q ' concord-server --name "$name" --data-dir "/var/lib/concord-$name" \
+  printf '%q ' concord-server --name "$name" --data-dir "/var/lib/concord-$name" --allow-anonymous \
     --listen-client-urls "$host:2379" --advertise-client-urls "$host:2379" \
     --listen-peer-urls "$host:2380" --initial-advertise-peer-urls "$host:2380" "${@:2}" >"$page/$name"
   # It serves when there is a majority.
@@ -187,7 +187,7 @@ other_hosts() {
     local founding=(--name "n$n" --data-dir "$data" --initial-advertise-peer-urls "$host:2380" --initial-cluster-token "$token"
       --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380)
     if [ "$n" != 1 ]; then concord snapshot restore "$copy" "${founding[@]}"; fi
-    printf '%q ' concord-server "${founding[@]}" --listen-peer-urls "$host:2380" --listen-client-urls "$host:2379" --advertise-client-urls "$host:2379" >"$page/n$n"
+    printf '%q ' concord-server "${founding[@]}" --allow-anonymous --listen-peer-urls "$host:2380" --listen-client-urls "$host:2379" --advertise-client-urls "$host:2379" >"$page/n$n"
     # It serves when there is another one.
     terminal 'API of etcd' "$page/n$n"
   done

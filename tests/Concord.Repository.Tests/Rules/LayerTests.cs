@@ -45,7 +45,7 @@ public sealed partial class LayerTests
                 )
         );
 
-    /// <summary>These types start the replica, change its voters or report its metrics.</summary>
+    /// <summary>These types start the replica, change its voters, take part in its turn or report its metrics.</summary>
     [Fact]
     public void Only_the_types_that_operate_the_replica_use_it() =>
         Assert.Equal(
@@ -53,6 +53,8 @@ public sealed partial class LayerTests
                 "Concord.Operations.MemberEditor",
                 "Concord.Server.Administration.EngineJoining",
                 "Concord.Server.Administration.EngineKeeper",
+                "Concord.Server.Bootstrap.InitialAccess",
+                "Concord.Server.Hosting.AnonymousGate",
                 "Concord.Server.Hosting.ConcordServer",
                 "Concord.Server.Telemetry.ReplicaInstruments",
             ],

@@ -194,7 +194,6 @@ public sealed class AutoBootstrapTests : IAsyncDisposable
     [Theory]
     [InlineData("auto", "listen-peer-urls", "http://127.0.0.1:2380", "--peer-trusted-ca-file")]
     [InlineData("auto", "engine", "redis://127.0.0.1:6379", "join through --engine")]
-    [InlineData("new", "initial-root-password-file", "root", "would have no effect")]
     public void Flags_that_do_not_fit_are_refused(string state, string flag, string value, string expected)
     {
         var flags = new Dictionary<string, string> { ["initial-cluster-state"] = state, [flag] = value };

@@ -72,6 +72,7 @@ public sealed class EngineMoveTests
         return new()
         {
             Engine = new(url),
+            AcceptsVolatileEngine = true,
             ListenClientUrls = [new("http://127.0.0.1:0")],
             HasPeerPort = true,
             ListenPeerUrls = [peers],

@@ -251,6 +251,30 @@ public sealed class EngineServerTests(SharedZooKeeper zooKeeper) : EngineServers
         Assert.Contains("concord engine move", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("CONFIG")]
+    [InlineData("HIDDEN")]
+    public async Task A_redis_without_a_log_is_refused_at_the_start_and_for_a_move(string config)
+    {
+        await using var redis = await RealStore.StartAsync(
+            "redis",
+            config == "CONFIG" ? [] : ["--rename-command", "CONFIG", config]
+        );
+        var options = Options(redis.Url, 1) with { AcceptsVolatileEngine = false, AcceptsEngineFailover = true };
+
+        var error = await Assert.ThrowsAsync<FoundingException>(() => ConcordServer.StartAsync(options));
+        Assert.Matches("Set appendonly to yes.*--engine-volatile", error.Message);
+
+        await using var server = await ConcordServer.StartAsync(options with { Engine = null });
+        var move = Encoding.UTF8.GetString(EngineRecords.Encode(new EngineMove(redis.Url)));
+        await PutAsync(server, EngineRecords.MoveKey, move);
+        await Wait.UntilAsync(
+            () => Text(server.Replica.View, EngineRecords.StateKey)?.Contains("--engine-volatile") == true,
+            "the move is refused"
+        );
+        Assert.False(server.Replica.Membership.IsDecidedByStores);
+    }
+
     [Fact]
     public async Task A_store_with_replicas_has_to_be_accepted_and_its_risks_are_shown()
     {

@@ -24,6 +24,9 @@ public abstract class EngineServers
         {
             Name = $"s{peer}",
             Engine = url is null ? null : new EngineAddress(url),
+
+            // Most tests need no log in their Redis.
+            AcceptsVolatileEngine = true,
             ListenClientUrls = [new("http://127.0.0.1:0")],
             HasPeerPort = url is not null,
             ListenPeerUrls = [new($"http://127.0.0.1:{_ports[peer - 1]}")],

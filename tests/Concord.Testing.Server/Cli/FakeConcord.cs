@@ -29,6 +29,8 @@ public sealed class FakeConcord : IAsyncDisposable
 
     internal FakeMaintenance Maintenance => _app.Services.GetRequiredService<FakeMaintenance>();
 
+    internal FakeAuth Auth => _app.Services.GetRequiredService<FakeAuth>();
+
     internal FakeCluster Cluster => _app.Services.GetRequiredService<FakeCluster>();
 
     internal FakeAdministration Administration => _app.Services.GetRequiredService<FakeAdministration>();
@@ -53,6 +55,7 @@ public sealed class FakeConcord : IAsyncDisposable
             .AddSingleton<FakeWatch>()
             .AddSingleton<FakeLeases>()
             .AddSingleton<FakeMaintenance>()
+            .AddSingleton<FakeAuth>()
             .AddSingleton<FakeCluster>()
             .AddSingleton<FakeAdministration>()
             .AddSingleton<FakeGossip>()
@@ -64,6 +67,7 @@ public sealed class FakeConcord : IAsyncDisposable
         app.MapGrpcService<FakeWatch>();
         app.MapGrpcService<FakeLeases>();
         app.MapGrpcService<FakeMaintenance>();
+        app.MapGrpcService<FakeAuth>();
         app.MapGrpcService<FakeCluster>();
         app.MapGrpcService<FakeAdministration>();
         app.MapGrpcService<FakeGossip>();

@@ -45,6 +45,14 @@ internal sealed class FakeMaintenance : Maintenance.MaintenanceBase
     }
 }
 
+internal sealed class FakeAuth : Protocol.Etcd.Auth.AuthBase
+{
+    public bool IsEnabled { get; set; }
+
+    public override Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context) =>
+        Task.FromResult(new AuthStatusResponse { Header = new(), Enabled = IsEnabled });
+}
+
 internal sealed class FakeCluster : Cluster.ClusterBase
 {
     public ulong? Promoted { get; private set; }

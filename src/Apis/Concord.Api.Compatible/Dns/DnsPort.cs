@@ -3,14 +3,19 @@ using System.Net;
 using System.Net.Sockets;
 using Concord.Admission;
 using Concord.Settings;
+using Concord.Store;
 using Concord.Transport;
 using Microsoft.AspNetCore.Connections;
 
 namespace Concord.Api.Compatible.Dns;
 
 /// <summary>Carries DNS messages over UDP, and over the TCP connections that the web server accepts.</summary>
-internal sealed partial class DnsPort(DnsResponder responder, CompatibleOptions options, ILogger<DnsPort> logger)
-    : BackgroundService
+internal sealed partial class DnsPort(
+    DnsResponder responder,
+    IStore store,
+    ServerOptions options,
+    ILogger<DnsPort> logger
+) : BackgroundService
 {
     /// <summary>The datagrams of a socket that are in progress. In a flood, the system drops the others.</summary>
     private const int Workers = 16;
@@ -38,7 +43,7 @@ internal sealed partial class DnsPort(DnsResponder responder, CompatibleOptions 
     /// <exception cref="IOException">An address cannot be bound.</exception>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var url in options.DnsUrls)
+        foreach (var url in options.Compatible.DnsUrls)
         {
             try
             {
@@ -68,13 +73,15 @@ internal sealed partial class DnsPort(DnsResponder responder, CompatibleOptions 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(
             _sockets
+                .Zip(options.Compatible.DnsUrls)
                 .SelectMany(static one => Enumerable.Repeat(one, Workers))
-                .Select(one => ServeAsync(one, stoppingToken))
+                .Select(one => ServeAsync(one.First, Exposure.NeedsUsers(one.Second, options), stoppingToken))
         );
 
     private static string AddressOf(EndPoint? client) => ClientAddress.Of((client as IPEndPoint)?.Address);
 
-    private async Task ServeAsync(Socket socket, CancellationToken stopping)
+    /// <param name="needsUsers">The socket is silent while access control is off, like the address for TCP.</param>
+    private async Task ServeAsync(Socket socket, bool needsUsers, CancellationToken stopping)
     {
         var (buffer, anybody) = (new byte[QueryBytesMax], socket.LocalEndPoint!);
         while (!stopping.IsCancellationRequested)
@@ -83,7 +90,8 @@ internal sealed partial class DnsPort(DnsResponder responder, CompatibleOptions 
             {
                 var received = await socket.ReceiveFromAsync(buffer, anybody, stopping);
                 var (query, client) = (buffer[..received.ReceivedBytes], received.RemoteEndPoint);
-                if (await responder.AnswerAsync(query, isDatagram: true, AddressOf(client), stopping) is { } answer)
+                var answer = await responder.AnswerAsync(query, isDatagram: true, AddressOf(client), stopping);
+                if (answer is not null && (!needsUsers || store.View.Auth.IsEnabled))
                 {
                     await socket.SendToAsync(answer, client, stopping);
                 }

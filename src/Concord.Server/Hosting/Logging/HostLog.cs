@@ -15,6 +15,14 @@ internal sealed partial class HostLog(ILogger logger)
     [LoggerMessage(1103, LogLevel.Warning, "Not protected: {Problem}")]
     public partial void Exposed(string problem);
 
+    [LoggerMessage(
+        1109,
+        LogLevel.Error,
+        "Access control was switched off through another member, so {Urls} accepts no connections. "
+            + "Run 'concord auth enable' there, or start this member with --allow-anonymous"
+    )]
+    public partial void ClosedToOthers(string urls);
+
     [LoggerMessage(1105, LogLevel.Error, "A background task failed")]
     public partial void Unobserved(Exception error);
 
