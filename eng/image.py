@@ -15,7 +15,7 @@ with tarfile.open(archive) as old, tarfile.open(f"{archive}.new", "w") as new:
     image = json.load(old.extractfile(before))
     image["config"]["Volumes"] = {"/app/data": {}}
     image["config"]["Healthcheck"] = {
-        "Test": ["CMD", "/app/concord", "status"],
+        "Test": ["CMD", "/app/concord", "ready"],
         "Interval": 10 * SECOND,
         "Timeout": 10 * SECOND,
         "StartPeriod": 60 * SECOND,

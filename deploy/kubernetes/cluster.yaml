@@ -1,4 +1,6 @@
-# Three Concord servers that keep working when one is lost: kubectl apply -f cluster.yaml
+# Three Concord servers that keep working when one is lost:
+#   kubectl create secret generic concord-root --from-literal=password="$(openssl rand -hex 16)"
+#   kubectl apply -f cluster.yaml
 # Give services of the same namespace every member, so that they get their settings even without a quorum:
 #   CONCORD_ENDPOINTS=http://concord-0.concord-members:2379,http://concord-1.concord-members:2379,http://concord-2.concord-members:2379
 # http://concord:2379 leads only to ready members. docs/start/install.md says what to change before production.
@@ -84,6 +86,9 @@ spec:
             - { name: CONCORD_INITIAL_ADVERTISE_PEER_URLS, value: "http://$(CONCORD_NAME).concord-members:2380" }
             - name: CONCORD_INITIAL_CLUSTER
               value: "concord-0=http://concord-0.concord-members:2380,concord-1=http://concord-1.concord-members:2380,concord-2=http://concord-2.concord-members:2380"
+            - { name: CONCORD_INITIAL_ROOT_PASSWORD_FILE, value: /etc/concord/password }
+            # The network policy below closes the members' port. If your network ignores policies, use the Helm chart.
+            - { name: CONCORD_ALLOW_ANONYMOUS_PEERS, value: "true" }
           startupProbe:
             httpGet: { path: /livez, port: client }
             periodSeconds: 2
@@ -107,8 +112,11 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /app/data }
+            - { name: root, mountPath: /etc/concord, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
+        # Only a new cluster reads it, and does not start without it.
+        - { name: root, secret: { secretName: concord-root, optional: true } }
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata: { name: data }

@@ -1,4 +1,6 @@
-# One Concord server, for trying things and for development: kubectl apply -f single.yaml
+# One Concord server, for trying things and for development:
+#   kubectl create secret generic concord-root --from-literal=password="$(openssl rand -hex 16)"
+#   kubectl apply -f single.yaml
 # Services of the same namespace reach it at http://concord:2379. If its volume is lost, the data is lost.
 apiVersion: v1
 kind: Service
@@ -45,6 +47,7 @@ spec:
             - { name: CONCORD_DATA_DIR, value: /app/data/server }
             - { name: CONCORD_LISTEN_CLIENT_URLS, value: "http://0.0.0.0:2379" }
             - { name: CONCORD_ADVERTISE_CLIENT_URLS, value: "http://concord:2379" }
+            - { name: CONCORD_INITIAL_ROOT_PASSWORD_FILE, value: /etc/concord/password }
           startupProbe:
             httpGet: { path: /livez, port: client }
             periodSeconds: 2
@@ -67,8 +70,11 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /app/data }
+            - { name: root, mountPath: /etc/concord, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
+        # Only a new cluster reads it, and does not start without it.
+        - { name: root, secret: { secretName: concord-root, optional: true } }
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata: { name: data }

@@ -17,7 +17,8 @@ public static class ConcordBuilderExtensions
     /// </summary>
     /// <remarks>
     /// The image is <c>concord-server</c> in the version of this package; <c>WithImageRegistry</c> and
-    /// <c>WithImageTag</c> change that.
+    /// <c>WithImageTag</c> change that. On the developer's machine the server has no users. When it is published, it
+    /// begins with access control.
     /// </remarks>
     /// <param name="port">The port on this host; any free one if not set.</param>
     public static IResourceBuilder<ConcordResource> AddConcord(
@@ -31,6 +32,14 @@ public static class ConcordBuilderExtensions
             .AddResource(new ConcordResource(name))
             .WithImage("concord-server", Version)
             .WithHttpEndpoint(port, Port, ConcordResource.EndpointName)
+            .WithEnvironment(static context =>
+            {
+                // Aspire publishes the ports of a local run only on loopback.
+                if (context.ExecutionContext.IsRunMode)
+                {
+                    context.EnvironmentVariables["CONCORD_ALLOW_ANONYMOUS"] = "true";
+                }
+            })
             .WithHttpHealthCheck("/readyz", endpointName: ConcordResource.EndpointName)
             .WithUrlForEndpoint(ConcordResource.EndpointName, url => url.DisplayText = "Console");
     }

@@ -32,6 +32,8 @@ public sealed class DebianPackageTests
         Assert.Equal("", await machine.RunAsync("systemd-analyze", "verify", Unit));
         await using (var server = await ServeAsync(machine))
         {
+            Assert.NotEqual(0, (await machine.TryRunAsync("concord", "kv", "put", "greeting", "hello")).ExitCode);
+            await machine.RunAsync("sh", "-c", $"concord login --user root --password-stdin <{Data}/root-password");
             await machine.RunAsync("concord", "kv", "put", "greeting", "hello");
             await server.TerminateAsync();
             Assert.Equal(0, server.ExitCode);

@@ -37,7 +37,11 @@ public sealed class ImageTests
         await server.WaitForLineAsync(line => line.Contains("Serving clients on", StringComparison.Ordinal));
         string[] health = [.. Texts(image.GetProperty("Healthcheck").GetProperty("Test"))];
         Assert.Equal("CMD", health[0]);
-        Assert.Contains("healthy", await machine.RunAsync([.. container, .. health[1..]]), StringComparison.Ordinal);
+        Assert.Equal("ready\n", await machine.RunAsync([.. container, .. health[1..]]));
+        string[] put = [.. container, "/app/concord", "kv", "put", "greeting", "hello"];
+        Assert.NotEqual(0, (await machine.TryRunAsync(put)).ExitCode);
+        var password = await machine.RunAsync("cat", "/app/data/server/root-password");
+        await machine.RunAsync([.. put, "--user", $"root:{password.Trim()}"]);
         await machine.RunAsync("test", "-e", "/app/data/server/member.json");
         await server.TerminateAsync();
         Assert.Equal(0, server.ExitCode);

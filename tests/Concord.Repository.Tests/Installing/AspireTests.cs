@@ -46,6 +46,21 @@ public sealed class AspireTests
         Assert.Contains(address, started.EnvironmentVariables);
     }
 
+    [Theory]
+    [InlineData(DistributedApplicationOperation.Run, true)]
+    [InlineData(DistributedApplicationOperation.Publish, false)]
+    public async Task Only_a_local_run_has_no_users(DistributedApplicationOperation operation, bool isOpen)
+    {
+        var concord = DistributedApplication.CreateBuilder().AddConcord("configuration");
+
+        var started = await ExecutionConfigurationBuilder
+            .Create(concord.Resource)
+            .WithEnvironmentVariablesConfig()
+            .BuildAsync(new(operation), NullLogger.Instance, TestContext.Current.CancellationToken);
+
+        Assert.Equal(isOpen, started.EnvironmentVariables.Contains(new("CONCORD_ALLOW_ANONYMOUS", "true")));
+    }
+
     /// <summary>Tests the manifest that Aspire gives to deployment tools.</summary>
     [Fact]
     public async Task The_published_application_has_the_image_the_volume_and_the_port()

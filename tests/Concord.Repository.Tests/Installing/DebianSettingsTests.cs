@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Concord.Server.CommandLine;
+using Concord.Server.Hosting;
 using Concord.Tests.Rules;
 
 namespace Concord.Tests.Installing;
@@ -24,19 +25,25 @@ public sealed partial class DebianSettingsTests
         var file = Path.GetTempFileName();
         try
         {
-            File.WriteAllLines(file, lines);
+            // The reader only requires that the certificates exist.
+            File.WriteAllLines(file, lines.Select(line => Certificate().Replace(line, file)));
             var flags = new Dictionary<string, string> { [ServerFlags.ConfigFile] = file };
             var (options, problems) = ServerOptionsReader.Read(flags, _ => null);
 
             Assert.Empty(problems);
             Assert.Equal("/var/lib/concord-server", options.DataDir);
             Assert.Equal(withExamples ? 3 : 1, options.InitialCluster.Count);
+            Assert.True(options.FoundsWithRoot);
+            ExposureCheck.RequireProtectedAddresses(options);
         }
         finally
         {
             File.Delete(file);
         }
     }
+
+    [GeneratedRegex(@"/etc/concord/\w+\.(crt|key)")]
+    private static partial Regex Certificate();
 
     [GeneratedRegex("^#(?! )")]
     private static partial Regex Example();

@@ -1,4 +1,5 @@
 using Concord.Server.CommandLine;
+using Concord.Server.Hosting;
 using Concord.Tests.Rules;
 using k8s;
 using k8s.Models;
@@ -71,6 +72,9 @@ public sealed class ManifestTests
         Assert.Empty(problems);
         Assert.Empty(ServerOptionsReader.Misspelt(variables.Keys));
         Assert.Equal(set.Spec.Replicas, options.InitialCluster.Count);
+        Assert.True(options.FoundsWithRoot);
+        Assert.False(options.AllowsAnonymous);
+        ExposureCheck.RequireProtectedAddresses(options);
     }
 
     [Theory]
