@@ -45,7 +45,7 @@ public sealed partial class LayerTests
                 )
         );
 
-    /// <summary>These types start the replica, change its voters, take part in its turn or report its metrics.</summary>
+    /// <summary>These types start the replica, change its voters, run in its turn or report its metrics.</summary>
     [Fact]
     public void Only_the_types_that_operate_the_replica_use_it() =>
         Assert.Equal(
