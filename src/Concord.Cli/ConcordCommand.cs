@@ -73,6 +73,7 @@ internal sealed class ConcordCommand : RootCommand
         Add(new InitCommand());
         Add(new DoctorCommand());
         Add(new StatusCommand());
+        Add(new ReadyCommand());
         Add(new VersionCommand());
         Add(ClusterCommands.Create());
         Add(EngineCommands.Create());
