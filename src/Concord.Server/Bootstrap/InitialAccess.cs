@@ -2,7 +2,6 @@ using System.Text;
 using Concord.AccessControl;
 using Concord.Connectors;
 using Concord.Mvcc;
-using Concord.Mvcc.Auth;
 using Concord.Replica;
 using Concord.Replica.Stores;
 using Concord.Server.Administration;
