@@ -11,7 +11,8 @@ internal sealed record ActivityJson(
     int MoreTroubles,
     IReadOnlyList<ChangeReport> Rollouts,
     IReadOnlyList<ChangeReport> Reviews,
-    IReadOnlyList<string> Drafts
+    IReadOnlyList<string> Drafts,
+    IReadOnlyList<EarlyStopJson> StoppedEarly
 );
 
 internal sealed class ActivityCommand : CliCommand
@@ -39,7 +40,8 @@ internal sealed class ActivityCommand : CliCommand
             now.MoreTroubles,
             [.. now.Rollouts.Select(ChangeReport.Of)],
             [.. now.Reviews.Select(ChangeReport.Of)],
-            [.. now.Drafts.Select(static one => $"{one.Application}/{one.Environment}")]
+            [.. now.Drafts.Select(static one => $"{one.Application}/{one.Environment}")],
+            [.. now.StoppedEarly.Select(EarlyStopJson.Of)]
         );
         if (call.WantsJson)
         {
@@ -59,6 +61,7 @@ internal sealed class ActivityCommand : CliCommand
             call.Screen.Hint($"{now.MoreTroubles} more environments:  concord config instances --behind");
         }
 
+        FleetText.WriteStoppedEarly(call, now.StoppedEarly);
         foreach (var entry in now.Rollouts.Concat(now.Reviews))
         {
             entry.State += entry.WaitsForMe ? " for you" : "";
@@ -69,7 +72,7 @@ internal sealed class ActivityCommand : CliCommand
         {
             call.Screen.Line($"Drafts: {string.Join(", ", json.Drafts)}");
         }
-        else if (json is { Troubles: [], Rollouts: [], Reviews: [] })
+        else if (json is { Troubles: [], Rollouts: [], Reviews: [], StoppedEarly: [] })
         {
             call.Screen.Line("Nothing needs attention.");
         }

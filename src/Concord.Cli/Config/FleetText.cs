@@ -15,6 +15,17 @@ internal static class FleetText
             members.Select(static one => $"Member {one} does not answer. Its instances are missing.")
         );
 
+    public static void WriteStoppedEarly(Invocation call, IEnumerable<V1.ListInstancesResponse.Types.Entry> entries)
+    {
+        foreach (var one in entries.Select(EarlyStopJson.Of))
+        {
+            call.Screen.Line(
+                new Ink($"{Visible.Of(one.Host)} stopped {one.Seconds} s after its start", Palette.Changed),
+                $", with release {one.Release} of {one.Application}/{one.Environment}, {Moment.Ago(one.Time, call.Host.Time)}."
+            );
+        }
+    }
+
     public static Ink StateOf(V1.FleetInstance one, TimeProvider clock)
     {
         if (one.Subscriber is not { } entry)

@@ -15,6 +15,8 @@ internal sealed record InstanceList(
     IReadOnlyList<RegisteredJson> Registered
 )
 {
+    public IReadOnlyList<EarlyStopJson> StoppedEarly { get; init; } = [];
+
     public static InstanceList Of(IEnumerable<V1.FleetInstance> fleet)
     {
         var byState = fleet

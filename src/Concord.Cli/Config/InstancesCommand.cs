@@ -31,7 +31,13 @@ internal sealed class InstancesCommand : CliCommand
         var fleet = await ReadAsync(call, call.GetOptional(_scope), call.Get(_behind), stop);
         if (call.WantsJson)
         {
-            call.WriteJson(InstanceList.Of(fleet.Instances), OutputJson.Pretty.InstanceList);
+            call.WriteJson(
+                InstanceList.Of(fleet.Instances) with
+                {
+                    StoppedEarly = [.. fleet.StoppedEarly.Select(EarlyStopJson.Of)],
+                },
+                OutputJson.Pretty.InstanceList
+            );
         }
         else if (fleet.Instances.Count == 0)
         {
@@ -42,6 +48,7 @@ internal sealed class InstancesCommand : CliCommand
             call.Screen.Table(TableOf(call, fleet.Instances));
         }
 
+        FleetText.WriteStoppedEarly(call, call.WantsJson ? [] : fleet.StoppedEarly);
         FleetText.WarnOfSilent(call, fleet.Silent);
         return ExitCode.Ok;
     }

@@ -38,12 +38,6 @@ internal sealed class RolloutStartCommand : CliCommand
             _publish.Options(call),
             _rollout.Options(call)
         );
-        if (!options.DryRun && plan.Strategy.Length == 0 && Question.CanAsk(call))
-        {
-            var impact = (await rollouts.StartAsync(targets, options with { DryRun = true }, plan, stop)).Impact;
-            plan = plan with { Strategy = await ImpactReport.OfferRestartsAsync(call, impact, stop) ?? "" };
-        }
-
         var result = await _publish.PublishAsync(call, given => rollouts.StartAsync(targets, given, plan, stop), stop);
         var waits = call.Get(_wait) && !result.DryRun;
         PublishCommand.NoteOthers(call, result);

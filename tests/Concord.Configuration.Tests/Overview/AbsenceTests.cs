@@ -32,13 +32,41 @@ public sealed class AbsenceTests
         await UntilAsync(cluster, "crashed lost", "shop-0 applied");
         await cluster.Servers.Server(2).Services.GetRequiredService<FleetInstances>().CheckLossesAsync();
         await cluster.RunAsync(0, "lost, keeps 1, last contact", "config instances shop/prod --behind");
-        await cluster.RunAsync(0, "Nothing needs attention", "config activity");
+        await cluster.UntilAsync(
+            @"^shop-1 stopped \d+ s after its start, with release 1 of shop/prod, [^\n]*\n$",
+            "config activity"
+        );
 
         // It was lost before the release, so no deployment fails because of it.
         await cluster.RunAsync(0, "", "config put shop/prod mode=new");
         await cluster.RunAsync(0, "Lost or refused before this release: 1", "config publish shop/prod -m m --wait");
         await cluster.RunAsync(0, "1 of 2 applied, 1 lost", "config activity");
         await cluster.RunAsync(0, "1 of 2 applied, 1 lost", "config changes --limit 1");
+    }
+
+    [Theory]
+    [InlineData(29, null, true)]
+    [InlineData(31, null, false)]
+    [InlineData(5, 2, true)]
+    [InlineData(5, 6, false)]
+    public void An_early_stop_is_named_until_a_successor_runs_on_its_host(int ranSeconds, int? otherStart, bool isNamed)
+    {
+        var view = new Configuration.Resolution.ViewKey("shop", "prod", ["application"], Documents.Model.Labels.Empty);
+        var left = At("first", 0);
+        left = left.With(
+            left.Status with
+            {
+                Presence = ListInstancesResponse.Types.Presence.Left,
+                LastContactUnixMs = (ranSeconds + 2) * 1000,
+            }
+        );
+
+        var early = Absences.StoppedEarly([left], otherStart is { } start ? [At("second", start)] : []);
+
+        Assert.Equal(isNamed, early.Any());
+
+        ConnectedInstance At(string id, int second) =>
+            new(new(new(id, "host", 0, ""), view, "v", 1, "v", 1, 0, "", 0), view.Labels, second * 1000, 0, "n1");
     }
 
     [Fact]
@@ -95,6 +123,7 @@ public sealed class AbsenceTests
         await UntilAsync(cluster, "py applied");
         await SayGoodbyeAsync(2);
         await UntilAsync(cluster);
+        await cluster.UntilAsync("stopped . s after its start, with release 1", "config instances shop/prod");
 
         // The goodbye outlasts the member that has taken it.
         await cluster.Servers.Server(1).Services.GetRequiredService<FleetInstances>().CheckLossesAsync();

@@ -47,15 +47,24 @@ public sealed class RestartClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Other_strategies_warn_and_leave_the_restart_pending()
+    [SystemTest]
+    public async Task Any_strategy_restarts_the_canaries_that_need_it()
+    {
+        await _cluster.RollAsync("bad", 1, "ended before it had started", "--strategy canary --wait");
+        await Wait.UntilAsync(() => _starts.Count(static one => one == "old") == 4, "the return of the canary");
+
+        await _cluster.RollAsync("new", 0, "counts only after its restart", "--steps 34,100 --bake 1s --wait");
+
+        Assert.Equal("old old old bad old new new new", string.Join(' ', _starts));
+    }
+
+    [Fact]
+    public async Task A_plain_publish_leaves_the_restart_pending()
     {
         await _cluster.RunAsync(0, "", "config put shop/prod mode=new timeuot=5");
-        await _cluster.RunAsync(0, "mode needs a restart of 3 instances", "config publish shop/prod --dry-run");
-        await _cluster.RollAsync("new", 0, "waits for no restart", "--steps 100 --bake 1s --wait");
+        await _cluster.RunAsync(0, "mode needs a restart of 3 instances", "config publish shop/prod -m plain");
 
         await _cluster.UntilAsync("(?s)(restart pending for 2: mode.*){3}", "config instances --behind");
-        await _cluster.RunAsync(0, "is completed, 3 restarts pending.", "rollout status 2 --wait");
-        await _cluster.RunAsync(0, "completed, 3 restarts pending", "rollout list");
         await UntilUsageAsync(@"timeout +missing .*is timeuot misspelt\?\s+timeuot +unused");
 
         // Nor does a later rollout restart them for a key that it does not change.
@@ -80,6 +89,7 @@ public sealed class RestartClusterTests : IAsyncLifetime
         await _cluster.RollAsync("new", 0, "", "--steps instance:none");
         await _cluster.RunAsync(0, "", "rollout promote 2 --full");
         await _cluster.UntilAsync("is completed, 3 restarts pending", "rollout status 2");
+        await _cluster.RunAsync(0, "completed, 3 restarts pending", "rollout list");
 
         await _end.CancelAsync();
 

@@ -17,6 +17,38 @@ public sealed class RestartRulesTests
         Assert.Equal(asked, new RestartPacer().Choose(Of(Waiting(waiting), gone), Uptake.Applied).Count);
 
     [Fact]
+    public void A_rollout_without_restarts_gets_them_when_a_canary_needs_one()
+    {
+        var plan = RolloutPlan.Named("quick");
+        var (controller, rollout) = (new RolloutController(), Rollout with { Plan = plan, Steps = [new(0, 1, 3)] });
+        var workloads = Waiting(3)
+            .Select(static (one, i) => one with { NeedsRestart = i == 0, RestartMode = RestartMode.Manual })
+            .ToList();
+        var chosen = default(CanarySet).With([CanarySet.KeyOf(2, workloads[0].Id)]);
+        var processes = workloads.ConvertAll(static one => one with { Workload = null });
+
+        rollout = controller.Next(rollout, At(0, new(2, chosen, processes, [])))!.Next;
+        Assert.Equal((true, 300_000), (rollout.Plan.Restarts, rollout.Plan.TimeoutMs));
+
+        // Members that have not named the workloads yet must not let the step pass.
+        rollout = Run(rollout, new(2, chosen, processes, []), 1);
+        chosen = controller.Next(rollout, At(30, new(2, chosen, workloads, [])))!.Canaries!.Value;
+        Assert.Equal((1, true), (chosen.Count, chosen.Contains(CanarySet.KeyOf(2, workloads[0].Workload!))));
+
+        rollout = Run(rollout, new(2, chosen, workloads, []), 31);
+        Assert.Equal((RolloutState.Running, 0), (rollout.State, rollout.Passed));
+        Assert.Contains("must be restarted by hand", rollout.Reason, StringComparison.Ordinal);
+
+        workloads[0] = workloads[0] with { Id = "successor", NeedsRestart = false };
+        Assert.Equal(1, Run(rollout, new(2, chosen, workloads, []), 60, seconds: 11).Passed);
+
+        Rollout Run(Rollout first, Fleet fleet, int from, int seconds = 29) =>
+            Enumerable
+                .Range(from, seconds)
+                .Aggregate(first, (last, at) => controller.Next(last, At(at, fleet))?.Next ?? last);
+    }
+
+    [Fact]
     public void A_small_importer_is_not_stopped_at_once()
     {
         var asked = new RestartPacer().Choose(Of([.. Waiting(50), .. Waiting(2, "cart")]), Uptake.Applied);

@@ -236,10 +236,8 @@ public sealed class LockOutTests : ImpactFleet
         Assert.Matches(@"is published, but 'pay' stays on for web-2 \(locked out\)", off.Error);
     }
 
-    [Theory]
-    [InlineData("rollout start shop/prod -m why")]
-    [InlineData("review publish 1")]
-    public async Task The_restart_strategy_is_offered_first(string command)
+    [Fact]
+    public async Task A_review_offers_the_restart_strategy_first()
     {
         Files.Write("schema.json", """{"properties": {"Limit": {"x-restart": true}}}""");
         await ArrangeAsync("schema put shop --file ~/schema.json", "config put shop/prod Limit=2");
@@ -247,7 +245,7 @@ public sealed class LockOutTests : ImpactFleet
         using var visitor = await SignInAsync("root");
         var page = await visitor.OpenAsync("reviews/1");
 
-        var started = await AsAsync("root", command, "y\n");
+        var started = await AsAsync("root", "review publish 1", "y\n");
 
         Assert.Contains("review publish 1 --strategy restart", requested.Out, StringComparison.Ordinal);
         Assert.Equal("restart", page.QuerySelector("#strategy option:first-child[selected]")?.GetAttribute("value"));

@@ -13,6 +13,9 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
     /// <summary>A goodbye is dated this much later, because it may overtake the end of its connection.</summary>
     private const long GoodbyeLeadMs = 2_000;
 
+    /// <summary>A service that cannot start with its settings has ended within this time.</summary>
+    private const long EarlyStopMs = 30_000;
+
     private static readonly TimeSpan ListedFor = TimeSpan.FromMinutes(10);
 
     private readonly Lingering<ConnectedInstance> _entries = new(time, _ => news.Tell());
@@ -33,6 +36,44 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
             select last.Status.AppliedRelease > 0
                 ? last
                 : last.With(last.Status with { AppliedRelease = same.Max(static one => one.Status.AppliedRelease) });
+    }
+
+    /// <summary>
+    /// The instances that have said goodbye just after their start, and have no successor on their host. A service
+    /// that fails to start does that when it closes its client. A short job looks the same, so they count nowhere.
+    /// </summary>
+    public static IEnumerable<ConnectedInstance> StoppedEarly(
+        List<ConnectedInstance> absent,
+        List<ConnectedInstance> present
+    )
+    {
+        var early = (
+            from one in absent
+            group one by one.Key into same
+            let last = same.MaxBy(static one => one.Status.LastContactUnixMs)!.Status
+            let first = same.Where(static one => one.Status.AppliedRelease > 0).MinBy(static one => one.ConnectedUnixMs)
+            where last.Presence == Presence.Left && first is not null
+            let endUnixMs = Math.Max(first.ConnectedUnixMs, last.LastContactUnixMs - GoodbyeLeadMs)
+            where endUnixMs - first.ConnectedUnixMs < EarlyStopMs
+            orderby endUnixMs descending
+            select first.With(
+                first.Status with
+                {
+                    Presence = Presence.Left,
+                    AbsenceReason = "",
+                    LastContactUnixMs = endUnixMs,
+                }
+            )
+        )
+            .DistinctBy(PlaceOf)
+            .ToList();
+        var running = early.Count > 0 ? present.ToLookup(PlaceOf) : null;
+        return early.Where(one =>
+            !running![PlaceOf(one)].Any(other => other.ConnectedUnixMs > one.Status.LastContactUnixMs)
+        );
+
+        static (string, string, string) PlaceOf(ConnectedInstance one) =>
+            (one.Status.Instance.Host, one.Status.View.Application, one.Status.View.Environment);
     }
 
     public List<ConnectedInstance> All() => _entries.All();
@@ -128,9 +169,20 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
     {
         contactUnixMs += presence == Presence.Left ? GoodbyeLeadMs : 0;
         var key = one.Key;
-        if (_entries.Find(key)?.Status.LastContactUnixMs > contactUnixMs)
+        var earlier = _entries.Find(key);
+        if (earlier?.Status is { } newer && newer.LastContactUnixMs > contactUnixMs)
         {
-            return;
+            if (newer is not { Presence: Presence.Left, AppliedRelease: 0 })
+            {
+                return;
+            }
+
+            // A goodbye over HTTP has overtaken the end of its poll, which knows what the instance had.
+            (presence, reason, contactUnixMs) = (Presence.Left, "", newer.LastContactUnixMs);
+        }
+        else if (presence == Presence.Left && one.Status.AppliedRelease == 0)
+        {
+            one = earlier ?? one;
         }
 
         one = one.With(

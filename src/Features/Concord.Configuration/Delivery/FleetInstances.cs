@@ -192,6 +192,10 @@ public sealed class FleetInstances(ConfigHub hub, ConfigStore store, OtherServer
         bool IsWanted(ConnectedInstance one) => isWanted(one.Status.View, one.Status.Imports);
     }
 
+    /// <inheritdoc cref="Absences.StoppedEarly"/>
+    internal IEnumerable<ConnectedInstance> StoppedEarly(IEnumerable<ConnectedInstance> known) =>
+        Absences.StoppedEarly([.. hub.Absent.All(), .. _last!.Absent], [.. known]);
+
     /// <summary>
     /// The views of all instances. As for a list, they are collected only when the caller has its permit.
     /// </summary>

@@ -42,9 +42,11 @@ public readonly record struct CanarySet(ReadOnlyMemory<byte> Bytes)
         return low < Count && At(low) == key;
     }
 
-    public CanarySet With(IEnumerable<ulong> added)
+    public CanarySet With(IEnumerable<ulong> added) => Replacing([], added);
+
+    public CanarySet Replacing(IEnumerable<ulong> removed, IEnumerable<ulong> added)
     {
-        var keys = Enumerable.Range(0, Count).Select(At).Union(added).Order().ToList();
+        var keys = Enumerable.Range(0, Count).Select(At).Except(removed).Union(added).Order().ToList();
         var bytes = new byte[keys.Count * sizeof(ulong)];
         for (var i = 0; i < keys.Count; i++)
         {

@@ -20,6 +20,7 @@ public sealed record RolloutPlan(
 {
     private const string Everybody = "100%";
     private const long Minute = 60_000;
+    private const long UsualTimeoutMs = 2 * Minute;
     private const long ShortestMs = 1_000;
 
     // The record of a rollout repeats its plan, and is written often.
@@ -28,7 +29,7 @@ public sealed record RolloutPlan(
 
     private static readonly OrderedDictionary<string, RolloutPlan> ByName = new()
     {
-        ["restart"] = Of(5 * Minute, "10%", "50%") with { Restarts = true, TimeoutMs = 5 * Minute },
+        ["restart"] = Of(5 * Minute, "10%", "50%").WithRestarts(),
         ["canary"] = Of(5 * Minute, "10%", "50%"),
         ["linear"] = Of(5 * Minute, "20%", "40%", "60%", "80%"),
         ["all-at-once"] = Of(10 * Minute),
@@ -113,6 +114,14 @@ public sealed record RolloutPlan(
         };
     }
 
+    /// <summary>A restart takes longer than a report, so the usual timeout grows.</summary>
+    public RolloutPlan WithRestarts() =>
+        this with
+        {
+            Restarts = true,
+            TimeoutMs = TimeoutMs == UsualTimeoutMs ? 5 * Minute : TimeoutMs,
+        };
+
     /// <summary>True if the plan has the required steps, and is as careful. A timeout passes no gate.</summary>
     public bool Satisfies(RolloutPlan required) =>
         Steps.SequenceEqual(required.Steps)
@@ -129,7 +138,7 @@ public sealed record RolloutPlan(
         new(new ConfigError(ConfigErrorCode.InvalidRequest, message, field, remedy));
 
     private static RolloutPlan Of(long bakeMs, params string[] steps) =>
-        new([.. steps, Everybody], bakeMs, TimeoutMs: 2 * Minute, TolerancePercent: 0, Service: "", Gates: []);
+        new([.. steps, Everybody], bakeMs, UsualTimeoutMs, TolerancePercent: 0, Service: "", Gates: []);
 
     private static ConfigException TooLong(string field) =>
         Invalid($"A rollout has at most {StepsMax} steps and {GatesMax} gates.", field, "Leave some out.");

@@ -47,6 +47,7 @@ internal sealed class ActivityReport(ConfigState state, Actor actor, DateTimeOff
             Drafts = { Drafts() },
             Instances = fleet.Count(fleet.All),
             Silent = { fleet.Silent },
+            StoppedEarly = { fleet.StoppedEarly("", "") },
         };
     }
 

@@ -84,6 +84,7 @@ internal static class FleetList
             },
             Found = found.Count,
             Counts = counts,
+            StoppedEarly = { request.Release == 0 ? fleet.StoppedEarly(application, environment) : [] },
             Silent = { fleet.Silent },
         };
     }

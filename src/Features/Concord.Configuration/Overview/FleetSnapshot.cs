@@ -27,14 +27,17 @@ internal enum FleetState
 /// <summary>The subscribers of all members that one caller may see, for the time of one request.</summary>
 internal sealed class FleetSnapshot
 {
+    private const int StoppedEarlyMax = 20;
+
     private readonly ConfigState _state;
+    private readonly FleetInstances _fleet;
     private readonly Dictionary<ViewKey, bool> _isReadable = [];
     private readonly Dictionary<ViewKey, long> _releases = [];
 
     /// <param name="isWanted">Gets the applications that a subscriber follows or imports. Null wants all.</param>
     public FleetSnapshot(ConfigState state, FleetInstances fleet, Func<string, bool>? isWanted = null)
     {
-        _state = state;
+        (_state, _fleet) = (state, fleet);
         var isVisible = new Dictionary<Scope, bool>();
         (var all, Silent) = fleet.WithAbsent(
             (view, imports) =>
@@ -203,6 +206,17 @@ internal sealed class FleetSnapshot
             IsCanary = IsCanary(one),
         };
     }
+
+    /// <summary>The newest of <see cref="Absences.StoppedEarly"/>. An empty name means any.</summary>
+    public IEnumerable<ListInstancesResponse.Types.Entry> StoppedEarly(string application, string environment) =>
+        (
+            from one in _fleet.StoppedEarly(All)
+            let view = one.Status.View
+            where application.Length == 0 || view.Application == application
+            where environment.Length == 0 || Reach.AreSame(view.Environment, environment)
+            where _state.Rights.MayReadSome(view.Application, view.Environment)
+            select Messages.Instance(Shown(one))
+        ).Take(StoppedEarlyMax);
 
     public bool IsCanary(ConnectedInstance one) =>
         RolloutOf(one) is > 0 and var rollout

@@ -194,6 +194,18 @@ internal sealed class Fleet
         bool IsChosen(Subscriber one) => Chosen.Contains(KeyOf(one));
     }
 
+    /// <summary>
+    /// Replaces the processes that were chosen before the rollout had restarts by their workloads, so that their
+    /// successors get the release too. Null if there are none.
+    /// </summary>
+    public CanarySet? ChooseWorkloads() =>
+        Subscribers.Where(one => one.Workload is not null && Chosen.Contains(ProcessKeyOf(one))).ToList()
+            is [_, ..] some
+            ? Chosen.Replacing(some.Select(ProcessKeyOf), some.SelectMany(Linked).Select(KeyOf))
+            : null;
+
+    private ulong ProcessKeyOf(Subscriber one) => CanarySet.KeyOf(_release, one.Id);
+
     private bool Matches(RolloutStep step, Subscriber one) =>
         step switch
         {

@@ -25,6 +25,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
     private readonly Lock _lock = new();
     private Task<MemberList>? _scan;
     private Task _outdated = Task.CompletedTask;
+    private bool _restarts;
 
     // Only the one running scan uses these.
     private Dictionary<ConfigQuery, Func<string, bool>?> _changes = [];
@@ -32,11 +33,14 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
 
     public Task<MemberList> ListAsync()
     {
+        // A plan may get restarts on the way, and its subscribers then have workloads.
+        var restarts = store.State().Rollout(release) is { Plan.Restarts: true };
         lock (_lock)
         {
-            if (_scan is null || (_scan.IsCompleted && (_outdated.IsCompleted || !_scan.IsCompletedSuccessfully)))
+            var isOutdated = _outdated.IsCompleted || restarts != _restarts;
+            if (_scan is null || (_scan.IsCompleted && (isOutdated || !_scan.IsCompletedSuccessfully)))
             {
-                _outdated = hub.Pushes.News.Next();
+                (_outdated, _restarts) = (hub.Pushes.News.Next(), restarts);
                 _scan = Task.Run(() => store.RunAsync(WorkClass.ConfigRefresh, Scan, CancellationToken.None, "census"));
             }
 

@@ -35,7 +35,7 @@ internal enum Vacancy
 }
 
 /// <summary>The next record. It must be written only if the one that it was made from is still stored.</summary>
-/// <param name="Canaries">Set if a step begins.</param>
+/// <param name="Canaries">Set if they change, as when a step begins.</param>
 internal sealed record Transition(Rollout Next, CanarySet? Canaries = null);
 
 /// <summary>
@@ -109,6 +109,12 @@ internal sealed class RolloutController
             _fewestPending = int.MaxValue;
         }
 
+        if (TurnToRestarts(stored, seen.Fleet) is { } turn)
+        {
+            (_passing, _bakedMs, Restarts) = (default, 0, []);
+            return turn;
+        }
+
         var counted = stored with { Instances = Count(stored.Instances, seen.Fleet.Counts) };
         var next = Decide(counted with { Gates = [.. Measure(counted, seen)] }, seen);
         Restarts = next.Next is { Plan.Restarts: true, State: RolloutState.Running }
@@ -119,6 +125,39 @@ internal sealed class RolloutController
             {
                 Next = next.Next with { Gates = [.. next.Next.Gates.Select(gate => Plot(stored, gate, seen.UnixMs))] },
             }
+            : null;
+    }
+
+    /// <summary>
+    /// A canary that still runs with its old value tests nothing, whatever the strategy is. So the plan gets restarts,
+    /// which makes the members name the workloads. Then those replace the chosen processes.
+    /// </summary>
+    private static Transition? TurnToRestarts(Rollout rollout, Fleet fleet)
+    {
+        if (!rollout.Plan.Restarts)
+        {
+            // A rejection ends the rollout without a restart.
+            return fleet.Counts is { RestartPending: > 0, Rejected: 0 }
+                ? new(rollout with { Plan = rollout.Plan.WithRestarts(), BakedMs = 0 })
+                : null;
+        }
+
+        return fleet.ChooseWorkloads() is { } workloads
+            ? new(
+                rollout with
+                {
+                    Steps =
+                    [
+                        .. rollout.Steps.SkipLast(1),
+                        rollout.Steps[^1] with
+                        {
+                            Canaries = workloads.Count,
+                            Fleet = fleet.Processes.Count,
+                        },
+                    ],
+                },
+                workloads
+            )
             : null;
     }
 

@@ -95,7 +95,9 @@ internal sealed class RolloutObserver(
         _versions = versions;
         var chosen = state.Canaries(rollout.Release);
         return
-            _fleet?.Subscribers == subscribers && _fleet.Registered == registered && _fleet.Chosen.Count == chosen.Count
+            _fleet?.Subscribers == subscribers
+            && _fleet.Registered == registered
+            && _fleet.Chosen.Bytes.Span.SequenceEqual(chosen.Bytes.Span)
             ? _fleet
             : new(rollout.Release, chosen, subscribers, registered);
     }

@@ -179,9 +179,8 @@ internal static class ImpactText
 
         var remedy = request switch
         {
-            { Rollout.Restarts: false } =>
-                "This rollout waits for no restart. To test such keys, use the strategy 'restart'.",
-            { Rollout: null, DryRun: true } => "To test that first, roll it out with the strategy 'restart'.",
+            { Rollout: not null } => "A canary counts only after its restart.",
+            { DryRun: true } => "To test that first, roll it out.",
             _ => "",
         };
         foreach (var (index, text) in texts.Index())
