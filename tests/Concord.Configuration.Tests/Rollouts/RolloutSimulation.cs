@@ -43,7 +43,9 @@ internal sealed class RolloutViolationException(string message) : Exception(mess
 /// In some, the instances count as those of three importers.
 /// Raft is one ordered store: members lag behind it, and proposals arrive late or never.
 /// </summary>
-/// <param name="restarts">The key is read only at start, and some good releases are aborted by a person.</param>
+/// <param name="restarts">
+/// The key is read only at start, and some good releases are aborted by a person. Half of the plans begin without restarts.
+/// </param>
 /// <param name="pods">
 /// Each instance is a workload of three slow pods, under the default timeout. A release that crashes makes them flap.
 /// </param>
@@ -167,7 +169,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         string[] steps = _random.Next(2) == 0 ? ["10", "50"] : ["zone:b", "20", "70"];
         var timeoutSeconds = restarts ? 90 : SecondsMax;
         var plan = RolloutPlan.From(
-            restarts ? "restart" : "",
+            restarts && seed / 24 % 2 == 0 ? "restart" : "",
             new(steps, BakeSeconds * 1000, pods ? 0 : timeoutSeconds * 1000, 0, "", []) { Manual = manual }
         );
         await _centre.Releases.PublishAsync(
@@ -346,9 +348,8 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         Check(
             !isNew
                 || state.Rollout(Release)!.State == RolloutState.Completed
-                || state
-                    .Canaries(Release)
-                    .Contains(CanarySet.KeyOf(Release, restarts ? instance.Workload : instance.Id)),
+                || state.Canaries(Release).Contains(CanarySet.KeyOf(Release, instance.Id))
+                || (restarts && state.Canaries(Release).Contains(CanarySet.KeyOf(Release, instance.Workload))),
             "a stable instance gets the release early"
         );
         Check(view.Release >= instance.Release, $"an instance hops from release {instance.Release} to {view.Release}");
@@ -491,7 +492,7 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
                 uptake
             )
             {
-                Workload = restarts ? one.Workload : null,
+                Workload = (one.At ?? leader).State.Rollout(Release)!.Plan.Restarts ? one.Workload : null,
                 Pods = pods ? PodsOf(one) : null,
                 PodsRelease = bug == RolloutBug.FlappingIsProgress ? _now : 0,
                 NeedsRestart = NeedsRestart(one) && one.Life != Life.Starting && bug != RolloutBug.RestartIsNotAwaited,
@@ -538,7 +539,9 @@ internal sealed class RolloutSimulation(int seed, RolloutBug bug, bool restarts,
         }
 
         (var before, _rollout) = (_rollout, _centre.Store.State().Rollout(Release)!);
-        var keepsSteps = _rollout.Steps.Take(before.Steps.Count).SequenceEqual(before.Steps);
+        var keepsSteps =
+            before.Steps.Count <= _rollout.Steps.Count
+            && before.Steps.Zip(_rollout.Steps).All(static one => one.First.StartedUnixMs == one.Second.StartedUnixMs);
         Check(before.IsActive && keepsSteps && _rollout.Passed >= before.Passed, "a step runs twice");
         Check(_rollout.Passed <= before.Steps.Count, "a step is skipped");
         Check(_rollout.Passed == before.Passed || _now - _stepBegan >= BakeSeconds, "a step is cut short");
