@@ -19,15 +19,15 @@ internal static partial class UnixFile
         StatusOf(path) is { } status && (status.Mode & TypeBits) is not (RegularType or DirectoryType);
 
     /// <summary>
-    /// Gives a file the mode, the user and the group of another. False if it keeps its user or group.
+    /// Gives a file a mode, and the user and the group of another. False if it keeps its user or group.
     /// </summary>
     [UnsupportedOSPlatform("windows")]
-    public static bool TryCopyAccess(string from, SafeFileHandle to)
+    public static bool TryCopyAccess(string from, SafeFileHandle to, UnixFileMode mode)
     {
         // Every member of a group may set that group. The user comes last, because only the owner may set the mode.
         var status = StatusOf(from);
         var hasGroup = status is null || ChangeOwner(to, Unchanged, status.Value.Group) == 0;
-        File.SetUnixFileMode(to, File.GetUnixFileMode(from));
+        File.SetUnixFileMode(to, mode);
         return (status is null || ChangeOwner(to, status.Value.User, Unchanged) == 0) && hasGroup;
     }
 

@@ -24,6 +24,7 @@ public sealed partial class ConcordClient : IAsyncDisposable
     private readonly GrpcChannel[] _channels;
     private readonly FailoverInvoker _invoker;
     private readonly ConfigStreams _configStreams;
+    private readonly ILogger _configLog;
     private readonly LeaseStream _leaseStream;
     private readonly WatchStream _watchStream;
     private int _disposed;
@@ -44,6 +45,7 @@ public sealed partial class ConcordClient : IAsyncDisposable
         var log = GuardedLogger.Create(options.LoggerFactory, "Concord.Client");
         _invoker = new(shared.Ring, at => _channels[at].CreateCallInvoker(), shared.Tokens, shared.Probe, options, log);
         _configStreams = new ConfigStreams(() => new ConfigStream(_invoker, options));
+        _configLog = GuardedLogger.Create(options.LoggerFactory, "Concord.Client.Configs");
         _leaseStream = new LeaseStream(_invoker, options);
         _watchStream = new WatchStream(_invoker, options);
     }
@@ -68,7 +70,18 @@ public sealed partial class ConcordClient : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(view);
         ObjectDisposedException.ThrowIf(_disposed != 0, this);
-        return _configStreams.Add(view, options ?? new ConfigSubscriptionOptions());
+        var subscription = new ConfigSubscription(view, options ?? new(), Options, _configLog);
+        _configStreams.Add(subscription.Feed);
+        return subscription;
+    }
+
+    /// <summary>For a subscriber that keeps its settings and verdicts elsewhere, as the Kubernetes sync does.</summary>
+    internal ViewFeed OpenFeed(ConfigurationView view, ConfigSubscriptionOptions options)
+    {
+        ObjectDisposedException.ThrowIf(_disposed != 0, this);
+        var feed = new ViewFeed(view, options, Options, _configLog);
+        _configStreams.Add(feed);
+        return feed;
     }
 
     /// <summary>

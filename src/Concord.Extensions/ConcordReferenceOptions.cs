@@ -1,3 +1,6 @@
+using Concord.Client;
+using Concord.Extensions.References;
+
 namespace Concord.Extensions;
 
 /// <summary>
@@ -29,4 +32,41 @@ public sealed class ConcordReferenceOptions
 
     /// <summary>Adjusts the connection to Vault, for example to trust a private certificate authority.</summary>
     public Action<SocketsHttpHandler>? ConfigureVaultHandler { get; set; }
+
+    /// <returns>Null if no source is allowed.</returns>
+    internal ReferenceSettings? ToSettings(List<string> faults)
+    {
+        if (VaultPaths.Count + Files.Count + Variables.Count == 0)
+        {
+            return null;
+        }
+
+        if (RefreshInterval < TimeSpan.FromMilliseconds(1))
+        {
+            faults.Add($"References.RefreshInterval is {RefreshInterval}: set a positive time.");
+        }
+
+        faults.AddRange(
+            Files
+                .Where(static path => !Path.IsPathFullyQualified(path))
+                .Select(static path => $"References.Files has '{path}': give an absolute path.")
+        );
+        var vault = VaultPaths.Count > 0 ? ReferenceSettings.AddressOfVault(VaultAddress?.OriginalString) : null;
+        if (VaultPaths.Count > 0 && vault is null)
+        {
+            faults.Add(
+                "References.VaultPaths needs an address: set References.VaultAddress or VAULT_ADDR to Vault's URL."
+            );
+        }
+
+        return new(
+            string.Join('\n', VaultPaths),
+            string.Join('\n', Files.Where(Path.IsPathFullyQualified).Select(Path.GetFullPath)),
+            string.Join('\n', Variables),
+            LongTimes.ForTimer(RefreshInterval),
+            vault,
+            VaultToken,
+            ConfigureVaultHandler
+        );
+    }
 }

@@ -53,9 +53,6 @@ internal static partial class ExtensionsLog
     [LoggerMessage(7108, LogLevel.Information, "Concord's configuration source is switched off by {Variable}")]
     public static partial void Disabled(ILogger log, string variable);
 
-    [LoggerMessage(7114, LogLevel.Warning, "The last known good file {Path} is not used: {Reason}")]
-    public static partial void CacheNotUsed(ILogger log, string path, string reason);
-
     [LoggerMessage(
         7109,
         LogLevel.Debug,

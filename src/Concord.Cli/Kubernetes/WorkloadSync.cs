@@ -18,7 +18,7 @@ internal sealed class WorkloadSync : IAsyncDisposable
     private readonly VersionSecrets _versions;
     private readonly TemplateWriter _writer;
     private readonly WorkloadHistory _history;
-    private ConfigSubscription? _subscription;
+    private ViewFeed? _subscription;
     private bool _reports;
     private string? _outage;
     private (int Count, TimeSpan RetryAt) _failures;
@@ -52,7 +52,7 @@ internal sealed class WorkloadSync : IAsyncDisposable
             var known = workload.State.Wanted?.Revision ?? 0;
             _subscription = view is null
                 ? null
-                : _client.Subscribe(view, new() { OnBehalfOf = instance, KnownRevision = known });
+                : _client.OpenFeed(view, new() { OnBehalfOf = instance, KnownRevision = known });
         }
 
         _reports = workload.Rolls;
@@ -92,13 +92,13 @@ internal sealed class WorkloadSync : IAsyncDisposable
 
     private async Task TryStepAsync(
         Workload workload,
-        ConfigSubscription subscription,
+        ViewFeed subscription,
         NamespaceContent seen,
         CancellationToken stop
     )
     {
         var connection = subscription.State;
-        var settings = connection.Connected ? subscription.Current : null;
+        var settings = connection.Connected ? subscription.Received : null;
         try
         {
             var rejection = workload.Template is null
@@ -216,7 +216,7 @@ internal sealed class WorkloadSync : IAsyncDisposable
             Report(workload, settings, offered is null ? [] : bySecret[offered.Reference.Secret]);
             if (reason is not null || state.IsApplied)
             {
-                _subscription!.ReportOnBehalf(settings, reason);
+                _subscription!.Report(settings, reason);
             }
         }
 

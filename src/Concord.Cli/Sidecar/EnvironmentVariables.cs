@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Concord.Cli.Sidecar;
@@ -7,18 +8,40 @@ namespace Concord.Cli.Sidecar;
 /// <param name="Allowed">The protected variables that settings may set.</param>
 internal sealed partial record EnvironmentVariables(bool IsUpper, string Prefix, string[] Allowed, Action<string> Warn)
 {
+    /// <summary>Linux starts no program with a longer NAME=VALUE (MAX_ARG_STRLEN, less the final NUL).</summary>
+    private const int VariableBytesMax = (128 << 10) - 1;
+
+    /// <summary>Docker and kubectl read no longer line (Go's bufio.MaxScanTokenSize, less the line break).</summary>
+    private const int LineBytesMax = (64 << 10) - 1;
+
     /// <summary>The option that gives <see cref="Allowed"/>.</summary>
     public string AllowedBy { get; init; } = "--allow";
 
     /// <summary>For a process. Dots and hyphens stay, because .NET's log categories need them.</summary>
     /// <exception cref="CommandException">A setting cannot be a variable.</exception>
     public SortedDictionary<string, string> Of(IEnumerable<KeyValuePair<string, string>> settings) =>
-        Of(settings, keepsPunctuation: !IsUpper);
+        Of(settings, keepsPunctuation: !IsUpper, VariableBytesMax);
 
     /// <summary>Assignments that a POSIX shell reads without expanding anything.</summary>
     /// <exception cref="CommandException">A setting cannot be a variable.</exception>
     public string ToScript(IEnumerable<KeyValuePair<string, string>> settings) =>
         string.Concat(Of(settings, keepsPunctuation: false).Select(one => $"{one.Key}={Quote(one.Key, one.Value)}\n"));
+
+    /// <summary>For Docker's --env-file and kubectl's --from-env-file, which take all after '=' as the value.</summary>
+    /// <exception cref="CommandException">A setting cannot be a line of such a file.</exception>
+    public string ToEnvFile(IEnumerable<KeyValuePair<string, string>> settings) =>
+        string.Concat(
+            Of(settings, keepsPunctuation: !IsUpper, LineBytesMax)
+                .Select(static one =>
+                    one.Value.AsSpan().ContainsAny('\n', '\r')
+                        ? throw new CommandException(
+                            ExitCode.Failure,
+                            $"{one.Key} has a line break, which an env file of Docker cannot hold.",
+                            "Encode the value, or use 'concord run APP/ENV -- docker run -e NAME IMAGE'."
+                        )
+                        : $"{one.Key}={one.Value}\n"
+                )
+        );
 
     /// <summary>Variables with which a publisher could run code on the host, or redirect its connections.</summary>
     [GeneratedRegex(
@@ -42,7 +65,8 @@ internal sealed partial record EnvironmentVariables(bool IsUpper, string Prefix,
 
     private SortedDictionary<string, string> Of(
         IEnumerable<KeyValuePair<string, string>> settings,
-        bool keepsPunctuation
+        bool keepsPunctuation,
+        int bytesMax = int.MaxValue
     )
     {
         var variables = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -65,10 +89,20 @@ internal sealed partial record EnvironmentVariables(bool IsUpper, string Prefix,
 
             if (Protected().IsMatch(name) && !Allowed.Contains(name))
             {
-                Warn(
-                    $"'{key}' is left out, because {name} controls how programs run. To set it, add {AllowedBy} {name}."
+                throw new CommandException(
+                    ExitCode.Failure,
+                    $"'{key}' may not set {name}, which controls how programs run.",
+                    $"Add {AllowedBy} {name}, or rename the key."
                 );
-                continue;
+            }
+
+            if (Encoding.UTF8.GetByteCount($"{name}={value}") > bytesMax)
+            {
+                throw new CommandException(
+                    ExitCode.Failure,
+                    $"'{key}' is too long for a variable, which holds {bytesMax} bytes with its name.",
+                    "Shorten it, or render it into a file."
+                );
             }
 
             variables.Add(name, value);

@@ -18,16 +18,16 @@ internal sealed class FileRenderer(
     FollowedServices services
 )
 {
-    public static readonly string[] Formats = ["json", "yaml", "properties", "env"];
+    public static readonly string[] Formats = ["json", "yaml", "properties", "env", "docker-env"];
 
     private readonly LastKnownGoodFile _cache = new(
         context.CacheDirectory,
         $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(context.View.Key + file.Path)))[..24]}.lkg",
         context.Log
     );
-    private volatile Content? _written;
+    private Content? _unsaved;
 
-    public async Task ApplyAsync(SettingsSnapshot settings, CancellationToken stop)
+    public async Task<bool> DeliverAsync(SettingsSnapshot settings, CancellationToken stop)
     {
         var bytes = Encoding.UTF8.GetBytes(
             template is not null
@@ -37,33 +37,45 @@ internal sealed class FileRenderer(
                     stop
                 )
             : format == "env" ? context.Variables.ToScript(settings.Settings)
-            : await DocumentAsync(settings, stop)
+            : format == "docker-env" ? context.Variables.ToEnvFile(settings.Settings)
+            : context.Secrets.ResolveIn(await DocumentAsync(settings, stop), isProperties: format == "properties")
         );
         if (await file.WriteAsync(bytes, isPrivate: settings.Masks.Count > 0, stop))
         {
             context.Log.Note($"Wrote {file.Path} from release {settings.Release}.");
         }
 
-        _written = new(settings.Version, bytes);
+        _unsaved = new(settings, bytes);
+        return true;
     }
 
-    public void Save(SettingsSnapshot settings)
+    /// <param name="current">The settings in use. Their content is saved once they are not being rolled out.</param>
+    public void Save(SettingsSnapshot? current)
     {
-        if (settings.Masks.Count > 0 && !context.CachesSecrets)
+        if (current is null || _unsaved is not var (written, bytes) || written.Version != current.Version)
+        {
+            return;
+        }
+
+        // The values of references are saved in no cache.
+        if (written.Masks.Count > 0 && (!context.CachesSecrets || context.Secrets.AreIn(current)))
         {
             _cache.Delete();
+            _unsaved = null;
         }
-        else if (!settings.IsStaged && _written is { } written && written.Version == settings.Version)
+        else if (!current.IsStaged)
         {
-            _cache.Write(written.Bytes);
+            _cache.Write(bytes);
+            _unsaved = null;
         }
     }
 
-    public async Task RestoreAsync(CancellationToken stop)
+    /// <param name="saved">The last known good settings, if there are any.</param>
+    public async Task RestoreAsync(SettingsSnapshot? saved, CancellationToken stop)
     {
-        if (_cache.TryRead(out var saved))
+        if (_cache.TryRead(out var content))
         {
-            await file.WriteAsync(saved, isPrivate: context.CachesSecrets, stop);
+            await file.WriteAsync(content, isPrivate: context.CachesSecrets && saved is not { Masks.Count: 0 }, stop);
         }
     }
 
@@ -85,5 +97,5 @@ internal sealed class FileRenderer(
             ).Rendered;
     }
 
-    private sealed record Content(string Version, byte[] Bytes);
+    private sealed record Content(SettingsSnapshot Settings, byte[] Bytes);
 }

@@ -13,7 +13,9 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, IReadOnlyList<ServiceInstance>> _instances = [];
-    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
+
+    /// <summary>The pause before the next delivery.</summary>
+    private readonly Channel<TimeSpan> _changes = Channel.CreateBounded<TimeSpan>(1);
 
     public async Task<IReadOnlyDictionary<string, IReadOnlyList<ServiceInstance>>> GetAsync(CancellationToken stop)
     {
@@ -27,26 +29,30 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
     }
 
     /// <summary>Runs until it is stopped, or until the servers refuse a service.</summary>
-    public async Task FollowAsync(Func<CancellationToken, Task<bool>> changed, CancellationToken stop)
+    /// <param name="work">Runs for the same time.</param>
+    public async Task FollowAsync(Action changed, Func<CancellationToken, Task> work, CancellationToken stop)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task[] tasks = [NotifyAsync(changed, ending.Token), .. names.Select(name => WatchAsync(name, ending.Token))];
+        Task[] tasks =
+        [
+            work(ending.Token),
+            NotifyAsync(changed, ending.Token),
+            .. names.Select(name => WatchAsync(name, ending.Token)),
+        ];
         await Task.WhenAny(tasks);
         await ending.CancelAsync();
         await Task.WhenAll(tasks);
     }
 
-    private async Task NotifyAsync(Func<CancellationToken, Task<bool>> changed, CancellationToken stop)
-    {
-        while (await _changes.Reader.ReadAsync(stop))
-        {
-            if (!await changed(stop))
-            {
-                // The file may name instances that are gone, and no further change need come.
-                _changes.Writer.TryWrite(true);
-                await Task.Delay(RetryPause, context.Time, stop);
-            }
+    /// <summary>After a failure, the file may name instances that are gone, and no further change need come.</summary>
+    public void RetryLater() => _changes.Writer.TryWrite(RetryPause);
 
+    private async Task NotifyAsync(Action changed, CancellationToken stop)
+    {
+        await foreach (var pause in _changes.Reader.ReadAllAsync(stop))
+        {
+            await Task.Delay(pause, context.Time, stop);
+            changed();
             await Task.Delay(ReloadIntervalMin, context.Time, stop);
         }
     }
@@ -58,7 +64,7 @@ internal sealed class FollowedServices(SidecarContext context, string[] names)
             if (((next as ServiceWatchEvent.Full)?.View ?? (next as ServiceWatchEvent.Changed)?.View) is { } view)
             {
                 _instances[name] = InstancesOf(view);
-                _changes.Writer.TryWrite(true);
+                _changes.Writer.TryWrite(TimeSpan.Zero);
             }
         }
     }

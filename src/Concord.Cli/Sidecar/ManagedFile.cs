@@ -21,7 +21,7 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
     public bool ToleratesFailedReload { get; init; }
 
     /// <summary>Calls must not overlap. Returns false if the file has this content already.</summary>
-    /// <param name="isPrivate">Only its owner may read a new file. An existing file keeps its mode.</param>
+    /// <param name="isPrivate">Only its owner may use a new file, and only owner and group an existing one.</param>
     /// <exception cref="CommandException">The file has its old content.</exception>
     public async Task<bool> WriteAsync(byte[] content, bool isPrivate, CancellationToken stop)
     {
@@ -30,19 +30,9 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
             var file = new FileInfo(Path);
             var target = file.LinkTarget is null ? Path : file.ResolveLinkTarget(returnFinalTarget: true)!.FullName;
             var old = File.Exists(target) ? await File.ReadAllBytesAsync(target, stop) : null;
-            if (_isVerified && old?.SequenceEqual(content) == true)
+            if (_isVerified && old?.SequenceEqual(content) == true && !(isPrivate && StagedFile.IsOpenToAll(target)))
             {
                 return false;
-            }
-
-            if (
-                isPrivate
-                && old is not null
-                && !OperatingSystem.IsWindows()
-                && File.GetUnixFileMode(target).HasFlag(UnixFileMode.OtherRead)
-            )
-            {
-                context.Log.Warn($"The settings have secrets, and every user may read {Path}. To end that: chmod o-r.");
             }
 
             await ReplaceAsync(target, content, old, isPrivate, stop);
@@ -58,10 +48,10 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
     {
         // A command such as 'nginx -t' finds the file by itself. Before the replacement, it would check the old one.
         var checksCandidate = check?.Contains(ShellCommand.FileVariable, StringComparison.Ordinal) == true;
-        using var candidate = new StagedFile(target, content);
-        using var backup = new StagedFile(target, old ?? []);
-        candidate.Write(isPrivate);
-        backup.Write(isPrivate);
+        using var candidate = new StagedFile(target, content, isPrivate);
+        using var backup = new StagedFile(target, old ?? [], isPrivate: false);
+        candidate.Write();
+        backup.Write();
         await ShellCommand.RunAsync(checksCandidate ? check : null, candidate.Path, context.Time, stop);
         var isChecked = false;
         try

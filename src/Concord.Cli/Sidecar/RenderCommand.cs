@@ -18,7 +18,9 @@ internal sealed class RenderCommand : SidecarCommand
     };
     private readonly Option<string?> _format = new("--format")
     {
-        Description = "Write all settings in this format, without a template. Default: the extension of the file",
+        Description =
+            "Write all settings in this format, without a template. env is quoted for a shell; docker-env is not, for "
+            + "Docker's --env-file and kubectl's --from-env-file. Default: the extension of the file",
     };
     private readonly Option<string[]> _services = new("--service")
     {
@@ -62,7 +64,8 @@ internal sealed class RenderCommand : SidecarCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var (context, once) = (ContextOf(call), call.Get(_once));
+        using var context = ContextOf(call);
+        var once = call.Get(_once);
         var template = call.Get(_template) is { } path ? FileTemplate.Read(path) : null;
         var format = template is null ? FormatOf(call) : "";
         var file = new ManagedFile(context, call.Get(_to)!, call.Get(_check), call.Get(_reload))
@@ -71,15 +74,14 @@ internal sealed class RenderCommand : SidecarCommand
         };
         var services = new FollowedServices(context, call.Get(_services) ?? []);
         var renderer = new FileRenderer(context, file, template, format, services);
-        await using var follower = new SettingsFollower(context, renderer.ApplyAsync);
-        follower.Confirmed += renderer.Save;
+        await using var delivery = new SettingsDelivery(context, renderer.DeliverAsync);
         try
         {
-            await follower.StartAsync(stop);
+            await delivery.StartAsync(stop);
         }
         catch (ConcordException outage) when (outage.IsTransient)
         {
-            await follower.FallBackAsync(renderer.RestoreAsync, stop);
+            await renderer.RestoreAsync(delivery.Subscription.Current, stop);
             if (!File.Exists(file.Path))
             {
                 throw;
@@ -92,15 +94,21 @@ internal sealed class RenderCommand : SidecarCommand
             context.Log.Warn($"{file.Path} keeps its content until a release is accepted.");
         }
 
-        follower.Follow();
+        renderer.Save(delivery.Subscription.Current);
         if (once)
         {
-            return follower.Rejection is null ? ExitCode.Ok : ExitCode.Failure;
+            return delivery.Subscription.State.RejectedReason is null ? ExitCode.Ok : ExitCode.Failure;
         }
 
+        delivery.LogConnection();
+        delivery.InputFailed += services.RetryLater;
         try
         {
-            await services.FollowAsync(follower.ReapplyAsync, stop);
+            await services.FollowAsync(
+                delivery.NoteNewInput,
+                ending => FollowAsync(context, delivery, renderer, ending),
+                stop
+            );
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -108,6 +116,28 @@ internal sealed class RenderCommand : SidecarCommand
         }
 
         return ExitCode.Ok;
+    }
+
+    private static async Task FollowAsync(
+        SidecarContext context,
+        SettingsDelivery delivery,
+        FileRenderer renderer,
+        CancellationToken stop
+    )
+    {
+        while (true)
+        {
+            try
+            {
+                await (delivery.IsBehind ? delivery.CatchUpAsync(stop) : delivery.WaitAsync(stop));
+                renderer.Save(delivery.Subscription.Current);
+            }
+            catch (ConcordException outage) when (outage.IsTransient)
+            {
+                // An outage is no fault of the release.
+                await context.PauseAsync(stop);
+            }
+        }
     }
 
     private string FormatOf(Invocation call) =>

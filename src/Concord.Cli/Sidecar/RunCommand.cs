@@ -14,11 +14,12 @@ internal sealed class RunCommand : SidecarCommand
     };
     private readonly Option<bool> _restart = new("--restart")
     {
-        Description = "Restart the program when its settings change, and take part in rollouts",
+        Description =
+            "Restart the program when its settings change, a few instances at a time, and take part in rollouts",
     };
     private readonly Option<bool> _pace = new("--pace")
     {
-        Description = "With --restart: let the leader pace the restarts, so that they do not all stop at once",
+        Description = "Has no effect: --restart always paces the restarts",
     };
     private readonly Option<TimeSpan?> _startTime = TimeOption.Create(
         "--start-time",
@@ -27,7 +28,7 @@ internal sealed class RunCommand : SidecarCommand
     );
     private readonly Option<TimeSpan?> _watchTime = TimeOption.Create(
         "--watch-time",
-        "A failure within this time after --start-time also rejects. Default: 1m with --pace, else only in a rollout",
+        "A failure within this time after --start-time also rejects. Default: 1m",
         canBeZero: true
     );
     private readonly Option<TimeSpan?> _stopTime = TimeOption.Create(
@@ -63,11 +64,6 @@ internal sealed class RunCommand : SidecarCommand
                 result.AddError("--register and --address belong together");
             }
 
-            if (result.GetValue(_pace) && !result.GetValue(_restart))
-            {
-                result.AddError("--pace needs --restart");
-            }
-
             if (result.GetResult(_command)?.Tokens is [{ Value: ['-', ..] } word, ..])
             {
                 result.AddError($"there is no option '{word.Value}'");
@@ -78,25 +74,24 @@ internal sealed class RunCommand : SidecarCommand
     public override IReadOnlyList<string> Examples { get; } =
     [
         "concord run orders/prod --upper -- env",
-        "concord run orders/prod --restart --pace --register orders --address http://127.0.0.1:8080 -- node server.js",
+        "concord run orders/prod --restart --register orders --address http://127.0.0.1:8080 -- node server.js",
     ];
 
     public override bool RelaysSignals => true;
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var context = ContextOf(call);
+        using var context = ContextOf(call);
         await using var program = new Supervisor(context, call.Get(_command), InstanceOf(context))
         {
             StartTime = call.Get(_startTime) ?? TimeSpan.FromSeconds(5),
-            WatchTime = call.Get(_watchTime) ?? (call.Get(_pace) ? TimeSpan.FromMinutes(1) : TimeSpan.Zero),
-            WatchesCanary = call.Get(_watchTime) != TimeSpan.Zero,
+            WatchTime = call.Get(_watchTime) ?? TimeSpan.FromMinutes(1),
             StopTime = call.Get(_stopTime) ?? TimeSpan.FromSeconds(10),
         };
         call.Host.RelaySignals(program.Signal);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var running = call.Get(_restart)
-            ? FollowAsync(context, program, call.Get(_pace), ending.Token)
+            ? FollowAsync(context, program, ending.Token)
             : RunOnceAsync(context, program, ending.Token);
         await Task.WhenAny(running, program.Exit);
         await ending.CancelAsync();
@@ -116,28 +111,24 @@ internal sealed class RunCommand : SidecarCommand
         return (ExitCode)await program.Exit.WaitAsync(stop);
     }
 
-    private static async Task FollowAsync(
-        SidecarContext context,
-        Supervisor program,
-        bool isPaced,
-        CancellationToken stop
-    )
+    private static async Task FollowAsync(SidecarContext context, Supervisor program, CancellationToken stop)
     {
-        await using var follower = new ProgramFollower(context, program, isPaced);
-        await follower.RunAsync(stop);
+        await using var restarter = new ProgramRestarter(context, program);
+        await restarter.RunAsync(stop);
     }
 
     /// <summary>A job must not run twice, and a program that gets no changes must not be chosen as a canary.</summary>
     private static async Task RunOnceAsync(SidecarContext context, Supervisor program, CancellationToken stop)
     {
         SettingsSnapshot settings;
-        await using (var follower = new SettingsFollower(context, static (_, _) => Task.CompletedTask))
+        var silent = new ConfigSubscriptionOptions { HoldReports = true };
+        await using (var delivery = new SettingsDelivery(context, static (_, _) => Task.FromResult(false), silent))
         {
-            settings = await follower.StartAsync(stop);
+            settings = await delivery.ReceiveAsync(stop);
         }
 
-        await program.TryApplyAsync(settings, static () => Task.FromResult(false), stop);
-        context.OpenCache().Save(settings);
+        await program.StartAsync(context.Variables.Of(context.Secrets.Resolve(settings).Settings), Watch.None, stop);
+        context.Cache.Save(settings);
     }
 
     private InstanceRegistration? InstanceOf(SidecarContext context) =>

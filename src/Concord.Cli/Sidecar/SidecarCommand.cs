@@ -11,6 +11,7 @@ internal abstract class SidecarCommand : CliCommand
     private readonly Argument<ConfigurationView> _view = ConfigArguments.View();
     private readonly Option<Dictionary<string, string>> _labels = ConfigArguments.Labels();
     private readonly VariableOptions _variables = new();
+    private readonly ReferenceOptions _references = new();
     private readonly Option<string?> _cacheDirectory = new("--cache-dir")
     {
         HelpName = "DIRECTORY",
@@ -29,6 +30,7 @@ internal abstract class SidecarCommand : CliCommand
     {
         Array.ForEach(own, Add);
         _variables.AddTo(this);
+        _references.AddTo(this);
         Add(_labels);
         Add(_cacheDirectory);
         Add(_cacheSecrets);
@@ -43,6 +45,7 @@ internal abstract class SidecarCommand : CliCommand
             call.Get(_view).With(call.Get(_labels)),
             log,
             _variables.Of(call, log),
+            _references.Of(call, log),
             // Settings that suit one program are not known to be good for another.
             Path.Combine(string.IsNullOrWhiteSpace(directory) ? ConfigCacheFile.DefaultDirectory : directory, Name),
             call.Get(_cacheSecrets)
@@ -56,12 +59,22 @@ internal sealed record SidecarContext(
     ConfigurationView View,
     SidecarLog Log,
     EnvironmentVariables Variables,
+    ExternalSecrets Secrets,
     string CacheDirectory,
     bool CachesSecrets
-)
+) : IDisposable
 {
+    public ConfigCacheFile Cache { get; } =
+        new(CacheDirectory, View, Log)
+        {
+            AllowClearSecrets = CachesSecrets,
+            SecretsRemedy = "To save them in clear text, add --cache-secrets",
+        };
+
     public TimeProvider Time => Call.Host.Time;
 
     /// <summary>The pause before another attempt to reach the servers.</summary>
     public Task PauseAsync(CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(1), Time, stop);
+
+    public void Dispose() => Secrets.Dispose();
 }

@@ -1,12 +1,20 @@
 namespace Concord.Cli.Sidecar;
 
 /// <summary>The next content of a file, in a temporary file until it is installed.</summary>
-internal sealed class StagedFile(string target, byte[] content) : IDisposable
+/// <param name="isPrivate">Only its owner may use a new file, and only owner and group an existing one.</param>
+internal sealed class StagedFile(string target, byte[] content, bool isPrivate) : IDisposable
 {
     // On Unix, the HResult of an IOException is errno.
     private const int Busy = 16;
     private const int ReadOnlyFileSystem = 30;
 
+    private const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+
+    /// <summary>The mode that the target gets. Null if it is new, and on Windows.</summary>
+    private readonly UnixFileMode? _mode =
+        !OperatingSystem.IsWindows() && File.Exists(target)
+            ? File.GetUnixFileMode(target) & ~(isPrivate ? Others : UnixFileMode.None)
+            : null;
     private bool _isBesideTarget = true;
     private bool _losesOwner;
 
@@ -14,14 +22,15 @@ internal sealed class StagedFile(string target, byte[] content) : IDisposable
     public string Path { get; private set; } =
         target.Insert(target.Length - System.IO.Path.GetFileName(target).Length, $".{Guid.NewGuid():N}.");
 
-    /// <param name="isPrivate">Only its owner may read a new file.</param>
-    public void Write(bool isPrivate)
+    public static bool IsOpenToAll(string path) =>
+        !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != 0;
+
+    public void Write()
     {
-        var replaces = File.Exists(target);
-        using var file = Create(isPrivate, replaces);
-        if (!OperatingSystem.IsWindows() && replaces && _isBesideTarget)
+        using var file = Create(replaces: File.Exists(target));
+        if (!OperatingSystem.IsWindows() && _mode is { } mode && _isBesideTarget)
         {
-            _losesOwner = !UnixFile.TryCopyAccess(target, file.SafeFileHandle);
+            _losesOwner = !UnixFile.TryCopyAccess(target, file.SafeFileHandle, mode);
         }
 
         file.Write(content);
@@ -35,9 +44,17 @@ internal sealed class StagedFile(string target, byte[] content) : IDisposable
         {
             // Truncating comes last, so that no reader finds an empty file, which is valid in many formats.
             using var file = new FileStream(target, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+
+            // The file is closed to others before a secret is in it, and opened again only after that is gone.
+            if (isPrivate)
+            {
+                SetMode(file);
+            }
+
             file.Write(content);
             file.SetLength(content.Length);
             file.Flush(flushToDisk: true);
+            SetMode(file);
             log.Warn($"{target} is overwritten in place. For atomic changes, mount its directory or make it writable.");
         }
         else if (_losesOwner)
@@ -48,7 +65,28 @@ internal sealed class StagedFile(string target, byte[] content) : IDisposable
 
     public void Dispose() => File.Delete(Path);
 
-    private FileStream Create(bool isPrivate, bool replaces)
+    /// <summary>Only the owner may set a mode, so an equal one is left alone.</summary>
+    private void SetMode(FileStream file)
+    {
+        if (OperatingSystem.IsWindows() || _mode is not { } mode || File.GetUnixFileMode(file.SafeFileHandle) == mode)
+        {
+            return;
+        }
+
+        try
+        {
+            File.SetUnixFileMode(file.SafeFileHandle, mode);
+        }
+        catch (UnauthorizedAccessException error) when (isPrivate)
+        {
+            throw new IOException(
+                "The settings have secrets, and every user may use the file. Let its owner run chmod o= on it.",
+                error
+            );
+        }
+    }
+
+    private FileStream Create(bool replaces)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows() && (isPrivate || replaces))

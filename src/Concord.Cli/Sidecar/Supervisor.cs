@@ -1,22 +1,24 @@
 using Concord.Client.Registry;
-using Concord.Client.Subscriptions;
 
 namespace Concord.Cli.Sidecar;
 
-/// <summary>Runs one process of a program at a time, and replaces it when its variables change.</summary>
+/// <summary>For how long after its start time a failure of the program counts against its settings.</summary>
+internal enum Watch
+{
+    None,
+    Time,
+
+    /// <summary>For the watch time, and until the rollout ends.</summary>
+    Rollout,
+}
+
+/// <summary>Runs one process of a program at a time, and watches it.</summary>
 internal sealed class Supervisor(SidecarContext context, string[] command, InstanceRegistration? instance)
     : IAsyncDisposable
 {
     private readonly TaskCompletionSource<int> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
     private RunningProgram? _running;
-
-    /// <summary>The variables of the last successful start.</summary>
-    private SortedDictionary<string, string>? _good;
-
-    /// <summary>The variables before the last restart. Null if a failure says nothing about the present ones.</summary>
-    private volatile SortedDictionary<string, string>? _former;
-
     private volatile string? _failure;
     private volatile bool _isCanary;
     private volatile bool _isInWatchTime;
@@ -28,14 +30,13 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
 
     public required TimeSpan StopTime { get; init; }
 
-    /// <summary>After a restart and its start time, a failure within this time counts against the settings.</summary>
+    /// <summary>Zero also switches <see cref="Watch.Rollout"/> off.</summary>
     public required TimeSpan WatchTime { get; init; }
 
-    /// <summary>During a rollout, a failure counts against the staged settings at any time.</summary>
-    public required bool WatchesCanary { get; init; }
-
-    /// <summary>Raised when <see cref="IsReady"/>, <see cref="IsWatched"/> or <see cref="Failure"/> changes.</summary>
+    /// <summary>Raised when the program is ready or has failed, and when its watch time ends.</summary>
     public event Action? Changed;
+
+    public string Name => command[0];
 
     /// <summary>The settings are being rolled out. Until that ends, a failure counts against them.</summary>
     public bool IsCanary
@@ -48,65 +49,67 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
     public bool IsReady => _running is { Listens.IsCompleted: true };
 
     /// <summary>True during <see cref="WatchTime"/>, and after a failure in it until the fallback.</summary>
-    public bool IsWatched => _isInWatchTime && _former is not null;
+    public bool IsWatched => _isInWatchTime;
 
-    /// <summary>Set if the program has failed while it was watched. Then call <see cref="FallBackAsync"/>.</summary>
-    public string? Failure => _failure;
+    /// <summary>It has failed while it was watched. That does not set <see cref="Exit"/>.</summary>
+    public bool HasFailed => _failure is not null;
 
     /// <summary>The exit code, once the program has ended and will not be replaced.</summary>
     public Task<int> Exit => _exit.Task;
 
-    /// <summary>The exit code of the last start that failed.</summary>
+    /// <summary>The exit code of the last failure.</summary>
     public int? FailedWith { get; private set; }
 
-    /// <summary>Starts or restarts the program. Calls must not overlap.</summary>
-    /// <param name="mayRestart">Called before a running process is stopped.</param>
-    /// <returns>False if it may not restart, or has a <see cref="Failure"/>. Nothing has changed then.</returns>
-    /// <exception cref="CommandException">The program fails with these settings. It has the former ones.</exception>
-    public async Task<bool> TryApplyAsync(
-        SettingsSnapshot settings,
-        Func<Task<bool>> mayRestart,
-        CancellationToken stop
-    )
+    /// <summary>Starts or restarts the program, and waits for its start time. Calls must not overlap.</summary>
+    /// <exception cref="CommandException">The program has failed, and does not run.</exception>
+    public async Task StartAsync(SortedDictionary<string, string> variables, Watch watch, CancellationToken stop)
     {
-        var variables = context.Variables.Of(settings.Settings);
-        if (_good is not null)
+        if (TakeRunning() is { } old)
         {
-            if (_good.SequenceEqual(variables))
+            await old.EndAsync();
+            await old.DisposeAsync();
+        }
+
+        watch = WatchTime > TimeSpan.Zero ? watch : Watch.None;
+        (_failure, _isCanary, _isInWatchTime) = (null, watch == Watch.Rollout, watch != Watch.None);
+        if (TryStart(variables) is { } started)
+        {
+            await Task.WhenAny(started.Exit, Task.Delay(StartTime, context.Time, stop));
+            stop.ThrowIfCancellationRequested();
+            if (!started.Exit.IsCompleted || await started.Exit == 0)
             {
-                lock (_lock)
-                {
-                    // The process was not started for these settings, so its failure could not count against them.
-                    _former = _failure is null ? null : _former;
-                    return _failure is null;
-                }
+                _ = WatchAsync(started);
+                return;
             }
 
-            if (!await mayRestart())
-            {
-                return false;
-            }
-
-            context.Log.Note($"Restarting {command[0]} with release {settings.Release}.");
+            FailedWith = await started.Exit;
         }
 
-        try
+        if (_isEnding || Exit.IsCompleted)
         {
-            // Staged settings that are replaced may have been aborted, so a late failure must not bring them back.
-            var stable = settings.IsStaged ? _former : null;
-            await ReplaceAsync(variables, _isCanary ? stable : _good, settings.IsStaged, stop);
-            _good = variables;
-            return true;
+            // A shutdown says nothing about the settings, so there is no verdict.
+            await Task.Delay(Timeout.Infinite, stop);
         }
-        catch (CommandException) when (_good is not null)
-        {
-            await RestoreAsync(_good, stop);
-            throw;
-        }
+
+        throw new CommandException(ExitCode.Failure, $"{command[0]} exited with code {FailedWith} while starting.");
     }
 
-    /// <summary>Starts the program with the settings before its last restart, after a <see cref="Failure"/>.</summary>
-    public Task FallBackAsync(CancellationToken stop) => RestoreAsync(_good = _former!, stop);
+    /// <summary>Says once how the program has failed while it was watched.</summary>
+    public string? TakeFailure() => Interlocked.Exchange(ref _failure, null);
+
+    /// <returns>False if it is too late, because the program has failed.</returns>
+    public bool TryEndWatch()
+    {
+        lock (_lock)
+        {
+            if (_failure is null)
+            {
+                (_isCanary, _isInWatchTime) = (false, false);
+            }
+
+            return _failure is null;
+        }
+    }
 
     public void Signal(int number)
     {
@@ -140,57 +143,6 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
         {
             await running.DisposeAsync();
         }
-    }
-
-    private async Task RestoreAsync(SortedDictionary<string, string> variables, CancellationToken stop)
-    {
-        try
-        {
-            await ReplaceAsync(variables, null, isCanary: false, stop);
-        }
-        catch (CommandException error)
-        {
-            context.Log.Warn($"The former settings fail too. {error.Message}");
-            _exit.TrySetResult(FailedWith ?? (int)ExitCode.Failure);
-        }
-    }
-
-    /// <param name="former">The variables to return to, if the new process fails while it is watched.</param>
-    private async Task ReplaceAsync(
-        SortedDictionary<string, string> variables,
-        SortedDictionary<string, string>? former,
-        bool isCanary,
-        CancellationToken stop
-    )
-    {
-        if (TakeRunning() is { } old)
-        {
-            await old.EndAsync();
-            await old.DisposeAsync();
-        }
-
-        (_former, _failure, _isCanary, _isInWatchTime) = (former, null, isCanary, WatchTime > TimeSpan.Zero);
-
-        if (TryStart(variables) is { } started)
-        {
-            await Task.WhenAny(started.Exit, Task.Delay(StartTime, context.Time, stop));
-            stop.ThrowIfCancellationRequested();
-            if (!started.Exit.IsCompleted || await started.Exit == 0)
-            {
-                _ = WatchAsync(started);
-                return;
-            }
-
-            FailedWith = await started.Exit;
-        }
-
-        if (_isEnding || Exit.IsCompleted)
-        {
-            // A shutdown says nothing about the settings, so there is no verdict.
-            await Task.Delay(Timeout.Infinite, stop);
-        }
-
-        throw new CommandException(ExitCode.Failure, $"{command[0]} exited with code {FailedWith} while starting.");
     }
 
     private RunningProgram? TakeRunning()
@@ -231,13 +183,13 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
                 return;
             }
 
-            var isWatched = _former is not null && ((_isCanary && WatchesCanary) || _isInWatchTime);
-            if (!isWatched || _isEnding || !program.IsFailure(code))
+            if (!(_isCanary || _isInWatchTime) || _isEnding || !program.IsFailure(code))
             {
                 _exit.TrySetResult(code);
                 return;
             }
 
+            FailedWith = code;
             _failure =
                 $"{command[0]} exited with code {code}, {(int)(StartTime + watched).TotalSeconds} s after its start.";
         }

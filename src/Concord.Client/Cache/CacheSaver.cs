@@ -48,8 +48,8 @@ internal sealed class CacheSaver(Action save, ILogger log)
         }
     }
 
-    /// <summary>Usually nobody waits for a write, so only the log shows that it has failed.</summary>
-    private void Save()
+    /// <summary>Writes on this thread. The service does not depend on the file, so a failure is only logged.</summary>
+    public void Save()
     {
         try
         {

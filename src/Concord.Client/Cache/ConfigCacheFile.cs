@@ -133,6 +133,11 @@ public sealed class ConfigCacheFile
         }
     }
 
+    /// <summary>Logs why the loaded settings are not used, and shows it as the <see cref="Problem"/>.</summary>
+    internal void Ignore(string reason) => _file.Ignore(reason);
+
+    internal void Delete() => _file.Delete();
+
     private byte[] Serialize(SettingsSnapshot snapshot)
     {
         using var buffer = new MemoryStream();

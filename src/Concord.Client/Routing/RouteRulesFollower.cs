@@ -13,7 +13,6 @@ namespace Concord.Client.Routing;
 public sealed class RouteRulesFollower : IAsyncDisposable
 {
     private readonly ConfigSubscription _subscription;
-    private readonly CacheSaver? _saver;
     private readonly Lock _roomGate = new();
     private InstanceRoom? _room;
     private volatile Known _known = new(null, RouteRules.None);
@@ -34,33 +33,19 @@ public sealed class RouteRulesFollower : IAsyncDisposable
             Names = service == TrafficDocuments.AllServices ? [service] : [TrafficDocuments.AllServices, service],
             Labels = labels,
         };
-        SettingsSnapshot? known = null;
-        if (cacheDirectory is not null)
-        {
-            var log = GuardedLogger.Create(client.Options.LoggerFactory, "Concord.Client.Routing");
-            var cache = new ConfigCacheFile(cacheDirectory, view, log);
-            known = cache.TryLoad(out var saved) && TryHold(saved) ? saved : null;
-            _saver = new(() => cache.Save(_subscription!.Current!), log);
-        }
-
+        var log = GuardedLogger.Create(client.Options.LoggerFactory, "Concord.Client.Routing");
         _subscription = client.Subscribe(
             view,
             new ConfigSubscriptionOptions
             {
                 Judge = Judge,
-                Known = known,
                 TryHold = TryHold,
+                Cache = cacheDirectory is null ? null : new ConfigCacheFile(cacheDirectory, view, log),
+                SavesInBackground = true,
             }
         );
-        Ready = known is null ? _subscription.FirstAttempt : Task.CompletedTask;
-        _subscription.Changed += OnChanged;
-        _subscription.Renewed += _ => _saver?.Request();
-
-        // Rules may have arrived before the handler was added.
-        if (_subscription.Current != known)
-        {
-            _saver?.Request();
-        }
+        Ready = _subscription.Current is null ? _subscription.FirstAttempt : Task.CompletedTask;
+        _subscription.Changed += _ => Changed?.Invoke(Current);
     }
 
     public string Service { get; }
@@ -105,8 +90,6 @@ public sealed class RouteRulesFollower : IAsyncDisposable
             _room?.TrySet(this, 0);
             _room = null;
         }
-
-        await (_saver?.FlushAsync() ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     private static ConfigVerdict Judge(SettingsSnapshot snapshot) =>
@@ -123,12 +106,6 @@ public sealed class RouteRulesFollower : IAsyncDisposable
         {
             return _room?.TrySet(this, InstanceRoom.BytesOf(snapshot)) ?? true;
         }
-    }
-
-    private void OnChanged(SettingsSnapshot snapshot)
-    {
-        Changed?.Invoke(Current);
-        _saver?.Request();
     }
 
     private sealed record Known(SettingsSnapshot? Snapshot, RouteRules Rules);

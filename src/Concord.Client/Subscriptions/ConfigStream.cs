@@ -1,4 +1,3 @@
-using Concord.Client.Configs;
 using Concord.Client.Connection;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
@@ -18,8 +17,8 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
         "Concord.Client.Configs"
     )
 {
-    private readonly Dictionary<int, ConfigSubscription> _subscriptions = [];
-    private readonly List<int> _removed = [];
+    private readonly Dictionary<int, ViewFeed> _subscriptions = [];
+    private readonly List<V1.WatchConfigRequest> _goodbyes = [];
     private readonly V1.Instance _instance = InstanceIdentity.Of(options.Host);
     private int _lastNumber;
     private int _connection;
@@ -40,18 +39,17 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
 
     protected override bool HasUsers_NeedsGate => _subscriptions.Count > 0;
 
-    public ConfigSubscription Add(ConfigurationView view, ConfigSubscriptionOptions subscriptionOptions)
+    public void Add(ViewFeed subscription)
     {
         lock (Gate)
         {
-            var subscription = new ConfigSubscription(this, ++_lastNumber, view, subscriptionOptions, Options, Log);
+            subscription.Attach(this, ++_lastNumber);
             _subscriptions.Add(subscription.Number, subscription);
             Start_NeedsGate();
-            return subscription;
         }
     }
 
-    public async ValueTask RemoveAsync(ConfigSubscription subscription)
+    public async ValueTask RemoveAsync(ViewFeed subscription)
     {
         Task running;
         lock (Gate)
@@ -62,7 +60,7 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
             }
 
             subscription.EndWaits();
-            _removed.Add(subscription.Number);
+            subscription.TakeGoodbye(_goodbyes);
             Wake();
             if (_subscriptions.Count > 0)
             {
@@ -91,17 +89,13 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
     protected override void Begin_NeedsGate()
     {
         _connection++;
-        _removed.Clear();
+        _goodbyes.Clear();
     }
 
     protected override TimeSpan TakeDue_NeedsGate(List<V1.WatchConfigRequest> due)
     {
-        foreach (var number in _removed)
-        {
-            due.Add(new V1.WatchConfigRequest { Unsubscribe = new() { Subscription = number } });
-        }
-
-        _removed.Clear();
+        due.AddRange(_goodbyes);
+        _goodbyes.Clear();
         var next = Timeout.InfiniteTimeSpan;
         foreach (var subscription in _subscriptions.Values)
         {
@@ -131,7 +125,7 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
             throw CallErrors.TokenRefused(refusal.Message);
         }
 
-        ConfigSubscription? subscription;
+        ViewFeed? subscription;
         lock (Gate)
         {
             subscription = _subscriptions.GetValueOrDefault(answer.Subscription);
@@ -148,7 +142,7 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
     protected override void OnLost(LostStream lost)
     {
         ClientTelemetry.StreamLost();
-        ConfigSubscription[] subscriptions;
+        ViewFeed[] subscriptions;
         lock (Gate)
         {
             subscriptions = [.. _subscriptions.Values];

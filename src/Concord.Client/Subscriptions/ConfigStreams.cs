@@ -1,5 +1,3 @@
-using Concord.Client.Configs;
-
 namespace Concord.Client.Subscriptions;
 
 /// <summary>
@@ -16,7 +14,7 @@ internal sealed class ConfigStreams(Func<ConfigStream> create) : IAsyncDisposabl
     private readonly Lock _gate = new();
     private readonly List<ConfigStream> _streams = [];
 
-    public ConfigSubscription Add(ConfigurationView view, ConfigSubscriptionOptions options)
+    public void Add(ViewFeed feed)
     {
         lock (_gate)
         {
@@ -25,7 +23,7 @@ internal sealed class ConfigStreams(Func<ConfigStream> create) : IAsyncDisposabl
                 _streams.Add(stream = create());
             }
 
-            return stream.Add(view, options);
+            stream.Add(feed);
         }
     }
 

@@ -1,3 +1,5 @@
+using Concord.Client.Cache;
+
 namespace Concord.Client.Subscriptions;
 
 /// <summary>How a subscription begins, and how it decides about new settings.</summary>
@@ -10,14 +12,20 @@ public sealed record ConfigSubscriptionOptions
     public SettingsSnapshot? Known { get; init; }
 
     /// <summary>
+    /// The last known good file. Its snapshot is judged and then counts as <see cref="Known"/>, before the subscription
+    /// is returned. Each accepted snapshot is saved in it.
+    /// </summary>
+    public ConfigCacheFile? Cache { get; init; }
+
+    /// <summary>
     /// Decides about new settings before they become current. A rejection is reported to the server with its reason. It
     /// runs on the thread that reads the stream. An exception counts as a rejection.
     /// </summary>
     public Func<SettingsSnapshot, ConfigVerdict>? Judge { get; init; }
 
     /// <summary>
-    /// Report nothing before <see cref="ConfigSubscription.StartReporting"/>. A process that is starting does not know
-    /// yet whether its settings work.
+    /// Report and save nothing before <see cref="ConfigSubscription.StartReporting"/>. A process that is starting does
+    /// not know yet whether its settings work.
     /// </summary>
     public bool HoldReports { get; init; }
 
@@ -28,15 +36,18 @@ public sealed record ConfigSubscriptionOptions
     public string Workload { get; init; } = "";
 
     /// <summary>
-    /// The instance for which this process subscribes. Only <see cref="ConfigSubscription.ReportOnBehalf"/> then
-    /// reports, because its verdict can take minutes, and the stream cannot wait.
+    /// The owner takes <see cref="ConfigSubscription.Pending"/> and calls <see cref="ConfigSubscription.Report"/>
+    /// itself, because its verdict takes long and the stream cannot wait. That includes the snapshot from the file.
     /// </summary>
+    internal bool JudgesLater { get; init; }
+
+    /// <summary>For a process with many files, which must not wait for a slow disk.</summary>
+    internal bool SavesInBackground { get; init; }
+
+    /// <summary>The instance for which this process opens a <see cref="ViewFeed"/>.</summary>
     internal Protocol.V1.Instance? OnBehalfOf { get; init; }
 
-    /// <summary>
-    /// Set if this process restarts a program for each change. Only <see cref="ConfigSubscription.ReportProgram"/> then
-    /// reports, so that the stream stays readable during a restart.
-    /// </summary>
+    /// <summary>Set if this process restarts a program for each change.</summary>
     internal Protocol.V1.ProgramRestarts ProgramRestarts { get; init; }
 
     /// <summary>Without <see cref="Known"/>: a member that is behind this revision must not answer.</summary>

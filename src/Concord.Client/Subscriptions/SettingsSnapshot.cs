@@ -59,9 +59,9 @@ public sealed class SettingsSnapshot
     /// </summary>
     /// <remarks>
     /// A subscriber with <see cref="ConfigSubscriptionOptions.OnBehalfOf"/> stores the highest number that it has seen
-    /// together with its rejection, so that both survive a restart. When <see cref="ConfigSubscription.Current"/> has a
+    /// together with its rejection, so that both survive a restart. When <see cref="ViewFeed.Received"/> has a
     /// <b>higher</b> number, it drops the rejection and tries again. It must do so before it calls
-    /// <see cref="ConfigSubscription.ReportOnBehalf"/> with that snapshot, because the report counts as the outcome of
+    /// <see cref="ViewFeed.Report"/> with that snapshot, because the report counts as the outcome of
     /// the retry. Until then it reports nothing, and the servers list it as trying again. Without a rejection, the
     /// number means nothing.
     /// </remarks>
@@ -124,6 +124,26 @@ public sealed class SettingsSnapshot
             Retry = RetryAfter(delta.Version, delta.Retry),
         };
     }
+
+    /// <summary>The same release, with these secret values in place of its own. It must not be saved.</summary>
+    internal SettingsSnapshot WithSecrets(IReadOnlyDictionary<string, string> secrets) =>
+        new(
+            Settings.ToDictionary(static one => one.Key, one => secrets.GetValueOrDefault(one.Key, one.Value)),
+            Version,
+            Release,
+            Revision,
+            Problems,
+            Nulls
+        )
+        {
+            Masks = Masks.Keys.Union(secrets.Keys).ToDictionary(static key => key, static _ => V1.SecretMask.Hidden),
+            IsStaged = IsStaged,
+            Retry = Retry,
+        };
+
+    /// <summary>Only what a report needs.</summary>
+    internal SettingsSnapshot WithoutSettings(string version) =>
+        new(ReadOnlyDictionary<string, string>.Empty, version, Release, revision: 0, []) { Retry = Retry };
 
     /// <summary>A text without the secrets of these settings, for logs, traces and reports.</summary>
     internal string Redact(string text) =>

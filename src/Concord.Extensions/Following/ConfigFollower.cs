@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Concord.Extensions.Following;
 
 /// <summary>
-/// Follows one view for all configuration providers that show it. It has the settings that they give, asks every <see
-/// cref="LiveOptionsValidator"/> before it replaces them, and writes the last known good file.
+/// Follows one view for all configuration providers that show it. It has the settings that they give, and asks every
+/// <see cref="LiveOptionsValidator"/> before it replaces them.
 /// </summary>
 internal sealed class ConfigFollower : IAsyncDisposable
 {
@@ -23,7 +23,6 @@ internal sealed class ConfigFollower : IAsyncDisposable
     private readonly ConfigCacheFile? _file;
     private readonly ILogger _log;
     private readonly Lock _gate = new();
-    private readonly Lock _saving = new();
     private readonly ReferenceResolver? _resolver;
     private readonly PeriodicTimer? _refreshTimer;
     private readonly Task _refreshing = Task.CompletedTask;
@@ -39,7 +38,6 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
     // The settings from the file, until the service has started with newer ones.
     private volatile FollowedData? _lastGood;
-    private volatile bool _confirmed;
 
     // The settings that were accepted last. MapValue may fail or give other values if it is asked again.
     private volatile FollowedData? _judged;
@@ -49,7 +47,6 @@ internal sealed class ConfigFollower : IAsyncDisposable
         Settings = settings;
         _log = GuardedLogger.Create(client.Options.LoggerFactory, "Concord.Configuration");
         _resolver = settings.References is null ? null : new(settings.References);
-        _confirmed = !settings.ConfirmedByHost;
         if (settings.CacheDirectory is { } directory)
         {
             _file = new ConfigCacheFile(directory, settings.View, _log, settings.Protector)
@@ -58,31 +55,26 @@ internal sealed class ConfigFollower : IAsyncDisposable
             };
         }
 
-        SettingsSnapshot? known = null;
-        if (_file?.TryLoad(out known) == true)
+        // The file is judged on this thread. The lock keeps the settings of a server waiting until it is taken.
+        lock (_changing)
         {
-            if (TryMap(known, out var mapped, out var fault))
+            _subscription = client.Subscribe(
+                settings.View,
+                new ConfigSubscriptionOptions
+                {
+                    Cache = _file,
+                    Judge = Judge,
+                    HoldReports = settings.ConfirmedByHost,
+                    Workload = settings.Workload ?? client.Options.Host,
+                }
+            );
+            if (_judged is { } saved)
             {
-                _data = _lastGood = mapped;
-                ExtensionsLog.CacheLoaded(_log, settings.View, known.Release, _file.Path);
-            }
-            else
-            {
-                ExtensionsLog.CacheNotUsed(_log, _file.Path, fault);
-                known = null;
+                _data = _lastGood = saved;
+                ExtensionsLog.CacheLoaded(_log, settings.View, saved.Snapshot!.Release, _file!.Path);
             }
         }
 
-        _subscription = client.Subscribe(
-            settings.View,
-            new ConfigSubscriptionOptions
-            {
-                Known = known,
-                Judge = Judge,
-                HoldReports = settings.ConfirmedByHost,
-                Workload = settings.Workload ?? client.Options.Host,
-            }
-        );
         Usage = new(this, _subscription, client.Options.TimeProvider, _log);
         Start = settings.ConfirmedByHost
             ? new(_subscription, client.Options.TimeProvider, settings.StopForRestart ? ExitForRestart : null)
@@ -90,7 +82,7 @@ internal sealed class ConfigFollower : IAsyncDisposable
         _subscription.Changed += OnChanged;
         _subscription.Renewed += OnChanged;
         // A snapshot may have arrived before the handler was added.
-        if (_subscription.Current is { } current && current != known)
+        if (_subscription.Current is { } current && current != _data.Snapshot)
         {
             OnChanged(current);
         }
@@ -242,12 +234,6 @@ internal sealed class ConfigFollower : IAsyncDisposable
         }
 
         _lastGood = null;
-        _confirmed = true;
-        if (ServerHasAnswered)
-        {
-            Save();
-        }
-
         _subscription.StartReporting();
     }
 
@@ -430,11 +416,6 @@ internal sealed class ConfigFollower : IAsyncDisposable
         {
             Replace(_judged is { } judged && judged.Snapshot == snapshot ? judged : Map(snapshot));
         }
-
-        if (_confirmed)
-        {
-            Save();
-        }
     }
 
     private void Replace(FollowedData data)
@@ -478,18 +459,6 @@ internal sealed class ConfigFollower : IAsyncDisposable
         {
             // A listener has failed. The new values are still in use.
             ExtensionsLog.ListenerFailed(_log, WithheldMessages.OfListener(error, this), Settings.View);
-        }
-    }
-
-    private void Save()
-    {
-        // The start of the host and the stream both save. The slower one must not write an older release.
-        lock (_saving)
-        {
-            if (_subscription.Current is { } snapshot)
-            {
-                _file?.Save(snapshot);
-            }
         }
     }
 

@@ -3,7 +3,6 @@ using System.Reflection;
 using Concord.Client;
 using Concord.Client.Cache;
 using Concord.Client.Configs;
-using Concord.Extensions.References;
 using Microsoft.Extensions.Configuration;
 
 namespace Concord.Extensions.Following;
@@ -59,7 +58,7 @@ internal static class SettingsResolver
         var cached = options.Cache.Enabled && Flag(section?["Cache:Enabled"], true, "Cache:Enabled", faults);
         var enabled = options.Enabled ?? Flag(section?["Enabled"], true, "Enabled", faults);
         var precedence = options.Precedence ?? PrecedenceOf(section?["Precedence"], faults);
-        var references = ReferenceSettings.From(options.References, faults);
+        var references = options.References.ToSettings(faults);
         var release = options.Release ?? ReleaseOf(section?["Release"], faults);
         if (release < 0)
         {

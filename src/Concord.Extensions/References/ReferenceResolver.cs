@@ -8,7 +8,8 @@ namespace Concord.Extensions.References;
 internal readonly record struct Resolution(string Reference, string? Value, string? Fault);
 
 /// <summary>Reads references from the sources that the service allows. It keeps no values.</summary>
-internal sealed class ReferenceResolver(ReferenceSettings settings) : IDisposable
+/// <param name="refusal">Tells how to allow a source. Without it, the message names the option of a service.</param>
+internal sealed class ReferenceResolver(ReferenceSettings settings, string? refusal = null) : IDisposable
 {
     /// <summary>Kubernetes has the same limit for a secret.</summary>
     public const int BytesMax = 1 << 20;
@@ -104,11 +105,11 @@ internal sealed class ReferenceResolver(ReferenceSettings settings) : IDisposabl
         return Environment.GetEnvironmentVariable(name) ?? throw new ReferenceException("The variable is not set.");
     }
 
-    private static void Require(bool isAllowed, string option)
+    private void Require(bool isAllowed, string option)
     {
         if (!isAllowed)
         {
-            throw new ReferenceException($"The service does not allow it (option References.{option}).");
+            throw new ReferenceException(refusal ?? $"The service does not allow it (option References.{option}).");
         }
     }
 }

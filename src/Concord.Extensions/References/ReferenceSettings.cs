@@ -1,9 +1,7 @@
-using Concord.Client;
-
 namespace Concord.Extensions.References;
 
 /// <summary>
-/// Checked <see cref="ConcordReferenceOptions"/>. Each list is one text with an entry in each line, so that equal
+/// The sources that a service or a command allows. Each list is one text with an entry in each line, so that equal
 /// settings compare as equal.
 /// </summary>
 internal sealed record ReferenceSettings(
@@ -16,34 +14,14 @@ internal sealed record ReferenceSettings(
     Action<SocketsHttpHandler>? ConfigureVaultHandler
 )
 {
-    /// <returns>Null if no source is allowed.</returns>
-    public static ReferenceSettings? From(ConcordReferenceOptions options, List<string> faults)
-    {
-        if (options.VaultPaths.Count + options.Files.Count + options.Variables.Count == 0)
-        {
-            return null;
-        }
-
-        if (options.RefreshInterval < TimeSpan.FromMilliseconds(1))
-        {
-            faults.Add($"References.RefreshInterval is {options.RefreshInterval}: set a positive time.");
-        }
-
-        faults.AddRange(
-            options
-                .Files.Where(static path => !Path.IsPathFullyQualified(path))
-                .Select(static path => $"References.Files has '{path}': give an absolute path.")
-        );
-        return new(
-            string.Join('\n', options.VaultPaths),
-            string.Join('\n', options.Files.Where(Path.IsPathFullyQualified).Select(Path.GetFullPath)),
-            string.Join('\n', options.Variables),
-            LongTimes.ForTimer(options.RefreshInterval),
-            options.VaultPaths.Count > 0 ? AddressOfVault(options, faults) : null,
-            options.VaultToken,
-            options.ConfigureVaultHandler
-        );
-    }
+    /// <summary>Null if the text is no URL of HTTP or HTTPS.</summary>
+    /// <param name="text">Null stands for the variable VAULT_ADDR.</param>
+    public static Uri? AddressOfVault(string? text) =>
+        (text ?? Environment.GetEnvironmentVariable("VAULT_ADDR"))?.TrimEnd('/') is { } url
+        && Uri.TryCreate($"{url}/", UriKind.Absolute, out var address)
+        && address.Scheme is "http" or "https"
+            ? address
+            : null;
 
     public bool AllowsVaultPath(string path) => Entries(VaultPaths).Any(allowed => IsAtOrBelow(path, allowed, '/'));
 
@@ -57,21 +35,6 @@ internal sealed record ReferenceSettings(
             .Any(allowed =>
                 allowed.EndsWith('*') ? name.StartsWith(allowed[..^1], StringComparison.Ordinal) : name == allowed
             );
-
-    private static Uri? AddressOfVault(ConcordReferenceOptions options, List<string> faults)
-    {
-        var text = options.VaultAddress?.OriginalString ?? Environment.GetEnvironmentVariable("VAULT_ADDR");
-        if (
-            Uri.TryCreate(text?.TrimEnd('/') + "/", UriKind.Absolute, out var address)
-            && address.Scheme is "http" or "https"
-        )
-        {
-            return address;
-        }
-
-        faults.Add("References.VaultPaths needs an address: set References.VaultAddress or VAULT_ADDR to Vault's URL.");
-        return null;
-    }
 
     private static string[] Entries(string list) => list.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 

@@ -21,6 +21,9 @@ internal sealed class ResolvedReferences
 
     public IEnumerable<string> References => _secrets.Keys;
 
+    /// <summary>The value of each reference.</summary>
+    public IReadOnlyDictionary<string, string> Secrets => _secrets;
+
     /// <summary>
     /// Resolves the references of other settings. Those in use keep their values, so an outage of Vault does not stop
     /// a release that has no new reference. It blocks, because .NET loads configuration synchronously.

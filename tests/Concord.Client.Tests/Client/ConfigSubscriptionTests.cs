@@ -1,6 +1,9 @@
 using Concord.Client;
+using Concord.Client.Cache;
 using Concord.Client.Subscriptions;
 using Concord.Protocol.V1;
+using Concord.Tests.Cli;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Outcome = Concord.Protocol.V1.WatchConfigRequest.Types.Outcome;
 
@@ -117,9 +120,9 @@ public sealed class ConfigSubscriptionTests
     {
         await using var server = await FakeConfigServer.StartAsync(("a", "1"));
         await using var client = new ConcordClient(TestClients.Options(server.Endpoint));
-        var subscription = client.Subscribe(TestClients.Orders, new() { OnBehalfOf = new(), KnownRevision = 101 });
+        var subscription = client.OpenFeed(TestClients.Orders, new() { OnBehalfOf = new(), KnownRevision = 101 });
         Assert.Equal(101, (await server.NextSubscribeAsync()).KnownRevision);
-        subscription.ReportOnBehalf(await subscription.WaitForServerAsync(Stop), rejection);
+        subscription.Report(await subscription.WaitForServerAsync(Stop), rejection);
         Assert.NotEmpty((await server.NextReportAsync()).Version);
 
         server.Publish(("a", "2"));
@@ -419,7 +422,7 @@ public sealed class ConfigSubscriptionTests
                 reports.Add((report.Release, report.Outcome));
             }
 
-            return request.Subscribe?.Subscription == other.Number;
+            return request.Subscribe?.Subscription == other.Feed.Number;
         });
         isJudged.Set();
 
@@ -428,7 +431,7 @@ public sealed class ConfigSubscriptionTests
 
         async Task<(long, Outcome)> NextOfAsync(ConfigSubscription one)
         {
-            var report = (await server.NextAsync(request => request.Report?.Subscription == one.Number)).Report;
+            var report = (await server.NextAsync(request => request.Report?.Subscription == one.Feed.Number)).Report;
             return (report.Release, report.Outcome);
         }
     }
@@ -512,8 +515,8 @@ public sealed class ConfigSubscriptionTests
             await using var last = client.Subscribe(TestClients.Orders with { Environment = $"e{second}" });
             await server.NextAsync(request =>
             {
-                asked += request.Subscribe?.Subscription == refused.Number ? 1 : 0;
-                return request.Subscribe?.Subscription == last.Number;
+                asked += request.Subscribe?.Subscription == refused.Feed.Number ? 1 : 0;
+                return request.Subscribe?.Subscription == last.Feed.Number;
             });
         }
 
@@ -534,6 +537,51 @@ public sealed class ConfigSubscriptionTests
                 "it is asked for"
             );
         }
+    }
+
+    [Fact]
+    public async Task Only_accepted_settings_are_saved_and_the_file_is_judged_when_it_is_loaded()
+    {
+        using var directory = new TemporaryDirectory();
+        await using var server = await FakeConfigServer.StartAsync(("a", "1"));
+        await using var client = new ConcordClient(TestClients.Options(server.Endpoint));
+        await using var offline = new ConcordClient(TestClients.Options(TestClients.Dead()));
+        var file = new ConfigCacheFile(directory.Path, TestClients.Orders, NullLogger.Instance);
+        client.Subscribe(TestClients.Orders, Rejecting("2"));
+        await server.NextReportAsync();
+        server.Publish(("a", "2"));
+        await server.NextReportAsync();
+
+        Assert.Equal("1", offline.Subscribe(TestClients.Orders, Rejecting("2")).Current!.Settings["a"]);
+        Assert.Null(offline.Subscribe(TestClients.Orders, Rejecting("1")).Current);
+        Assert.Equal("wrong", file.Problem);
+
+        ConfigSubscriptionOptions Rejecting(string value) =>
+            new()
+            {
+                Cache = file,
+                Judge = one => one.Settings["a"] == value ? ConfigVerdict.Rejected("wrong") : ConfigVerdict.Accepted,
+            };
+    }
+
+    [Fact]
+    public async Task A_late_verdict_is_reported_and_leaves_newer_settings_pending()
+    {
+        await using var server = await FakeConfigServer.StartAsync(("a", "1"));
+        await using var client = new ConcordClient(TestClients.Options(server.Endpoint));
+        var subscription = client.Subscribe(TestClients.Orders, new() { JudgesLater = true });
+        var first = await subscription.WaitForServerAsync(Stop);
+        server.Publish(("a", "2"));
+        await Wait.UntilAsync(() => subscription.Pending?.Release == 2, "release 2 is pending");
+        Assert.Null(subscription.Current);
+
+        subscription.Report(first, null);
+        Assert.Equal(1, (await server.NextReportAsync()).Release);
+        subscription.Report(subscription.Pending!, "wrong");
+
+        var report = await server.NextReportAsync();
+        Assert.Equal((2L, "wrong"), (report.Release, report.Reason));
+        Assert.Equal((first, null), (subscription.Current, subscription.Pending));
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class PacedRunTests : SidecarHost
 
         // The log has the value for each start, and a dash for each stop.
         Write("program", "trap 'printf - >>log; sleep 0.5; exit' TERM; printf $v >>log; while :; do sleep 0.05; done");
-        const string Run = "concord run --restart --pace --start-time 2s -- sh program";
+        const string Run = "concord run --restart --start-time 2s -- sh program";
         await using OutsideProgram first = Shell(Run),
             second = Shell(Run),
             third = Shell(Run);

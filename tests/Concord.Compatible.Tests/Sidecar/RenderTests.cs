@@ -152,6 +152,43 @@ public sealed class RenderTests : SidecarHost
         Assert.Equal("longer-and-old\nv='1'\n71:72:640\na.env", await run.FinishAsync());
     }
 
+    [Theory]
+    [InlineData("mv file d/a.env")]
+    [InlineData("mount --bind file d/a.env")]
+    public async Task A_secret_closes_an_existing_file_to_others_unless_it_is_rejected(string placing)
+    {
+        await using var probe = Shell("unshare -m true || echo refused");
+        Assert.SkipUnless(await probe.FinishAsync() == "", "needs the right to mount");
+        await Host.PublishSecretAsync("orders/prod", "password", "correct-horse");
+
+        await using var run = Shell(
+            $"""
+            mkdir d; touch d/a.env; echo old >file; chmod 664 file; {placing}
+            (concord render --to d/a.env --once --check 'stat -c %a d/a.env >seen; false') || cat seen d/a.env
+            stat -c %a d/a.env
+            (concord render --to d/a.env --once); stat -c %a d/a.env
+            """,
+            "unshare",
+            "-m"
+        );
+
+        Assert.Equal("660\nold\n664\n660", await run.FinishAsync());
+    }
+
+    [Fact]
+    public async Task An_env_file_for_Docker_has_no_quotes_and_refuses_a_line_break()
+    {
+        string[] options = ["--to", PathOf("a"), "--format", "docker-env", "--once"];
+        await Host.PublishAsync("orders/prod", """{"Db":{"Host":"db"},"log.level":" it's \"$1\" #"}""");
+        await RunAsync("render", options);
+        await Host.PublishAsync("orders/prod", """{"Key":"a\nPATH=/mine"}""");
+
+        var run = await RunAsync("render", options);
+
+        Assert.Equal((1, "Db__Host=db\nlog.level= it's \"$1\" #\n"), (run.ExitCode, Read("a")));
+        Assert.Contains("Key has a line break", run.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_pipe_is_not_replaced()
     {

@@ -11,8 +11,8 @@ namespace Concord.Tests.Compatible;
 public sealed class RunTests : SidecarHost
 {
     [Theory]
-    [InlineData("Db__Host-$Path", "db-")]
-    [InlineData("DB_HOST-$LD_PRELOAD", "db-", "--upper")]
+    [InlineData("Db__Host-$Path", "db-/mine", "--allow", "Path")]
+    [InlineData("DB_HOST", "db", "--upper", "--allow", "PATH")]
     [InlineData("PATH", "/mine", "--upper", "--allow", "PATH")]
     [InlineData("APP_PATH", "/mine", "--upper", "--prefix", "APP_")]
     public async Task The_program_gets_variables_and_gives_its_exit_code(
@@ -21,11 +21,87 @@ public sealed class RunTests : SidecarHost
         params string[] options
     )
     {
-        await Host.PublishAsync("orders/prod", """{"Db":{"Host":"db"},"Path":"/mine","ld":{"preload":"x.so"}}""");
+        await Host.PublishAsync("orders/prod", """{"Db":{"Host":"db"},"Path":"/mine"}""");
 
         var run = await RunAsync("run", [.. options, "--", "sh", "-c", $"echo ${name} >>{PathOf("out")}; exit 42"]);
 
         Assert.Equal((42, value + "\n"), (run.ExitCode, Read("out")));
+    }
+
+    [Theory]
+    [InlineData("JAVA_OPTS", 1, "may not set JAVA_OPTS")]
+    [InlineData("LD_PRELOAD", 1, "--allow LD_PRELOAD")]
+    [InlineData("Big", (128 << 10) - 4, "'Big' is too long")]
+    public async Task A_variable_that_cannot_be_set_rejects_the_release_without_a_restart(
+        string key,
+        int length,
+        string reason
+    )
+    {
+        string[] program = ["--start-time", "0", "--", "sh", "-c", $"echo $v >>{PathOf("out")}; exec sleep 600"];
+        await Host.PublishAsync("orders/prod", $$"""{"v":1,"Big":"{{new string('x', (128 << 10) - 5)}}"}""");
+        _ = RunAsync("run", ["--restart", .. program]);
+        await UntilAsync("out", "1");
+
+        await Host.PublishAsync("orders/prod", $$"""{"v":2,"{{key}}":"{{new string('x', length)}}"}""");
+
+        await Host.UntilPrintsAsync("config instances orders/prod", "rejected 2, keeps 1");
+        var once = await RunAsync("run", program);
+        Assert.Equal((1, "1\n"), (once.ExitCode, Read("out")));
+        Assert.Contains(reason, once.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("config revert 2 -m why", "0")]
+    [InlineData("config revert 2 -m why", "1h")]
+    [InlineData("config rollback orders/prod --to 1 -m why", "0")]
+    public async Task Settings_that_were_taken_back_never_return(string undo, string startTime)
+    {
+        await Host.PublishAsync("orders/prod", """{"v":"right"}""");
+        await Host.PublishAsync("orders/prod", """{"v":"harmful"}""");
+        var program = $"echo $v >>{PathOf("out")}; until [ -e {PathOf("fail-")}$v ]; do sleep 0.05; done; exit 3";
+        string[] options = ["--restart", "--start-time", startTime, "--", "sh", "-c", program];
+        if (startTime == "0")
+        {
+            // It has never seen the settings that return.
+            var run = RunAsync("run", options);
+            await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
+            await UntilAsync("out", "harmful");
+            await Host.CliAsync(undo.Split(' '));
+            await Host.UntilPrintsAsync("config instances orders/prod", "applied 3");
+            Write("fail-right", "");
+            Assert.Equal(3, (await run).ExitCode);
+        }
+        else
+        {
+            // Only the last known good file has them.
+            await RunAsync("run", "--", "sh", "-c", $"echo $v >>{PathOf("out")}");
+            await Host.CliAsync(undo.Split(' '));
+            Write("fail-right", "");
+            Assert.Equal(3, (await RunAsync("run", options)).ExitCode);
+            IsDown = true;
+            Assert.Equal(5, (await RunAsync("run", options)).ExitCode);
+        }
+
+        Assert.Equal("harmful\nright\n", Read("out"));
+    }
+
+    [Fact]
+    public async Task A_revert_of_another_configuration_leaves_the_fallback()
+    {
+        await Host.PublishAsync("orders/prod/other", """{"x":1}""");
+        await Host.PublishAsync("orders/prod/other", """{"x":2}""");
+        await Host.PublishAsync("orders/prod", """{"v":"good"}""");
+        var program = $"until [ -e {PathOf("fail-")}$v ]; do sleep 0.05; done; exit 3";
+        _ = RunAsync("run", [.. "--restart --start-time 0 -- sh -c".Split(' '), program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 3");
+        await Host.CliAsync("config", "revert", "2", "-m", "why");
+        await Host.PublishAsync("orders/prod", """{"v":"bad"}""");
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 5");
+
+        Write("fail-bad", "");
+
+        await Host.UntilPrintsAsync("config instances orders/prod", "rejected 5, keeps 3");
     }
 
     [Fact]
@@ -109,15 +185,13 @@ public sealed class RunTests : SidecarHost
         await Host.UntilPrintsAsync("rollout status 2", "sh exited with code 3");
     }
 
-    [Theory]
-    [InlineData("--restart")]
-    [InlineData("--restart --pace")]
-    public async Task A_retry_starts_the_program_once_more_and_only_after_a_rejection(string options)
+    [Fact]
+    public async Task A_retry_starts_the_program_once_more_and_only_after_a_rejection()
     {
         await Host.PublishAsync("orders/prod", """{"v":"old"}""");
         Write("works-old", "");
         var program = $"echo $v >>{PathOf("out")}; [ -e {PathOf("works-")}$v ] && exec sleep 600";
-        _ = RunAsync("run", [.. options.Split(' '), "--start-time", "2s", "--", "sh", "-c", program]);
+        _ = RunAsync("run", ["--restart", "--start-time", "2s", "--", "sh", "-c", program]);
         await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
         await Host.PublishAsync("orders/prod", """{"v":"new"}""");
         await Host.UntilPrintsAsync("config instances orders/prod", "rejected 2");
@@ -167,7 +241,7 @@ public sealed class RunTests : SidecarHost
     {
         await Host.PublishAsync("orders/prod", """{"v":"good"}""");
         var program = $"until [ -e {PathOf("fail-")}$v ]; do sleep 0.05; done; exit 3";
-        _ = RunAsync("run", [.. "--restart --watch-time 1h --start-time 0 -- sh -c".Split(' '), program]);
+        _ = RunAsync("run", [.. "--restart --start-time 0 -- sh -c".Split(' '), program]);
         await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
         await Host.PublishAsync("orders/prod", """{"v":"bad"}""");
         await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
@@ -178,9 +252,9 @@ public sealed class RunTests : SidecarHost
     }
 
     [Theory]
-    [InlineData("--restart", false)]
-    [InlineData("--restart --pace", true)]
-    public async Task A_late_failure_ends_run_by_default_and_after_an_abort(string options, bool isAborted)
+    [InlineData("--restart --watch-time 0", false)]
+    [InlineData("--restart", true)]
+    public async Task A_late_failure_ends_run_without_a_watch_time_and_after_an_abort(string options, bool isAborted)
     {
         await Host.PublishAsync("orders/prod", """{"v":"a"}""");
         var program = $"echo $v >>{PathOf("out")}; until [ -e {PathOf("fail")} ]; do sleep 0.05; done; exit 3";
@@ -209,11 +283,11 @@ public sealed class RunTests : SidecarHost
         await Host.PublishAsync("orders/prod", """{"v":1}""");
 
         // It never ends its start, so it keeps the permit from the other one.
-        await using var starting = Shell("concord run --restart --pace --start-time 1h -- sleep 600");
+        await using var starting = Shell("concord run --restart --start-time 1h -- sleep 600");
         await Host.UntilPrintsAsync("config instances orders/prod", "delivered 1");
         _ = RunAsync(
             "run",
-            [.. "--restart --pace --start-time 0 -- sh -c".Split(' '), $"echo $v >>{PathOf("out")}; exec sleep 600"]
+            [.. "--restart --start-time 0 -- sh -c".Split(' '), $"echo $v >>{PathOf("out")}; exec sleep 600"]
         );
         await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
         await Host.PublishAsync("orders/prod", """{"v":2}""");

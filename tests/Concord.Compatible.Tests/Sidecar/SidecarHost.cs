@@ -1,3 +1,4 @@
+using Concord.Cli.Sidecar;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
@@ -61,10 +62,21 @@ public abstract class SidecarHost : IAsyncLifetime
         var running = new CliStart
         {
             Endpoint = IsDown ? $"http://127.0.0.1:{ReservedPorts.Next()}" : Host.Cluster.ClientUrl(0),
-            Time = TimeProvider.System,
+            Time = new FrequentRefreshes(),
             Stop = _stop.Token,
         }.RunAsync([verb, "orders/prod", "--cache-dir", PathOf("cache"), "--timeout", IsDown ? "1s" : "30s", .. args]);
         _commands.Add(running);
         return running;
+    }
+
+    /// <summary>The real time, except that references are read again without a long pause.</summary>
+    private sealed class FrequentRefreshes : TimeProvider
+    {
+        private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            period == ExternalSecrets.RefreshInterval
+                ? base.CreateTimer(callback, state, Interval, Interval)
+                : base.CreateTimer(callback, state, dueTime, period);
     }
 }

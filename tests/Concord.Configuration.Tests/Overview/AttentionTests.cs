@@ -46,8 +46,8 @@ public sealed class AttentionTests
         await team.OkAsync("pat", "config put orders/dev a=1", "config publish orders/dev -m m");
         await using var client = team.Server.Client("root", "root");
         var workload = new Instance { Id = "web", Host = "web" };
-        await using var web = client.Subscribe(new("orders", "dev"), new() { OnBehalfOf = workload });
-        web.ReportOnBehalf(await web.WaitForServerAsync(Cancellation), null);
+        await using var web = client.OpenFeed(new("orders", "dev"), new() { OnBehalfOf = workload });
+        web.Report(await web.WaitForServerAsync(Cancellation), null);
         await Wait.UntilAsync(async () => (await ActivityAsync(team)).Instances.Applied == 1, "it has reported");
 
         await team.OkAsync("pat", "config put orders/dev a=2", "rollout start orders/dev -m m");

@@ -18,21 +18,21 @@ public sealed class PodRolloutTests
         await using var cluster = await RolloutCluster.StartAsync(members: 2, instances: 0);
         await using var first = ClientOf(cluster, 0);
         await using var second = ClientOf(cluster, 1);
-        ConfigSubscription[] workloads = [await FollowAsync(first, "web"), await FollowAsync(second, "api")];
+        ViewFeed[] workloads = [await FollowAsync(first, "web"), await FollowAsync(second, "api")];
 
         // Pods are no verdict, and those beyond the list are still counted.
-        workloads[0].ReportPods(workloads[0].Current!, 3, Pods(3, ready: 2));
-        workloads[1].ReportPods(workloads[1].Current!, 5_000, Pods(5_000, ready: 4_999));
+        workloads[0].ReportPods(workloads[0].Received!, 3, Pods(3, ready: 2));
+        workloads[1].ReportPods(workloads[1].Received!, 5_000, Pods(5_000, ready: 4_999));
         await cluster.UntilAsync("(?s)delivered 1.* 4999 of 5000 pods.*delivered 1.* 2 of 3 pods", "config instances");
 
-        Array.ForEach(workloads, static one => one.ReportOnBehalf(one.Current!, null));
+        Array.ForEach(workloads, static one => one.Report(one.Received!, null));
         await cluster.UntilAsync("(?s)applied 1.*applied 1", "config instances");
         await cluster.RollAsync("new", 0, "has started", "--steps 100 --bake 1s");
         await cluster.UntilAsync("; 0 of 5003 pods ready", "rollout status 2");
         foreach (var workload in workloads)
         {
-            await Wait.UntilAsync(() => workload.Current!.Release == 2, "it has the release");
-            workload.ReportPods(workload.Current!, 3, Pods(2, ready: 1));
+            await Wait.UntilAsync(() => workload.Received!.Release == 2, "it has the release");
+            workload.ReportPods(workload.Received!, 3, Pods(2, ready: 1));
         }
 
         await cluster.UntilAsync("; 2 of 6 pods ready", "rollout status 2");
@@ -44,12 +44,12 @@ public sealed class PodRolloutTests
         await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);
         await using var client = ClientOf(cluster, 0);
         var web = await FollowAsync(client, "web");
-        web.ReportOnBehalf(web.Current!, null);
+        web.Report(web.Received!, null);
         await cluster.UntilAsync("applied 1", "config instances");
         await cluster.RollAsync("new", 0, "warning: The first step of a rollout replaces all pods", "--dry-run");
 
         var canary = await FollowAsync(client, "canary");
-        canary.ReportOnBehalf(canary.Current!, null);
+        canary.Report(canary.Received!, null);
         await cluster.UntilAsync(
             "(?s)^(?!.*replaces all pods).*2 Kubernetes workloads",
             "rollout start shop/prod -m m --dry-run"
@@ -98,7 +98,7 @@ public sealed class PodRolloutTests
     private static ConcordClient ClientOf(RolloutCluster cluster, int member) =>
         new(TestClients.Options(new Uri(cluster.Servers.ClientUrl(member))));
 
-    private static async Task<ConfigSubscription> FollowAsync(ConcordClient client, string name)
+    private static async Task<ViewFeed> FollowAsync(ConcordClient client, string name)
     {
         var workload = new Protocol.V1.Instance
         {
@@ -106,7 +106,7 @@ public sealed class PodRolloutTests
             Host = $"{name}.default",
             Client = "concord-sync/0.5.0",
         };
-        var subscription = client.Subscribe(new("shop", "prod"), new() { OnBehalfOf = workload });
+        var subscription = client.OpenFeed(new("shop", "prod"), new() { OnBehalfOf = workload });
         await subscription.WaitForServerAsync(TestContext.Current.CancellationToken);
         return subscription;
     }

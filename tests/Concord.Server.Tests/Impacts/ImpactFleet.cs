@@ -101,7 +101,7 @@ public abstract class ImpactFleet : SecretServers, IAsyncLifetime
 
     /// <summary>The instance has its host as its id.</summary>
     /// <param name="reports">False leaves out its first report.</param>
-    private protected async Task<ConfigSubscription> ConnectAsync(
+    private protected async Task<ViewFeed> ConnectAsync(
         string user,
         Protocol.V1.Instance instance,
         ConfigurationView? view = null,
@@ -109,12 +109,12 @@ public abstract class ImpactFleet : SecretServers, IAsyncLifetime
     )
     {
         instance.Id = instance.Host;
-        var subscription = ClientOf(user).Subscribe(view ?? new("shop", "prod"), new() { OnBehalfOf = instance });
+        var subscription = ClientOf(user).OpenFeed(view ?? new("shop", "prod"), new() { OnBehalfOf = instance });
         _owned.Add(subscription);
-        await Wait.UntilAsync(() => subscription.Current is not null, $"{instance.Id} has its settings");
+        await Wait.UntilAsync(() => subscription.Received is not null, $"{instance.Id} has its settings");
         if (reports)
         {
-            subscription.ReportOnBehalf(subscription.Current!, null);
+            subscription.Report(subscription.Received!, null);
             await Wait.UntilAsync(HasReportedAsync, $"{instance.Id} has reported");
         }
 

@@ -182,14 +182,14 @@ public sealed class RolloutPageTests(RestServer server) : IClassFixture<RestServ
             Host = "web.default",
             Client = "concord-sync/0.5.0",
         };
-        var web = client.Subscribe(new("shop", "prod"), new() { OnBehalfOf = workload });
-        web.ReportOnBehalf(await web.WaitForServerAsync(TestContext.Current.CancellationToken), null);
+        var web = client.OpenFeed(new("shop", "prod"), new() { OnBehalfOf = workload });
+        web.Report(await web.WaitForServerAsync(TestContext.Current.CancellationToken), null);
         await RunAsync("config put shop/prod mode=new");
         await ShowsAsync("apps/shop/prod/changes", ".impact", "The first step of a rollout replaces all pods");
 
         await RunAsync("rollout start shop/prod -m m");
-        await Wait.UntilAsync(() => web.Current!.Release == 2, "it is a canary");
-        web.ReportPods(web.Current!, 3, [new() { Name = "a", Ready = true }, new() { Name = "b", Ready = true }]);
+        await Wait.UntilAsync(() => web.Received!.Release == 2, "it is a canary");
+        web.ReportPods(web.Received!, 3, [new() { Name = "a", Ready = true }, new() { Name = "b", Ready = true }]);
         await ShowsAsync("rollouts/2", "[aria-current=step]", "2 of 3 pods ready");
         await ShowsAsync("rollouts/2", "[aria-label=Canaries]", "2 of 3 pods ready");
 
