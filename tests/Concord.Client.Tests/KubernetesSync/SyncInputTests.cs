@@ -196,16 +196,19 @@ public sealed class SyncInputTests
 
     [Theory]
     [InlineData("Größe", 1, "cannot have the key")]
-    [InlineData("Size", (1 << 20) + 1, "1 MiB")]
+    [InlineData("Size", 110_000, "1 MiB")]
+    [InlineData("Size", 140_000, "too long for a variable")]
+    [InlineData("LD_AUDIT", 1, "the annotation concord/allow: LD_AUDIT")]
     public void Settings_that_fit_no_secret_are_rejected(string key, int length, string expected)
     {
-        var settings = new SettingsSnapshot(new Dictionary<string, string> { [key] = new('x', length) }, "v", 1, 1, []);
+        var values = Enumerable.Range(0, 10).ToDictionary(number => $"{key}{number}", _ => new string('x', length));
+        var settings = new SettingsSnapshot(values, "v", 1, 1, []);
 
         var error = Assert.Throws<CommandException>(() =>
             SettingsSecret.Of("name", With("concord/upper", "false"), settings, null, Assert.Fail)
         );
 
-        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, error.Message + error.Remedy, StringComparison.Ordinal);
     }
 
     private static Workload With(string key, string value)
