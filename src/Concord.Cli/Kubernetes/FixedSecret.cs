@@ -14,7 +14,7 @@ internal sealed class FixedSecret(KubernetesApi api, NamespaceGrant space)
             ?? throw new KubernetesException(null, $"The Secret {content.Source.Secret} is gone.");
         var keys = content.Source.File is null ? content.KeyList.Split(' ') : [SecretReference.FileKey];
         var data = source["data"]?.AsObject().IntersectBy(keys, static one => one.Key) ?? [];
-        await WriteAsync(workload, content.Source.Secret, "data", data, stored, stop);
+        await WriteAsync(workload, content.Source.Secret, "data", data, stored, stop, content.Stamp);
     }
 
     /// <param name="field"><c>data</c> for values in base64, or <c>stringData</c>.</param>
@@ -25,12 +25,18 @@ internal sealed class FixedSecret(KubernetesApi api, NamespaceGrant space)
         string field,
         IEnumerable<KeyValuePair<string, JsonNode?>> data,
         StoredSecret? stored,
-        CancellationToken stop
+        CancellationToken stop,
+        string stamp = ""
     )
     {
         var options = workload.Options!;
         var metadata = SettingsSecret.MetadataOf(options.Secret!, workload);
         metadata["annotations"] = new JsonObject { [StoredSecret.SourceAnnotation] = source };
+        if (stamp != "")
+        {
+            metadata["annotations"]![StoredSecret.StampAnnotation] = stamp;
+        }
+
         metadata["resourceVersion"] = stored?.ResourceVersion;
         var secret = new JsonObject
         {

@@ -17,9 +17,12 @@ internal sealed record Pod(
     string Reason
 )
 {
+    private const string Silent = "its node does not report";
+
     public string[] Addresses { get; init; } = [];
 
-    public bool IsUnschedulable => Reason == "Unschedulable";
+    /// <summary>No kubelet runs it, so it says nothing about its settings.</summary>
+    public bool LacksNode => Reason is "Unschedulable" or Silent;
 
     /// <summary>Null for a pod that is ending or was evicted, which says nothing about its settings.</summary>
     public static Pod? Of(JsonNode pod)
@@ -38,12 +41,13 @@ internal sealed record Pod(
         var end = container?["state"]?["terminated"] ?? container?["lastState"]?["terminated"];
         var condition = status.Items("conditions").FirstOrDefault(static one => one.Text("reason").Length > 0);
         var code = (string?)(container?["state"]?["waiting"] ?? condition)?["reason"] ?? status.Text("phase");
+        code = end is null && code != "Unschedulable" && IsSilent(status) ? Silent : code;
         return new(
             metadata.Text("name"),
             metadata.Text("uid"),
             OwnerOf(metadata),
             SecretReference.Of(pod["spec"]!).Secret,
-            status.Items("conditions").Any(static one => (one.Text("type"), one.Text("status")) == ("Ready", "True")),
+            ConditionOf(status, "Ready").Text("status") == "True",
             container is not null && IsCrashing(container),
             end is null
                 ? code
@@ -53,6 +57,18 @@ internal sealed record Pod(
             Addresses = [.. status.Items("podIPs").Select(static one => one.Text("ip"))],
         };
     }
+
+    private static JsonNode? ConditionOf(JsonNode? status, string type) =>
+        status.Items("conditions").FirstOrDefault(one => one.Text("type") == type);
+
+    /// <summary>No kubelet has seen the pod, or the node controller has overruled the kubelet's last report.</summary>
+    private static bool IsSilent(JsonNode? status) =>
+        ConditionOf(status, "Ready") is not { } ready
+        || (
+            ready.Text("status") != "True"
+            && ready.Text("reason") != "ReadinessGatesNotReady"
+            && ConditionOf(status, "ContainersReady").Text("status") == "True"
+        );
 
     /// <summary>A ReplicaSet has the name of its Deployment, and then the hash of its template.</summary>
     private static string OwnerOf(JsonNode metadata)

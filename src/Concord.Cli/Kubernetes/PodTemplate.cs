@@ -5,7 +5,8 @@ using System.Text.Json.Nodes;
 namespace Concord.Cli.Kubernetes;
 
 /// <summary>One entry of the sync in a list of a container.</summary>
-internal sealed record Pin(string Container, string List, string Name, string Secret);
+/// <param name="Detail">The key, the prefix or the stamp.</param>
+internal sealed record Pin(string Container, string List, string Name, string Secret, string Detail = "");
 
 /// <summary>
 /// A pod template, divided into the manifest's part and the sync's pins. Pins are entries of lists that Kubernetes
@@ -20,14 +21,12 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
 
     public const string Volume = "concord-settings";
 
-    /// <summary>Names the version in a container that gets no variable from it.</summary>
+    public static readonly string[] Lists = ["env", "envFrom", "volumeMounts"];
+
+    /// <summary>Names the version in a container that gets no variable from it: <c>SECRET[@STAMP]</c>.</summary>
     private const string Marker = "SETTINGS_FROM_CONCORD";
 
-    private static readonly string[] Lists = ["env", "envFrom", "volumeMounts"];
     private static readonly string[] ContainerLists = ["containers", "initContainers"];
-
-    /// <summary>In these volumes, the kubelet makes each nested mount point a directory, which takes no file.</summary>
-    private static readonly string[] Projections = ["secret", "configMap", "projected", "downwardAPI"];
 
     public static IEnumerable<JsonNode> ContainersOf(JsonNode spec) =>
         spec.Items("containers").Concat(spec.Items("initContainers"));
@@ -63,53 +62,24 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
                 item.Text("mountPath"),
                 (spec.Items("volumes").FirstOrDefault(IsVolume)?["secret"]).Text("secretName")
             )
-            : new Pin(container.Text("name"), list, item.Text("name"), secret);
+            : new Pin(
+                container.Text("name"),
+                list,
+                item.Text("name"),
+                secret,
+                (item["valueFrom"]?["secretKeyRef"]).Text("key") + item.Text("prefix") + item.Text("value")
+            );
 
-    /// <summary>The containers that cannot start without this Secret.</summary>
-    public static string[] UsersOf(JsonNode spec, string secret)
-    {
-        var volumes = spec.Items("volumes")
-            .Where(one => Requires(one["secret"], "secretName"))
-            .Select(static one => one.Text("name"));
-        return
-        [
-            .. ContainersOf(spec)
-                .Where(one =>
-                    one.Items("envFrom").Any(source => Requires(source["secretRef"], "name"))
-                    || one.Items("volumeMounts").Any(mount => volumes.Contains(mount.Text("name")))
-                )
-                .Select(static one => one.Text("name")),
-        ];
-
-        bool Requires(JsonNode? source, string field) =>
-            source.Text(field) == secret && (bool?)source!["optional"] != true;
-    }
-
-    /// <summary>Whether a kubelet can mount a file at this path, beside the manifest's mounts.</summary>
-    public static bool CanMount(JsonNode spec, JsonNode container, string file)
-    {
-        var nearest = container
-            .Items("volumeMounts")
-            .Where(one => !IsVolume(one) && $"{file}/".StartsWith($"{PathOf(one)}/", StringComparison.Ordinal))
-            .MaxBy(static one => PathOf(one).Length);
-        if (nearest is null)
-        {
-            return true;
-        }
-
-        var volume = spec.Items("volumes").FirstOrDefault(one => one.Text("name") == nearest.Text("name"));
-        return PathOf(nearest) != file && Projections.All(kind => volume?[kind] is null);
-
-        static string PathOf(JsonNode mount) => mount.Text("mountPath").TrimEnd('/');
-    }
+    public JsonNode ManifestSpec() => JsonNode.Parse(Manifest)!["spec"]!.DeepClone();
 
     public bool HasManifestOf(PodTemplate other) =>
         JsonNode.DeepEquals(JsonNode.Parse(Manifest), JsonNode.Parse(other.Manifest));
 
     /// <summary>Whether exactly the chosen containers have all of <see cref="Pinned"/>.</summary>
     /// <param name="keys">Those of its Secret.</param>
-    public bool IsComplete(string[] keys, WorkloadOptions options) =>
-        Fingerprint == FingerprintOf(SpecWith(Pinned, keys, options.Containers)) || KeepsEnvFrom(options);
+    /// <param name="stamp">That of the fixed Secret.</param>
+    public bool IsComplete(string[] keys, WorkloadOptions options, string stamp = "") =>
+        Fingerprint == FingerprintOf(SpecWith(Pinned, keys, options, stamp)) || KeepsEnvFrom(options);
 
     /// <summary>
     /// The entry of 0.4 stays as long as no manifest wants its list. Pins would make Kubernetes refuse manifests that
@@ -122,44 +92,62 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
             return false;
         }
 
-        var former = SpecWith(Pinned, null, options.Containers);
+        var former = SpecWith(Pinned, null, options);
         return Fingerprint == FingerprintOf(former) && ContainersOf(former).All(static one => !SharesEnvFrom(one));
 
         static bool SharesEnvFrom(JsonNode container) =>
             container.Items("envFrom").Skip(1).Any(static one => SecretOf("envFrom", one) is not null);
     }
 
-    /// <summary>The keys for which a chosen container has an <c>env</c> entry of its own.</summary>
-    public IEnumerable<string> Hidden(string[] keys, string[] containers) =>
-        ContainersOf(JsonNode.Parse(Manifest)!["spec"]!)
-            .Where(one => containers.Length == 0 || containers.Contains(one.Text("name")))
-            .SelectMany(static one => one.Items("env"))
-            .Select(static one => one.Text("name"))
-            .Intersect(keys);
+    /// <summary>The variables for which a chosen container has an <c>env</c> entry with another source.</summary>
+    public IEnumerable<string> Hidden(string[] keys, WorkloadOptions options)
+    {
+        var spec = ManifestSpec();
+        var hidden =
+            from container in ContainersOf(spec)
+            where options.Chooses(container.Text("name"))
+            let variables = VariablesOf(keys, SecretUse.Of(spec, container, options.Secret)?.Prefixes ?? [""])
+            from entry in container.Items("env")
+            where variables.ContainsKey(entry.Text("name"))
+            where (entry["valueFrom"]?["secretKeyRef"]).Text("name") != options.Secret
+            select entry.Text("name");
+        return hidden.Distinct();
+    }
 
     /// <summary>The manifest's pod spec with pins.</summary>
     /// <param name="keys">Those of the Secret. Null: one entry in <c>envFrom</c> stands for all.</param>
-    /// <param name="containers">The names of those that get the settings. Empty: all.</param>
-    public JsonNode SpecWith(SecretReference reference, string[]? keys, string[] containers)
+    /// <param name="stamp">That of the fixed Secret.</param>
+    public JsonNode SpecWith(SecretReference reference, string[]? keys, WorkloadOptions options, string stamp = "")
     {
-        var spec = JsonNode.Parse(Manifest)!["spec"]!.DeepClone();
-        var chosen = ContainersOf(spec)
-            .Where(_ => reference != SecretReference.None)
-            .Where(one => containers.Length == 0 || containers.Contains(one.Text("name")))
-            .ToList();
-        foreach (var container in chosen)
+        var spec = ManifestSpec();
+        List<(JsonNode Container, string[] Prefixes)> chosen = [];
+        foreach (var container in ContainersOf(spec).Where(_ => reference != SecretReference.None))
+        {
+            var use = SecretUse.Of(spec, container, options.Secret);
+            if (use is not null && options.IsInPlaceFor(reference))
+            {
+                Append(container, "env", new() { ["name"] = Marker, ["value"] = $"{reference.Secret}@{stamp}" });
+            }
+            else if (options.Chooses(container.Text("name")))
+            {
+                chosen.Add((container, use is { Prefixes: [_, ..] prefixes } ? prefixes : [""]));
+            }
+        }
+
+        var areTooMany = keys?.Length * chosen.Sum(static one => one.Prefixes.Length) > VariablesMax;
+        foreach (var (container, prefixes) in chosen)
         {
             if (reference.File is not null)
             {
                 Append(container, "volumeMounts", MountAt(reference.File));
             }
-            else if (keys is null || keys.Length * chosen.Count > VariablesMax)
+            else if (keys is null || areTooMany || (options.AvoidsEnv && container["envFrom"] is null))
             {
-                Append(container, "envFrom", new() { ["secretRef"] = new JsonObject { ["name"] = reference.Secret } });
+                AddSources(container, reference.Secret, prefixes);
             }
             else
             {
-                AddVariables(container, reference.Secret, keys);
+                AddVariables(container, reference.Secret, VariablesOf(keys, prefixes));
             }
         }
 
@@ -174,17 +162,44 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
         return spec;
     }
 
+    /// <summary>The key of each variable. A later <c>envFrom</c> entry wins.</summary>
+    private static OrderedDictionary<string, string> VariablesOf(string[] keys, string[] prefixes)
+    {
+        OrderedDictionary<string, string> variables = [];
+        foreach (var (prefix, key) in prefixes.SelectMany(_ => keys, static (prefix, key) => (prefix, key)))
+        {
+            variables[prefix + key] = key;
+        }
+
+        return variables;
+    }
+
+    private static void AddSources(JsonNode container, string secret, string[] prefixes)
+    {
+        foreach (var prefix in prefixes)
+        {
+            var source = new JsonObject { ["secretRef"] = new JsonObject { ["name"] = secret } };
+            if (prefix != "")
+            {
+                source["prefix"] = prefix;
+            }
+
+            Append(container, "envFrom", source);
+        }
+    }
+
     /// <summary>Own entries win. They come last, so that their <c>$(NAME)</c> finds a setting.</summary>
-    private static void AddVariables(JsonNode container, string secret, string[] keys)
+    private static void AddVariables(JsonNode container, string secret, OrderedDictionary<string, string> variables)
     {
         var own = container.Items("env").ToList();
-        var pins = keys.Except(own.Select(static one => one.Text("name")))
-            .Select(key => new JsonObject
+        var pins = variables
+            .ExceptBy(own.Select(static one => one.Text("name")), static one => one.Key)
+            .Select(variable => new JsonObject
             {
-                ["name"] = key,
+                ["name"] = variable.Key,
                 ["valueFrom"] = new JsonObject
                 {
-                    ["secretKeyRef"] = new JsonObject { ["name"] = secret, ["key"] = key },
+                    ["secretKeyRef"] = new JsonObject { ["name"] = secret, ["key"] = variable.Value },
                 },
             })
             .DefaultIfEmpty(new() { ["name"] = Marker, ["value"] = secret });
@@ -215,7 +230,8 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
         }
 
         var source = list == "env" ? item["valueFrom"]?["secretKeyRef"] : item["secretRef"];
-        var name = source is null && item.Text("name") == Marker ? item.Text("value") : source.Text("name");
+        var name =
+            source is null && item.Text("name") == Marker ? item.Text("value").Split('@')[0] : source.Text("name");
         return SettingsSecret.IsName(name) ? name : null;
     }
 
@@ -249,7 +265,8 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
 
     private static string FingerprintOf(JsonNode spec)
     {
-        var pins = PinsOf(spec).Select(static pin => $"{pin.Container} {pin.List} {pin.Name} {pin.Secret}");
+        var pins = PinsOf(spec)
+            .Select(static pin => $"{pin.Container} {pin.List} {pin.Name} {pin.Secret} {pin.Detail}");
         var text = string.Join('\n', pins.Concat(LatePinsOf(spec)).Order(StringComparer.Ordinal));
         return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }

@@ -2,7 +2,7 @@ namespace Concord.Cli.Kubernetes;
 
 /// <summary>What the fixed Secret of a workload should hold.</summary>
 /// <param name="KeyList">The keys to take from the source, as in <see cref="StoredSecret"/>.</param>
-internal sealed record FixedContent(SecretReference Source, string KeyList);
+internal sealed record FixedContent(SecretReference Source, string KeyList, string Stamp = "");
 
 /// <summary>
 /// How the fixed Secret and the pins together give new pods exactly the target, while old pods keep what they have.
@@ -17,7 +17,7 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
     {
         if (
             workload is not { NamesSecret: true, Options.Secret: { } name }
-            || secrets.GetValueOrDefault(name) is not { } stored
+            || secrets.GetValueOrDefault(name) is not { Stamp: "" } stored
             || stored.Owner != workload.Uid
             || secrets.GetValueOrDefault(stored.Source) is not { } source
         )
@@ -27,6 +27,16 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
 
         return stored.KeyList == source.KeyList ? new(stored.Source) : SecretReference.None;
     }
+
+    /// <summary>Whether the workload's fixed Secret has all of this version, whose Secret must exist.</summary>
+    public static bool Holds(
+        Workload workload,
+        SecretReference version,
+        IReadOnlyDictionary<string, StoredSecret> secrets
+    ) =>
+        secrets.GetValueOrDefault(workload.Options!.Secret!) is { } stored
+        && (stored.Owner, stored.Source) == (workload.Uid, version.Secret)
+        && stored.KeyList == KeyListOf(workload, version, secrets);
 
     /// <param name="state">The Secret of its target must exist.</param>
     /// <param name="pods">As Kubernetes has them: one without pins has no <see cref="Pod.Secret"/>.</param>
@@ -41,21 +51,33 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
     {
         var target = state.Target!;
         var pins = workload.Reference == target ? null : target;
+        var stored = secrets.GetValueOrDefault(workload.Options!.Secret ?? "");
+        var hasUnpinned = workload.NamesSecret && pods.Any(static pod => pod is { IsReady: true, Secret: "" });
+        var isFresh = stored is null && !hasUnpinned;
+        if (workload.Options.IsInPlaceFor(target))
+        {
+            if (Holds(workload, target, secrets))
+            {
+                return new(null, pins);
+            }
+
+            // The marker needs the new stamp, which the watch brings for the next step.
+            var stamp = isFresh ? "" : stored?.ResourceVersion ?? "0";
+            return new(ownsSecret ? new(target, KeyListOf(workload, target, secrets), stamp) : null, null);
+        }
+
         if (!ownsSecret || StableOf(workload, state) is not { } stable || !secrets.ContainsKey(stable.Secret))
         {
             return new(null, pins);
         }
 
-        var stored = secrets.GetValueOrDefault(workload.Options!.Secret!);
-        var all = workload.Options.FileName ?? secrets[stable.Secret].KeyList;
+        var all = KeyListOf(workload, stable, secrets);
         // A pin cannot unset a variable, so a key that the target removes must leave the fixed Secret.
         var keys =
             stable == target || stable.File is not null
                 ? all
                 : StoredSecret.ListOf(secrets[stable.Secret].Keys().Intersect(secrets[target.Secret].Keys()));
-        var hasUnpinned = workload.NamesSecret && pods.Any(static pod => pod is { IsReady: true, Secret: "" });
-        var isSameSource = stored?.Source == stable.Secret && stored.Owner == workload.Uid;
-        var isFresh = stored is null && !hasUnpinned;
+        var isSameSource = stored?.Source == stable.Secret && stored.Owner == workload.Uid && stored.Stamp == "";
         if (workload.Template!.Pinned == SecretReference.None && !isSameSource && !isFresh)
         {
             // Other values in the fixed Secret would replace no pod.
@@ -81,6 +103,12 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
 
         static bool IsCrashing(Pod pod) => pod.Crashes;
     }
+
+    private static string KeyListOf(
+        Workload workload,
+        SecretReference version,
+        IReadOnlyDictionary<string, StoredSecret> secrets
+    ) => workload.Options!.FileName ?? secrets[version.Secret].KeyList;
 
     /// <summary>Never a staged release, and a new one only when the workload has applied it or cannot try it.</summary>
     private static SecretReference? StableOf(Workload workload, SyncState state)

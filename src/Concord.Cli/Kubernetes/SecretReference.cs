@@ -10,7 +10,7 @@ internal sealed record SecretReference(string Secret, string? File = null)
     public static readonly SecretReference None = new("");
 
     public static SecretReference Of(JsonNode spec) =>
-        PodTemplate.PinsOf(spec).FirstOrDefault() is { } pin
+        PodTemplate.PinsOf(spec).MaxBy(static one => one.List == "volumeMounts") is { } pin
             ? new(pin.Secret, pin.List == "volumeMounts" ? pin.Name : null)
             : None;
 }

@@ -45,6 +45,16 @@ internal static partial class SettingsSecret
         Action<string> warn
     )
     {
+        var references = settings.Settings.Where(static one => Routing.SecretReference.Pattern.IsMatch(one.Value));
+        if (references.FirstOrDefault().Key is { } unresolved)
+        {
+            throw new CommandException(
+                ExitCode.Failure,
+                $"'{unresolved}' has a ref{{…}}, which the pods would get as text.",
+                "Put the value as a secret, or move the reference to a configuration that this workload does not read."
+            );
+        }
+
         var options = workload.Options!;
         var variables = new EnvironmentVariables(options.IsUpper, options.Prefix, options.Allowed, warn)
         {

@@ -26,15 +26,20 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
             return workload with { Reference = SecretPlan.Unpinned(workload, secrets) };
         }
 
-        if (secrets.GetValueOrDefault(template.Pinned.Secret) is not { } pinned)
+        if (
+            secrets.GetValueOrDefault(template.Pinned.Secret) is not { } pinned
+            || (options.IsInPlaceFor(template.Pinned) && !SecretPlan.Holds(workload, template.Pinned, secrets))
+        )
         {
             return workload with { Reference = null };
         }
 
-        var choice = $"{options.Secret} {string.Join(' ', options.Containers)}";
+        var stamp = StampOf(options, secrets);
+        var choice =
+            $"{options.Secret} {options.File} {options.AvoidsEnv} {stamp} {string.Join(' ', options.Containers)}";
         if (_checked.Template != template || _checked.Choice != choice)
         {
-            _checked = (template, choice, template.IsComplete(pinned.Keys(), options));
+            _checked = (template, choice, template.IsComplete(pinned.Keys(), options, stamp));
         }
 
         return workload with
@@ -65,13 +70,14 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
             catch (KubernetesException error)
                 when (error.Status == HttpStatusCode.Forbidden || state.Target == state.Good)
             {
-                // Neither a narrow Role nor a quota may stop releases, and nothing may stop the way back.
+                // Neither a narrow Role nor a quota may stop what pins alone can do.
                 Failure = ExceptionDispatchInfo.Capture(error);
-                plan = new(null, state.Target == workload.Reference ? null : state.Target);
+                var canPin = state.Target != workload.Reference && PinsSuffice(workload, state, seen.Secrets);
+                plan = new(null, canPin ? state.Target : null);
             }
         }
 
-        if (plan.Pins is not null || state != workload.State)
+        if (plan.Pins is not null || state != workload.State || workload.TidiedManifest is not null)
         {
             await PatchAsync(workload, state, plan.Pins, seen, stop);
             return false;
@@ -83,6 +89,23 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
         }
 
         return true;
+    }
+
+    private static string StampOf(WorkloadOptions options, IReadOnlyDictionary<string, StoredSecret> secrets) =>
+        secrets.GetValueOrDefault(options.Secret ?? "")?.Stamp ?? "";
+
+    /// <summary>A pin cannot unset a key of the fixed Secret. That must not stop the way back.</summary>
+    private static bool PinsSuffice(
+        Workload workload,
+        SyncState state,
+        IReadOnlyDictionary<string, StoredSecret> secrets
+    )
+    {
+        var present = workload.Uses.Length == 0 ? null : secrets.GetValueOrDefault(workload.Options!.Secret!);
+        return !workload.Options!.IsInPlaceFor(state.Target!)
+            && (
+                state.Target == state.Good || present?.Keys().Except(secrets[state.Target!.Secret].Keys()).Any() != true
+            );
     }
 
     private async Task PatchAsync(
@@ -101,11 +124,26 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
                 node[field] = new JsonObject()
             );
             var (present, options) = (workload.Template!, workload.Options!);
-            template["spec"] = present.SpecWith(pins, present.KeepsEnvFrom(options) ? null : keys, options.Containers);
+            template["spec"] = present.SpecWith(
+                pins,
+                present.KeepsEnvFrom(options) ? null : keys,
+                options,
+                StampOf(options, seen.Secrets)
+            );
         }
 
         var annotations = new JsonObject { [SyncState.Annotation] = state.ToJson() };
+        if (workload.TidiedManifest is not null)
+        {
+            annotations[LastApplied.Annotation] = workload.TidiedManifest;
+        }
+
         await SendAsync(workload, patch, "annotations", annotations, stop);
+        if (workload.TidiedManifest is not null)
+        {
+            events.Note(workload, "Removed empty lists from the last applied manifest, so that diffs keep the pins.");
+        }
+
         if (pins is not null)
         {
             var isWanted = (pins == SecretReference.None ? state.Target : pins) == state.Wanted!.Reference;
@@ -117,7 +155,7 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
 
         if (
             pins is { File: null }
-            && string.Join(", ", workload.Template!.Hidden(keys, workload.Options!.Containers)) is [_, ..] hidden
+            && string.Join(", ", workload.Template!.Hidden(keys, workload.Options!)) is [_, ..] hidden
         )
         {
             await events.NoteHiddenAsync(workload, hidden, stop);

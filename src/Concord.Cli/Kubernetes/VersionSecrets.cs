@@ -11,10 +11,13 @@ internal sealed class VersionSecrets(ConcordClient client, WorkloadEvents events
     /// <summary>The last name, so that a step without a change reads no document.</summary>
     private (SettingsSnapshot Settings, string UntypedName, string Secret) _named;
 
+    /// <summary>The keys of those settings, or why no Secret can hold them.</summary>
+    private (string[] Keys, string? Problem) _content;
+
     /// <summary>The id of the subscription, by which the server chooses the release of a document.</summary>
     public string InstanceId { get; set; } = "";
 
-    /// <summary>Why no Secret can hold the settings of the last <see cref="OfferAsync"/>.</summary>
+    /// <summary>Why the settings of the last <see cref="OfferAsync"/> cannot reach the pods.</summary>
     public string? Unfit { get; private set; }
 
     /// <summary>Null if the settings are <see cref="Unfit"/>. The Secret need not exist yet.</summary>
@@ -28,17 +31,18 @@ internal sealed class VersionSecrets(ConcordClient client, WorkloadEvents events
             try
             {
                 // The omissions are told when the Secret is made.
-                SettingsSecret.Of(name, workload, settings, document, static _ => { });
-                Unfit = null;
+                var data = SettingsSecret.Of(name, workload, settings, document, static _ => { })["stringData"]!;
+                _content = ([.. data.AsObject().Select(one => workload.Options!.FileName ?? one.Key)], null);
             }
             catch (CommandException error)
             {
-                Unfit = $"{error.Message} {error.Remedy}";
+                _content = ([], $"{error.Message} {error.Remedy}");
             }
 
             _named = (settings, untyped, name);
         }
 
+        Unfit = workload.Refusal ?? _content.Problem ?? MissingKeys(workload).FirstOrDefault();
         var reference = new SecretReference(_named.Secret, workload.Options!.File);
         return Unfit is null
             ? new(reference, settings.Release, settings.IsStaged, settings.Revision, settings.Retry)
@@ -64,6 +68,12 @@ internal sealed class VersionSecrets(ConcordClient client, WorkloadEvents events
 
         return secret;
     }
+
+    private IEnumerable<string> MissingKeys(Workload workload) =>
+        from use in workload.Uses
+        from key in use.RequiredKeys.Except(_content.Keys)
+        select $"The container {use.Container} needs the key {key} of the Secret {workload.Options!.Secret}. "
+            + "Publish that setting, or change the manifest.";
 
     /// <summary>Only the server knows types and lists. A Secret never changes, so the version must be exact.</summary>
     private async Task<(string? Text, string? Masked)> DocumentAsync(

@@ -10,10 +10,16 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
 
     public string? Problem { get; init; }
 
+    /// <summary>Why no release can reach the pods of this manifest. They keep the settings that they have.</summary>
+    public string? Refusal { get; init; }
+
     public SyncState State { get; init; } = new();
 
     /// <summary>Null if its kind has none that can be changed. Such an object only gets a fixed Secret.</summary>
     public PodTemplate? Template { get; init; }
+
+    /// <summary>The containers that read the fixed Secret.</summary>
+    public SecretUse[] Uses { get; init; } = [];
 
     /// <summary>All containers that get the settings name the fixed Secret, so they need no pins to have it.</summary>
     public bool NamesSecret { get; init; }
@@ -26,6 +32,9 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
 
     /// <summary>The managed fields without the sync's needless claims, if it has some.</summary>
     public string? ReleasedFields { get; init; }
+
+    /// <summary>The last applied manifest without its empty lists, if it has some.</summary>
+    public string? TidiedManifest { get; init; }
 
     public string Images { get; init; } = "";
 
@@ -43,8 +52,11 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
     /// <summary>All its pods have the present template and are available.</summary>
     public bool IsRolledOut { get; init; }
 
-    /// <summary>Kubernetes refuses to create a pod, as under a full quota.</summary>
+    /// <summary>Kubernetes refuses to create a pod of a Deployment, as under a full quota.</summary>
     public bool LacksRoom { get; init; }
+
+    /// <summary>Concord lists a workload without a verdict, but does not choose it as a canary.</summary>
+    public bool GivesVerdicts => Rolls || Refusal is not null;
 
     public string Path => $"{Kind.Resource}/{Name}";
 
@@ -75,17 +87,17 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
             }
 
             var pod = template["spec"]!;
-            var users = options.Secret is null ? [] : PodTemplate.UsersOf(pod, options.Secret);
             workload = workload with
             {
-                Options = options.Containers.Length == 0 ? options with { Containers = users } : options,
+                Options = options,
                 State = SyncState.Parse((string?)annotations[SyncState.Annotation]),
                 Template = PodTemplate.Of(template),
-                NamesSecret = users.Length > 0 && options.Containers.All(users.Contains),
+                TidiedManifest = LastApplied.WithoutEmptyLists((string?)annotations[LastApplied.Annotation], kind),
                 ReleasedFields = ManagedFields.Release(metadata["managedFields"], kind, pod),
                 Images = string.Join(' ', PodTemplate.ContainersOf(pod).Select(static one => one.Text("image"))),
                 RestartedAt = (template["metadata"]?["annotations"]).Text("kubectl.kubernetes.io/restartedAt"),
             };
+            workload = ManifestRules.Apply(workload, metadata);
             return kind.History is null ? workload : workload.WithProgressOf(item);
         }
         catch (FormatException error)
@@ -124,11 +136,7 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
                 && (strategy?["rollingUpdate"]).Number("partition") == 0,
             IsObserved = isObserved,
             IsRolledOut = isObserved && present == wanted && updated == wanted && available == wanted,
-            // Only a Deployment has a condition for it.
-            LacksRoom =
-                Kind == WorkloadKind.Deployment
-                    ? status.Items("conditions").Any(static one => one.Text("type") == "ReplicaFailure")
-                    : present < wanted && available == present,
+            LacksRoom = status.Items("conditions").Any(static one => one.Text("type") == "ReplicaFailure"),
         };
     }
 }

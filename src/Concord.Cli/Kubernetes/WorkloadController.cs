@@ -13,6 +13,7 @@ internal sealed class WorkloadController(TimeSpan startTime)
     private (TimeSpan At, TimeSpan Pause, bool HasBegun)? _fallbackRetry;
     private (int Ready, TimeSpan At)? _progress;
     private TimeSpan? _readySince;
+    private TimeSpan? _everywhereSince;
     private Dictionary<string, TimeSpan>? _blockingSince;
 
     /// <summary>
@@ -40,7 +41,7 @@ internal sealed class WorkloadController(TimeSpan startTime)
     /// <summary>Call it when a state is written, because an undo may replace it before the next step.</summary>
     public void Remember(SyncState state) => _newest = state;
 
-    public void ResetTimers() => (_progress, _readySince, _blockingSince) = (null, null, null);
+    public void ResetTimers() => (_progress, _readySince, _everywhereSince, _blockingSince) = (null, null, null, null);
 
     /// <param name="offered">Null while Concord gives nothing. A release under way is still judged.</param>
     /// <param name="pods">By their Secret.</param>
@@ -193,21 +194,23 @@ internal sealed class WorkloadController(TimeSpan startTime)
 
         if (state.Wanted is not { } wanted || !workload.Rolls || workload.Reference != wanted.Reference)
         {
+            // After an undo or an apply, new pods may start with other settings.
             ResetTimers();
-            return state;
+            return workload.Rolls ? state with { IsApplied = false } : state;
         }
 
         // After its rollout, a release is no longer blamed for a crash.
         if (state.Target == wanted.Reference && (!state.IsApplied || wanted.IsStaged))
         {
-            state = Judge(state, workload, [.. pods[wanted.Reference.Secret]], now);
+            state = Judge(state, workload, pods, now);
         }
 
         return state.IsApplied && !wanted.IsStaged ? state with { Good = wanted.Reference } : state;
     }
 
-    private SyncState Judge(SyncState state, Workload workload, List<Pod> pods, TimeSpan now)
+    private SyncState Judge(SyncState state, Workload workload, ILookup<string, Pod> all, TimeSpan now)
     {
+        var pods = all[state.Wanted!.Reference.Secret].ToList();
         var ready = pods.Count(static pod => pod.IsReady);
         _progress = _progress is { } before && ready <= before.Ready ? before : (ready, now);
         _readySince = workload.IsRolledOut && ready >= workload.Replicas ? _readySince ?? now : null;
@@ -222,14 +225,20 @@ internal sealed class WorkloadController(TimeSpan startTime)
             return state with { IsApplied = true, Rejection = null };
         }
 
-        // A full cluster or quota must not undo a stable release: the earlier settings may have a revoked password.
-        var late = pods.Where(static pod => !pod.IsReady).MinBy(static pod => pod.IsUnschedulable);
-        if ((late?.IsUnschedulable ?? workload.LacksRoom) && !state.Wanted!.IsStaged)
+        // A full cluster, a quota or a dead node must not undo a stable release: the earlier settings may have a
+        // revoked password. A pod that never ends is not listed, and its successor is missing.
+        var late = pods.Where(static pod => !pod.IsReady).MinBy(static pod => pod.LacksNode);
+        var running = all.Sum(static some => some.Count(static pod => !pod.LacksNode));
+        var waits = !state.Wanted.IsStaged && (late?.LacksNode ?? (workload.LacksRoom || running < workload.Replicas));
+        var deadline = workload.Options!.Deadline;
+        _everywhereSince = waits && ready > 0 && ready == running ? _everywhereSince ?? now : null;
+        if (waits)
         {
+            // It is not applied yet. But once it has proven itself on all working nodes, no later crash takes it back.
             _progress = (_progress.Value.Ready, now);
+            return now - _everywhereSince >= deadline ? state with { Good = state.Wanted.Reference } : state;
         }
 
-        var deadline = workload.Options!.Deadline;
         if (_readySince is not null || now - _progress.Value.At < deadline)
         {
             return state;

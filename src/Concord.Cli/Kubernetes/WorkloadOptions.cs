@@ -37,6 +37,18 @@ internal sealed record WorkloadOptions(
         "deadline-seconds",
     ];
 
+    /// <summary>
+    /// Pins cannot stand for what the manifest reads from the fixed Secret. So that Secret gets each release itself,
+    /// and a marker makes Kubernetes replace the pods.
+    /// </summary>
+    public bool IsInPlace { get; init; }
+
+    /// <summary>
+    /// Flux applies the manifest. A new <c>env</c> entry would be merged with the pin of its name, which is invalid,
+    /// and with <c>force</c> Flux deletes an object whose dry run is invalid.
+    /// </summary>
+    public bool AvoidsEnv { get; init; }
+
     /// <summary>All that shapes the content of a Secret, besides the settings.</summary>
     public string Form => $"{File}\n{IsUpper}\n{Prefix}\n{string.Join(',', Allowed)}";
 
@@ -106,32 +118,8 @@ internal sealed record WorkloadOptions(
             return options;
         }
 
-        var containers = PodTemplate.ContainersOf(pod).ToList();
-        var known = containers.ConvertAll(static one => one.Text("name"));
+        var known = PodTemplate.ContainersOf(pod).Select(static one => one.Text("name")).ToList();
         Require(options.Containers.All(known.Contains), "containers", $"some of {string.Join(", ", known)}");
-        if (options.File is not { } file)
-        {
-            return options;
-        }
-
-        var chosen = containers.FindAll(one =>
-            options.Containers.Length == 0 || options.Containers.Contains(one.Text("name"))
-        );
-        var users = options.Secret is null ? [] : PodTemplate.UsersOf(pod, options.Secret);
-        if (chosen.Select(static one => one.Text("name")).FirstOrDefault(users.Contains) is { } user)
-        {
-            throw new FormatException(
-                $"The container {user} gets {Domain}file, so it cannot use the Secret {options.Secret} too. "
-                    + "Let an init container copy the file from that Secret to an emptyDir, "
-                    + $"and name the other containers in {Domain}containers."
-            );
-        }
-
-        Require(
-            chosen.All(one => PodTemplate.CanMount(pod, one, file)),
-            "file",
-            "a path at which the manifest mounts nothing, and outside the mounts of Secrets and ConfigMaps"
-        );
         return options;
 
         string? Get(string name) => (string?)annotations[Domain + name];
@@ -147,4 +135,10 @@ internal sealed record WorkloadOptions(
             }
         }
     }
+
+    public bool Chooses(string container) => Containers.Length == 0 || Containers.Contains(container);
+
+    /// <summary>Settings from before a change of <see cref="File"/> do not fit the fixed Secret.</summary>
+    public bool IsInPlaceFor(SecretReference reference) =>
+        IsInPlace && reference != SecretReference.None && reference.File == File;
 }

@@ -40,7 +40,7 @@ internal sealed class WorkloadSync : IAsyncDisposable
     {
         var view = workload.Options?.View is { } named && _space.Allows(named) ? named : null;
         // Only a new subscription withdraws a report. Without one, a workload is not chosen as a canary.
-        if (_subscription?.View != view || (_reports && !workload.Rolls))
+        if (_subscription?.View != view || (_reports && !workload.GivesVerdicts))
         {
             await DisposeAsync();
             var instance = InstanceIdentity.Of($"{workload.Name}.{_space.Name}.{_context.Cluster}".TrimEnd('.'));
@@ -55,7 +55,7 @@ internal sealed class WorkloadSync : IAsyncDisposable
                 : _client.Subscribe(view, new() { OnBehalfOf = instance, KnownRevision = known });
         }
 
-        _reports = workload.Rolls;
+        _reports = workload.GivesVerdicts;
     }
 
     public async ValueTask StepAsync(Workload workload, NamespaceContent seen, CancellationToken stop)
@@ -99,6 +99,9 @@ internal sealed class WorkloadSync : IAsyncDisposable
     {
         var connection = subscription.State;
         var settings = connection.Connected ? subscription.Current : null;
+        var rivalry = RivalryOf(workload, seen);
+        // Its pods would get the settings of the Secret's owner too.
+        workload = workload.Uses.Length > 0 ? workload with { Refusal = workload.Refusal ?? rivalry } : workload;
         try
         {
             var rejection = workload.Template is null
@@ -107,7 +110,6 @@ internal sealed class WorkloadSync : IAsyncDisposable
             // The error names another endpoint with each attempt, which is not worth an Event each time.
             _outage = connection.Connected ? null : connection.Refusal?.Message ?? _outage ?? connection.LastError;
             _failures = default;
-            var rivalry = RivalryOf(workload, seen);
             _health = rivalry is null ? _health : WorkloadHealth.Failing;
             var outage = _outage is null ? null : $"No new settings: {_outage}";
             await _events.WarnAsync(workload, rejection ?? rivalry ?? outage, stop);

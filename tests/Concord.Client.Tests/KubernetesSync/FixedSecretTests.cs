@@ -42,7 +42,7 @@ public sealed class FixedSecretTests
     [InlineData("map", "/config/", "The annotation concord/file is")]
     [InlineData("empty", "/config/app.json", "The annotation concord/file is")]
     public void A_file_that_a_pod_could_not_get_is_refused(string volume, string path, string expected) =>
-        Assert.StartsWith(expected, WithFile(volume, path).Problem, StringComparison.Ordinal);
+        Assert.StartsWith(expected, WithFile(volume, path).Refusal, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("empty", "/config")]
@@ -55,9 +55,39 @@ public sealed class FixedSecretTests
 
         var plan = SecretPlan.Of(workload, new(new(version, 1)), [], secrets, ownsSecret: true);
 
-        Assert.Equal(new(new(version, "app.json"), version), plan);
-        var spec = workload.Template!.SpecWith(version, [], workload.Options!.Containers);
-        Assert.Equal("main", Assert.Single(PodTemplate.PinsOf(spec)).Container);
+        Assert.Equal(new(new(version, "app.json"), null), plan);
+        secrets["fixed"] = new("", "app.json", Owner: "web", Source: version.Secret);
+        Assert.Equal(new(null, version), SecretPlan.Of(workload, new(new(version, 1)), [], secrets, ownsSecret: true));
+        var spec = workload.Template!.SpecWith(version, [], workload.Options!);
+        Assert.Equal(
+            [("main", "volumeMounts"), ("copy", "env")],
+            PodTemplate.PinsOf(spec).Select(one => (one.Container, one.List))
+        );
+        Assert.Equal(version, SecretReference.Of(spec));
+    }
+
+    [Theory]
+    [InlineData("""[{ "secretRef": { "name": "fixed" } }]""", false)]
+    [InlineData(
+        """[{ "configMapRef": { "name": "own" } }, { "secretRef": { "name": "fixed" }, "prefix": "DB_" }]""",
+        false
+    )]
+    [InlineData("""[{ "secretRef": { "name": "fixed" } }, { "configMapRef": { "name": "own" } }]""", true)]
+    public void A_staged_release_enters_it_only_if_pins_cannot_stand_for_it(string sources, bool enters)
+    {
+        var pod = $$"""{ "containers": [{ "name": "main", "envFrom": {{sources}} }] }""";
+        var (stable, staged) = (new SecretReference("v1"), new SecretReference("v2"));
+        var workload = Of(WorkloadKind.Deployment, "web", Asks, pod) with { Reference = stable, Rolls = true };
+        var secrets = new Dictionary<string, StoredSecret>
+        {
+            ["v1"] = new("", "A"),
+            ["v2"] = new("", "A"),
+            ["fixed"] = new("", "A", "7", "web", "v1"),
+        };
+
+        var plan = SecretPlan.Of(workload, new(new(staged, 2, true), Good: stable), [], secrets, ownsSecret: true);
+
+        Assert.Equal(enters ? new(new(staged, "A", "7"), null) : new SecretPlan(null, staged), plan);
     }
 
     private static string OwnerAfter(string present, Workload[] workloads)

@@ -81,7 +81,7 @@ public sealed class SyncInputTests
         var reference = new SecretReference("web-concord-0123456789ab", file);
         string[] keys = [.. Enumerable.Range(0, count).Select(at => $"Section__Key{at}")];
 
-        var spec = workload.Template!.SpecWith(reference, keys, ["main"]);
+        var spec = workload.Template!.SpecWith(reference, keys, workload.Options!);
 
         var pinned = PodTemplate.Of(new JsonObject { ["spec"] = spec });
         Assert.Equal(
@@ -101,11 +101,11 @@ public sealed class SyncInputTests
     public void Pins_are_written_again_if_an_apply_puts_a_reference_before_them(string value, bool isComplete)
     {
         var workload = With("concord/containers", "main");
-        var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), ["Host"], ["main"]);
+        var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), ["Host"], workload.Options!);
         spec["containers"]![0]!["env"]!.AsArray().Insert(0, new JsonObject { ["name"] = "Url", ["value"] = value });
 
         var applied = PodTemplate.Of(new JsonObject { ["spec"] = spec });
-        var repaired = applied.SpecWith(applied.Pinned, ["Host"], ["main"]);
+        var repaired = applied.SpecWith(applied.Pinned, ["Host"], workload.Options!);
 
         Assert.Equal(isComplete, applied.IsComplete(["Host"], workload.Options!));
         Assert.Equal(["Host", "Url"], repaired["containers"]![0].Items("env").Select(one => one.Text("name")));
@@ -117,7 +117,8 @@ public sealed class SyncInputTests
     {
         var own = JsonNode.Parse("""{ "spec": { "containers": [{ "name": "main", "env": [{ "name": "A" }] }] } }""")!;
         var template = PodTemplate.Of(own);
-        var pod = template.SpecWith(new("web-concord-0123456789ab"), ["A", "B"], []);
+        var options = With("concord/containers", "main").Options!;
+        var pod = template.SpecWith(new("web-concord-0123456789ab"), ["A", "B"], options);
         var fields = JsonNode.Parse(
             """
             [{ "manager": "concord-sync", "fieldsV1": { "f:spec": { "f:template": { "f:spec": { "f:containers": {
@@ -132,7 +133,7 @@ public sealed class SyncInputTests
         var claims = Assert.Single(containers[0]!.AsObject()).Value!.AsObject();
         Assert.Equal("""k:{"name":"B"}""", Assert.Single(claims).Key);
         Assert.Null(ManagedFields.Release(released, WorkloadKind.Deployment, pod));
-        Assert.Equal(["A"], template.Hidden(["A", "B"], []));
+        Assert.Equal(["A"], template.Hidden(["A", "B"], options));
     }
 
     [Theory]
@@ -169,13 +170,64 @@ public sealed class SyncInputTests
     public void The_entry_of_0_4_stays_unless_it_shares_its_list(string container, bool stays)
     {
         var workload = With("concord/containers", container);
-        var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), keys: null, [container]);
+        var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), keys: null, workload.Options!);
 
         var template = PodTemplate.Of(new JsonObject { ["spec"] = spec });
         Assert.Equal(stays, template.IsComplete(["A"], workload.Options!));
         Assert.Equal(stays, template.KeepsEnvFrom(workload.Options!));
         Assert.False(template.KeepsEnvFrom(workload.Options! with { Secret = "web-settings" }));
         Assert.False(workload.Template.KeepsEnvFrom(workload.Options!));
+    }
+
+    [Theory]
+    [InlineData("helm", "env")]
+    [InlineData("kustomize-controller", "envFrom")]
+    public void A_manifest_of_flux_can_add_any_env_entry(string manager, string list)
+    {
+        var json = $$"""
+            { "metadata": { "managedFields": [{ "manager": "{{manager}}" }],
+                "annotations": { "concord/config": "orders/prod", "concord/containers": "proxy" } },
+              "spec": { "template": { "spec": {{Spec}} } } }
+            """;
+        var workload = Workload.Of(WorkloadKind.Deployment, JsonNode.Parse(json)!)!;
+
+        var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), ["A"], workload.Options!);
+
+        Assert.Equal((list, null), (Assert.Single(PodTemplate.PinsOf(spec)).List, workload.Refusal));
+    }
+
+    [Theory]
+    [InlineData("""{"containers":[{"env":[],"args":[]}],"volumes":null}""", """{"containers":[{"args":[]}]}""")]
+    [InlineData("""{"initContainers":[{"envFrom":null,"volumeMounts":[]}]}""", """{"initContainers":[{}]}""")]
+    [InlineData("""{"containers":[{"env":[{"name":"A"}]}]}""", null)]
+    [InlineData("""{"containers":7}""", null)]
+    [InlineData("no JSON", null)]
+    public void The_last_applied_manifest_loses_the_empty_lists_that_pins_can_fill(string spec, string? expected)
+    {
+        var tidied = With(LastApplied.Annotation, Manifest(spec)).TidiedManifest;
+
+        Assert.Equal(expected is null ? null : Manifest(expected), tidied);
+
+        static string Manifest(string pod) => """{"spec":{"template":{"spec":""" + pod + "}}}";
+    }
+
+    [Theory]
+    [InlineData(null, "", "False", true)]
+    [InlineData("False", "", "True", true)]
+    [InlineData("False", "ReadinessGatesNotReady", "True", false)]
+    [InlineData("False", "ContainersNotReady", "False", false)]
+    [InlineData("True", "", "True", false)]
+    public void A_pod_on_a_dead_node_is_recognised(string? ready, string reason, string containers, bool lacksNode)
+    {
+        var json = $$"""
+            { "metadata": {}, "spec": {}, "status": { "conditions": [
+              { "type": "{{(
+                ready is null ? "PodScheduled" : "Ready"
+            )}}", "status": "{{ready}}", "reason": "{{reason}}" },
+              { "type": "ContainersReady", "status": "{{containers}}" }] } }
+            """;
+
+        Assert.Equal(lacksNode, Pod.Of(JsonNode.Parse(json)!)!.LacksNode);
     }
 
     [Theory]
@@ -195,11 +247,13 @@ public sealed class SyncInputTests
     }
 
     [Theory]
-    [InlineData("Größe", 1, "cannot have the key")]
-    [InlineData("Size", (1 << 20) + 1, "1 MiB")]
-    public void Settings_that_fit_no_secret_are_rejected(string key, int length, string expected)
+    [InlineData("Größe", "x", 1, "cannot have the key")]
+    [InlineData("Size", "x", 11, "1 MiB")]
+    [InlineData("Password", "ref{file:/run/secrets/db}", 1, "'Password0' has a ref{…}")]
+    public void Settings_that_fit_no_secret_are_rejected(string key, string value, int count, string expected)
     {
-        var settings = new SettingsSnapshot(new Dictionary<string, string> { [key] = new('x', length) }, "v", 1, 1, []);
+        var values = Enumerable.Range(0, count).ToDictionary(at => $"{key}{at}", _ => value.PadRight(100_000));
+        var settings = new SettingsSnapshot(values, "v", 1, 1, []);
 
         var error = Assert.Throws<CommandException>(() =>
             SettingsSecret.Of("name", With("concord/upper", "false"), settings, null, Assert.Fail)

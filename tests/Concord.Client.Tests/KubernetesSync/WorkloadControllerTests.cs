@@ -173,6 +173,40 @@ public sealed class WorkloadControllerTests
     }
 
     [Theory]
+    [InlineData(false, "new")]
+    [InlineData(true, "stable")]
+    public void A_pod_that_never_ends_does_not_undo_a_stable_release(bool isStaged, string secret)
+    {
+        var offered = New with { IsStaged = isStaged };
+        Step(0, offered);
+        Step(1, offered, Ready(New));
+
+        var state = Step(999, offered, Ready(New));
+
+        Assert.Equal((secret, false), (state.Target?.Secret, state.IsApplied));
+    }
+
+    [Theory]
+    [InlineData(60, "stable")]
+    [InlineData(61, "new")]
+    public void A_release_that_all_working_nodes_have_had_for_the_deadline_survives_a_crash(int second, string secret)
+    {
+        Step(0, New);
+        Step(1, New, Ready(New));
+        Step(second, New, Ready(New));
+
+        Assert.Equal(secret, Step(second + 1, New, Crashing(New)).Target?.Secret);
+    }
+
+    [Fact]
+    public void A_template_that_loses_its_pins_is_no_longer_applied()
+    {
+        _workload = _workload with { Reference = null };
+
+        Assert.False(Step(0, Stable, Ready(Stable), Ready(Stable)).IsApplied);
+    }
+
+    [Theory]
     [InlineData("", 0, "stable")]
     [InlineData("now", 0, "new")]
     [InlineData("", 7, "new")]

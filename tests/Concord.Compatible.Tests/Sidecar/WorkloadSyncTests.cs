@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Concord.Cli.Kubernetes;
 using Concord.Client;
@@ -20,6 +21,135 @@ public sealed class WorkloadSyncTests : SidecarHost
     private readonly ConcurrentDictionary<string, string> _secrets = new() { [Good] = "", [New] = "" };
     private SyncState _state = new(new(new(New), 1), Good: new(Good));
     private bool _isFull;
+
+    [Fact]
+    public async Task Applied_pods_have_what_the_plain_manifest_gets_with_that_release_in_the_fixed_secret()
+    {
+        var spaces = Enumerable.Range(0, Tier.IsLong ? 1000 : 120).Select(seed => new ModelNamespace(seed)).ToList();
+        await using var server = await StandInAsync(http =>
+            spaces.Single(one => http.Request.Path.Value!.Split('/').Contains($"seed-{one.Seed}")).AnswerAsync(http)
+        );
+        using var api = new KubernetesApi(new(server.Urls.Single()), account: null);
+        await using var client = new ConcordClient(Host.Cluster.ClientUrl(0));
+        var syncs = spaces.ConvertAll(one => new WorkloadSync(ContextOf(api), new($"seed-{one.Seed}", null), client));
+        // Keys come and go. Releases crash, are overtaken before they are applied, and return.
+        (string Settings, int Seconds)[] releases =
+        [
+            ("A=1 B=1 DB_A=one", 9),
+            ("A=2 B=2 DB_A=two", 9),
+            ("A=bad B=3 DB_A=three", 4),
+            ("A=2 B=2 DB_A=two", 9),
+            ("A=5", 9),
+            ("A=6 B=6", 3),
+            ("A=5", 9),
+            ("B=8 DB_A=eight", 9),
+            ("A=9 B=9 DB_A=nine", 12),
+        ];
+        List<Dictionary<string, string>> published = [];
+        var now = TimeSpan.Zero;
+        foreach (var (settings, seconds) in releases)
+        {
+            published.Add(settings.Split(' ').Select(one => one.Split('=')).ToDictionary(one => one[0], one => one[1]));
+            await Host.PublishAsync("orders/prod", JsonSerializer.Serialize(published[^1]));
+            foreach (var (space, sync) in spaces.Zip(syncs))
+            {
+                await sync.SubscribeAsync(space.Workload);
+            }
+
+            foreach (var (space, sync) in spaces.Zip(syncs))
+            {
+                await Wait.UntilAsync(() => HasArrivedAsync(space, sync), $"seed {space.Seed} has the release");
+                for (var second = 0; second < seconds; second++, now += TimeSpan.FromSeconds(1))
+                {
+                    space.Tick(isCalm: published.Count == releases.Length);
+                    await StepAsync(space, sync);
+                }
+
+                // The clock runs for one namespace after another.
+                now -= TimeSpan.FromSeconds(seconds);
+            }
+
+            now += TimeSpan.FromSeconds(seconds);
+        }
+
+        Assert.All(spaces, one => Assert.True(one.Workload.State.IsApplied, $"Seed {one.Seed}: {one.Workload.State}"));
+        Assert.All(spaces, one => Assert.Equal(releases.Length, one.Workload.State.Wanted!.Release));
+        Assert.Equal(2, spaces.DistinctBy(one => one.Workload.Options!.IsInPlace).Count());
+        Assert.Contains(spaces.SelectMany(one => one.Events), one =>
+            one.Contains("needs the key", StringComparison.Ordinal)
+        );
+
+        async Task<bool> HasArrivedAsync(ModelNamespace space, WorkloadSync sync)
+        {
+            // The first step may only make the Secret, and a pause of the waiting would add up.
+            await StepAsync(space, sync);
+            await StepAsync(space, sync);
+            return space.Workload.State.Wanted?.Release == published.Count
+                || space.Events.Exists(one => one.StartsWith($"Release {published.Count} ", StringComparison.Ordinal));
+        }
+
+        async Task StepAsync(ModelNamespace space, WorkloadSync sync)
+        {
+            await sync.StepAsync(space.Workload, space.ContentAt(now), default);
+            if (space.Workload.State is { IsApplied: true, Wanted.Release: var release })
+            {
+                space.AssertPodsHave(published[(int)release - 1]);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("Deployment", "kustomize-controller", "", "Flux owns the envFrom of the container main")]
+    [InlineData("CronJob", "kustomize-controller", "", "Flux owns the envFrom of the container main")]
+    [InlineData("Deployment", "helm", """, "concord/secret": "fixed" """, "belongs to deployments/owner")]
+    public async Task A_refused_manifest_is_left_alone_and_rejects_in_an_event_and_in_concord(
+        string kind,
+        string manager,
+        string annotation,
+        string reason
+    )
+    {
+        await Host.PublishAsync("orders/prod", """{"port":1}""");
+        var requests = new ConcurrentQueue<string>();
+        await using var server = await StandInAsync(async http =>
+        {
+            requests.Enqueue((await JsonNode.ParseAsync(http.Request.Body)).Text("message"));
+            await http.Response.WriteAsync("{}");
+        });
+        using var api = new KubernetesApi(new(server.Urls.Single()), account: null);
+        await using var client = new ConcordClient(Host.Cluster.ClientUrl(0));
+        await using var sync = new WorkloadSync(ContextOf(api), new("shop", null), client);
+        const string Template = """
+            "template": { "spec": { "containers": [{ "name": "main", "envFrom": [{ "secretRef": { "name": "fixed" } }] }] } }
+            """;
+        var json = $$"""
+            { "metadata": { "name": "web", "uid": "01234567", "resourceVersion": "1",
+                "managedFields": [{ "manager": "{{manager}}" }],
+                "annotations": { "concord/config": "orders/prod" {{annotation}} } },
+              "spec": { "replicas": 1, {{Template}}, "jobTemplate": { "spec": { {{Template}} } } } }
+            """;
+        var workload = Workload.Of(WorkloadKind.All.Single(one => one.Name == kind), JsonNode.Parse(json)!)!;
+        var seen = new NamespaceContent(
+            Array.Empty<Pod>().ToLookup(static pod => pod.Owner),
+            new Dictionary<string, StoredSecret>(),
+            new[] { workload with { Name = "owner", Uid = "other" } }.ToLookup(static _ => "fixed"),
+            default
+        );
+        await sync.SubscribeAsync(workload);
+
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await sync.StepAsync(workload, seen, default);
+                var listed = await client.Configs.ListInstancesAsync("orders", "prod");
+                return listed is [{ Reason: var told }] && told.Contains(reason, StringComparison.Ordinal);
+            },
+            "Concord lists the rejection"
+        );
+
+        Assert.Contains(reason, requests.Last(), StringComparison.Ordinal);
+        Assert.DoesNotContain("", requests);
+    }
 
     [Fact]
     public async Task The_name_of_a_secret_covers_types_and_masks()
@@ -190,10 +320,11 @@ public sealed class WorkloadSyncTests : SidecarHost
         await using var client = new ConcordClient(Host.Cluster.ClientUrl(0));
         await using var sync = new WorkloadSync(ContextOf(api), new("shop", null), client);
         var bare = PodTemplate.Of(JsonNode.Parse("""{"spec":{"containers":[{"name":"main"}]}}""")!);
+        var options = new WorkloadOptions(new("orders", "prod"), file, false, "", [], [], Deadline: TimeSpan.MaxValue);
         var workload = new Workload(WorkloadKind.Deployment, "web", "01234567", "1")
         {
-            Options = new(new("orders", "prod"), file, false, "", [], [], Deadline: TimeSpan.MaxValue),
-            Template = PodTemplate.Of(new JsonObject { ["spec"] = bare.SpecWith(_state.Target!, [], []) }),
+            Options = options,
+            Template = PodTemplate.Of(new JsonObject { ["spec"] = bare.SpecWith(_state.Target!, [], options) }),
             State = _state,
             Rolls = true,
         };

@@ -176,6 +176,31 @@ from_0_4() {
   started 'all(.variables.Password == "one")'
 }
 
+# Flux' applies, of a manifest whose reads of the fixed Secret no pin could stand for.
+with_flux() {
+  space=flux
+  local renamed='{ name: Renamed, valueFrom: { secretKeyRef: { name: web-settings, key: Mode } } }'
+  apply() {
+    own="$renamed, $1" manifest a 'concord/secret: web-settings' '{ secretRef: { name: web-settings } }, { configMapRef: { name: last } }' |
+      kubectl apply --server-side --force-conflicts --field-manager kustomize-controller -f -
+  }
+  kubectl create configmap -n flux last --from-literal Own=map
+  apply ''
+  first_release
+  eventually settled .good
+  [ "$(revision)" = 1 ]
+
+  concord config put flux/prod Mode=aborted
+  concord rollout start flux/prod -m test --steps 100 --bake 1h --gate-timeout 9m
+  eventually settled .wanted.isStaged
+  runs '.variables.Renamed == "aborted"'
+  one_revision apply '{ name: Old, value: manifest }'
+  concord rollout abort flux/prod
+  eventually settled '(.wanted.isStaged | not) and .withdrawn == null'
+  runs '.variables | .Renamed == "stable" and .Old == "manifest"'
+  started 'all(.variables.Own == "map")'
+}
+
 other_kinds() {
   space=kinds
   first_release
@@ -223,7 +248,7 @@ END
 concord secrets keygen >master.key
 concord-server --data-dir data --secrets-key-file master.key >server.log 2>&1 &
 kubernetes
-spaces=(helm3 helm4 client server former kinds) mapped=()
+spaces=(helm3 helm4 client server former flux kinds) mapped=()
 for name in "${spaces[@]}"; do mapped+=("$name=$name"); done
 printf '{ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": "%s" } }' "${spaces[@]}" | kubectl create -f -
 helm template concord deploy/helm/concord -s templates/sync.yaml --set sync.enabled=true,sync.tokenSecret=t \
@@ -237,7 +262,7 @@ concord sync kubernetes --api-server https://127.0.0.1:6443 --service-account-di
 
 journeys=()
 for journey in 'with_helm helm3 helm3' 'with_helm helm4 helm' 'with_kubectl client --server-side=false' \
-  'with_kubectl server --server-side=true' from_0_4 other_kinds; do
+  'with_kubectl server --server-side=true' from_0_4 with_flux other_kinds; do
   $journey >"journey-${#journeys[@]}.log" 2>&1 &
   journeys+=($!)
 done
