@@ -40,7 +40,7 @@ public sealed class WorkloadSyncTests : SidecarHost
             ("A=bad B=3 DB_A=three", 4),
             ("A=2 B=2 DB_A=two", 9),
             ("A=5", 9),
-            ("A=6 B=6", 3),
+            ("A=6 B=6", 2),
             ("A=5", 9),
             ("B=8 DB_A=eight", 9),
             ("A=9 B=9 DB_A=nine", 12),
