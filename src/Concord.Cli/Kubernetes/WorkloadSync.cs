@@ -97,11 +97,11 @@ internal sealed class WorkloadSync : IAsyncDisposable
         CancellationToken stop
     )
     {
-        var connection = subscription.State;
-        var settings = connection.Connected ? subscription.Current : null;
         var rivalry = RivalryOf(workload, seen);
         // Its pods would get the settings of the Secret's owner too.
         workload = workload.Uses.Length > 0 ? workload with { Refusal = workload.Refusal ?? rivalry } : workload;
+        var connection = subscription.State;
+        var settings = connection.Connected ? subscription.Current : null;
         try
         {
             var rejection = workload.Template is null
