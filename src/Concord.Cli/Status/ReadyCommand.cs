@@ -1,4 +1,3 @@
-using Concord.Cli.Errors;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
