@@ -57,6 +57,39 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
     }
 
     [Fact]
+    public async Task A_nacos_client_is_sent_to_another_member_instead_of_deleting_its_copy()
+    {
+        var monitor = cluster.Host.Server(cluster.Lonely).Services.GetRequiredService<LeaderMonitor>();
+        await AskAsync(member: 0, code: 0, "ConfigQueryResponse");
+        while (true)
+        {
+            var lost = monitor.Lost;
+            try
+            {
+                await AskAsync(cluster.Lonely, code: 503, "ErrorResponse");
+                return;
+            }
+            catch (Exception) when (lost.IsCancellationRequested)
+            {
+                // The member ends all its streams from time to time.
+            }
+        }
+
+        async Task AskAsync(int member, int code, string type)
+        {
+            using var client = await JavaClient.ConnectAsync(cluster.Host, member);
+            client.Token = cluster.Service;
+            var name = new
+            {
+                dataId = "later.json",
+                tenant = "prod",
+                group = "shop",
+            };
+            await client.CallAsync("ConfigQueryRequest", name, code, type);
+        }
+    }
+
+    [Fact]
     public async Task Polls_for_changes_are_refused()
     {
         var list = (await cluster.AskAsync("concord", Instances, cluster.Service)).Json;

@@ -61,6 +61,17 @@ public sealed class SafeStartTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_server_whose_root_is_only_in_its_log_starts_again_after_a_crash()
+    {
+        var first = await ServingAsync(Start(1, PasswordFlag));
+        await UntilAsync(1, $"cluster status {Root}");
+        await first.KillAsync();
+
+        await ServingAsync(Start(1, ""));
+        await OkAsync(1, $"kv put greeting hello {Root}");
+    }
+
+    [Fact]
     public async Task Open_data_and_its_backup_are_not_served_by_mistake()
     {
         var open = await ServingAsync(Start(1, "--allow-anonymous"));

@@ -63,6 +63,21 @@ public sealed class WorkloadMappingTests : IdentityTestBase
             );
     }
 
+    [Fact]
+    public async Task Workloads_of_one_rule_do_not_get_the_rights_of_each_other()
+    {
+        await using var issuer = await TestIssuer.StartAsync();
+        await AddRoleAsync();
+        await AddRuleAsync(issuer, Pods, "own");
+        await using var orders = Connect(ConcordCredentials.FromToken(Sign(issuer, "sa:prod:orders")));
+        await using var cart = Connect(ConcordCredentials.FromToken(Sign(issuer, "sa:prod:cart")));
+
+        await orders.Kv.PutAsync("/locks/orders", "");
+        await RefusedAsync(StatusCode.PermissionDenied, cart.Kv.PutAsync("/locks/orders", ""));
+        await cart.Kv.PutAsync("/locks/cart", "");
+        await RefusedAsync(StatusCode.PermissionDenied, orders.Kv.PutAsync("/locks/cart", ""));
+    }
+
     [Theory]
     [InlineData(Pods, "sa:prod:Orders", "jwt:pods/orders/prod")]
     [InlineData("sa:shop-{env}:{app}", "sa:shop-pr-18:web-ui", "jwt:pods/web-ui/pr-18")]

@@ -36,6 +36,21 @@ public sealed class InitCommandTests : IDisposable
         }
     }
 
+    [Fact]
+    [LinuxOnly("file modes")]
+    public async Task Added_and_renewed_keys_are_private()
+    {
+        await InitAsync(0, "--members", "a");
+        await InitAsync(0, "--add", "b");
+        await InitAsync(0, "--renew");
+
+        var keys = Directory.GetFiles(Root, "*.key", SearchOption.AllDirectories);
+        Assert.Equal(8, keys.Length);
+        Assert.All(keys, static key =>
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(key).UnixFileMode)
+        );
+    }
+
     [Theory]
     [InlineData("10.0.0.1", "10.0.0.1", "https://10.0.0.1:2379", "https://10.0.0.1:2380")]
     [InlineData("A.Example:4000", "a.example", "https://a.example:4000", "https://a.example:4001")]

@@ -1,12 +1,14 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using Concord.Configuration.Encryption;
+using Concord.Server.Administration;
 using Concord.Server.CommandLine;
 using Concord.Server.Hosting;
 using Concord.Tests.Administration;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
@@ -104,6 +106,19 @@ public sealed class ProductionJourneyTests : IAsyncDisposable
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("\"healthy\": false", run.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("\"ok\"", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_member_reports_a_port_that_serves_other_hosts_without_users()
+    {
+        await using var server = await ConcordServer.StartAsync(
+            new() { ListenClientUrls = [new("http://127.0.0.1:0")] }
+        );
+        var open = server.Options with { ListenClientUrls = [new("https://192.0.2.1:1")], AllowsAnonymous = true };
+
+        var facts = ActivatorUtilities.CreateInstance<OwnFacts>(server.Services, open).Read();
+
+        Assert.Contains("access control is off", Assert.Single(facts.Exposures), StringComparison.Ordinal);
     }
 
     public async ValueTask DisposeAsync()

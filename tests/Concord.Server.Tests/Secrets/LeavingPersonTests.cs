@@ -73,6 +73,18 @@ public sealed class LeavingPersonTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_read_of_a_rotated_secret_is_recorded_on_the_same_day()
+    {
+        await _team.RestAsync("max", "GET", "/v1/apps/cart/dev/effective");
+        await _team.OkAsync("root", "config put cart/dev Api:Key=hunter-9 --secret", "config publish cart/dev -m m");
+
+        var answer = await _team.RestAsync("max", "GET", "/v1/apps/cart/dev/effective");
+
+        Assert.Contains("hunter-9", answer.Body, StringComparison.Ordinal);
+        await Wait.UntilAsync(() => Reads().Distinct().Count() == 2, "the reads of both releases are recorded");
+    }
+
+    [Fact]
     public void No_key_is_cut_off_a_long_entry()
     {
         var keys = Enumerable.Range(0, 300).Select(static n => $"Partner{n}:Password").ToList();

@@ -59,6 +59,19 @@ public sealed class RedisOptionsTests
         );
     }
 
+    [Fact]
+    public void Tls_replaces_users_only_if_it_demands_a_certificate()
+    {
+        var encrypted = new ServerOptions
+        {
+            ListenRedisUrls = [new("rediss://0.0.0.0:6379")],
+            ClientTls = new() { AutoTls = true },
+        };
+
+        Assert.Equal(encrypted.ListenRedisUrls, Exposure.NeedingUsers(encrypted));
+        Assert.Empty(Exposure.NeedingUsers(encrypted with { ClientTls = new() { TrustedCaFile = "ca.crt" } }));
+    }
+
     private static (ServerOptions Options, IReadOnlyList<OptionProblem> Problems) Read(
         params (string Flag, string Value)[] flags
     ) =>
