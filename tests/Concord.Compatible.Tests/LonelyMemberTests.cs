@@ -103,6 +103,9 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
         );
         (await cluster.AskAsync("concord", $"{Poll}?from={view}&wait=1ms", cluster.Service)).Is(503, "no_leader");
         (await cluster.AskAsync("consul", $"GET /v1/catalog/services?index={since}&wait=1ms", cluster.Service)).Is(503);
+        (await cluster.AskAsync("consul", "GET /v1/kv/config/shop,prod/?recurse&index=2&wait=1ms", cluster.Service)).Is(
+            503
+        );
     }
 
     [Fact]

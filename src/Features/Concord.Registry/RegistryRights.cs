@@ -77,7 +77,7 @@ public sealed class RegistryRights(AccessRights rights, string user)
         var (key, where) =
             environment.Length == 0 || MayRegister(service, id)
                 ? (RegistryKeys.Instance(service, id), "")
-                : (RegistryKeys.Environment(environment, service), $" in {environment}");
+                : (KeyIn(Access.Write, environment, service), $" in {environment}");
         Require(Access.Write, KeyRange.Single(key), $"register {service}/{id}{where}");
         return Write(key);
     }
@@ -124,8 +124,15 @@ public sealed class RegistryRights(AccessRights rights, string user)
             : KeyRange.Prefix(RegistryKeys.Environment(query.Environment, query.Prefix));
 
     private bool AllowsIn(Access access, string environment, string service) =>
-        environment.Length > 0
-        && rights.Allows(access, KeyRange.Single(RegistryKeys.Environment(environment, service)));
+        environment.Length > 0 && rights.Allows(access, KeyRange.Single(KeyIn(access, environment, service)));
+
+    /// <summary>The registry shortens production to prod, but a role may have the long name.</summary>
+    private ReadOnlyMemory<byte> KeyIn(Access access, string environment, string service) =>
+        RegistryNames.LongName(environment) is { } twin
+        && RegistryKeys.Environment(twin, service) is var key
+        && rights.Allows(access, KeyRange.Single(key))
+            ? key
+            : RegistryKeys.Environment(environment, service);
 
     private void Require(Access access, KeyRange range, string what)
     {

@@ -88,6 +88,7 @@ public sealed class WorkloadMappingTests : IdentityTestBase
     [InlineData(Pods, "sa:prod:orders\n", "InvalidToken")]
     [InlineData(Pods, "sa:*:orders", "InvalidToken")]
     [InlineData(Pods, "sa::orders", "InvalidToken")]
+    [InlineData(Pods, "sa:default:orders", "InvalidToken")]
     [InlineData(Pods, "sa:prod:orders sa:dev:cart", "InvalidToken")]
     public async Task A_claim_gives_one_plain_name_or_does_not_match(string pattern, string claim, string user)
     {
@@ -109,6 +110,28 @@ public sealed class WorkloadMappingTests : IdentityTestBase
         await using var issuer = await TestIssuer.StartAsync();
 
         await RefusedAsync(StatusCode.InvalidArgument, AddRuleAsync(issuer, pattern, "r"));
+    }
+
+    [Fact]
+    public async Task A_workload_registers_under_the_long_name_of_its_environment()
+    {
+        await using var issuer = await TestIssuer.StartAsync();
+        await AddRoleAsync();
+        await AddRuleAsync(issuer, Pods, "own");
+        await using var pod = Connect(ConcordCredentials.FromToken(Sign(issuer, "sa:production:orders")));
+
+        await RegisterAsync("production");
+        await RefusedAsync(StatusCode.PermissionDenied, RegisterAsync("development"));
+
+        Task RegisterAsync(string environment) =>
+            pod.Registry.RegisterPersistentAsync(
+                new()
+                {
+                    Service = "orders",
+                    Id = environment,
+                    Environment = environment,
+                }
+            );
     }
 
     [Fact]

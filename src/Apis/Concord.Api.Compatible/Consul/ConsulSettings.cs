@@ -42,7 +42,8 @@ internal sealed class ConsulSettings(
     public async Task ReadAsync(KeyRead read)
     {
         var folder = read.Key[Root.Length..].Split('/', 2)[0];
-        var view = await WaitAsync(read.Query, folder, read.IsPrefix && read.Key != $"{Root}{folder}/{DotNetKey}");
+        var isList = read.IsPrefix && read.Key != $"{Root}{folder}/{DotNetKey}";
+        var view = await read.Query.BlockAsync(end => WaitAsync(read.Query, folder, isList, end));
         var published = configs.At(store.View, read.Query.Http.Context().Deadline);
         if (documents.Has(read))
         {
@@ -129,7 +130,7 @@ internal sealed class ConsulSettings(
     }
 
     /// <summary>The view as soon as its index differs from the client's. Null if the folder does not exist.</summary>
-    private async Task<ResolvedView?> WaitAsync(ConsulQuery asked, string folder, bool isList)
+    private async Task<ResolvedView?> WaitAsync(ConsulQuery asked, string folder, bool isList, CancellationToken end)
     {
         var request = asked.Http.Context();
         var names = folder.Split(',', 2);
@@ -147,7 +148,7 @@ internal sealed class ConsulSettings(
         var view = await FindAsync(application);
         while (view is null && asked.Index == ConsulQuery.FirstIndex && Left() is { Ticks: > 0 } left)
         {
-            await Task.Delay(left < MissingInterval ? left : MissingInterval, store.Time, request.Cancellation);
+            await Task.Delay(left < MissingInterval ? left : MissingInterval, store.Time, end);
             if (seen != store.View.Revision)
             {
                 seen = store.View.Revision;
@@ -168,7 +169,7 @@ internal sealed class ConsulSettings(
 
         // A client with another index gets the view at once, unless this member is behind it.
         var poll = new Poll(new(asked.Index, asked.Index == view.Revision ? query.VersionOf(view) : ""), wait);
-        return await reader.PollAsync(query, poll with { Linger = asked.Linger ?? poll.Linger }, request.Cancellation);
+        return await reader.PollAsync(query, poll with { Linger = asked.Linger ?? poll.Linger }, end);
 
         TimeSpan Left() =>
             lifetime.ApplicationStopping.IsCancellationRequested ? default : wait - store.Time.GetElapsedTime(began);

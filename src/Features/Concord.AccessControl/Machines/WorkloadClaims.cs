@@ -56,7 +56,10 @@ internal static class WorkloadClaims
             names[$"{{{group.Name}}}"] = group.Value.ToLowerInvariant();
         }
 
-        return match.Success && names.Values.All(WorkloadName.IsName);
+        // The defaults reach production, so Kubernetes' namespace "default" must not stand for them.
+        return match.Success
+            && names.Values.All(WorkloadName.IsName)
+            && names.GetValueOrDefault(Environment) != Protocol.V1.ConfigurationGrant.Defaults;
     }
 
     private static int Count(string pattern, string placeholder) => pattern.AsSpan().Count(placeholder);

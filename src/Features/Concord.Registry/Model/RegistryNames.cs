@@ -23,6 +23,15 @@ public static class RegistryNames
             _ => Folded(text, field, "an environment", "prod"),
         };
 
+    /// <summary>The name that <see cref="Environment"/> shortens to this one, or null.</summary>
+    public static string? LongName(string environment) =>
+        environment switch
+        {
+            "prod" => "production",
+            "dev" => "development",
+            _ => null,
+        };
+
     /// <summary>The beginning of a service name. It may be empty.</summary>
     public static string Prefix(string text, string field)
     {
