@@ -20,6 +20,7 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
     [Theory]
     [InlineData("concord", "GET /v1/apps/shop/prod/effective", "old-value")]
     [InlineData("concord", "POST /v1/apps/shop/prod/effective/poll?wait=0", "old-value")]
+    [InlineData("concord", "POST /v1/apps/shop/prod/effective/poll", "old-value")]
     [InlineData("concord", Instances, "old-host")]
     [InlineData("spring", "GET /shop/prod", "old-value")]
     [InlineData("consul", "GET /v1/health/service/stock", "old-host")]
@@ -177,6 +178,29 @@ public sealed class LonelyMemberTests(LonelyMemberTests.Partition cluster) : ICl
 
         var first = await subscription.WaitForServerAsync(TestContext.Current.CancellationToken);
         Assert.Equal("cart-value", first.Settings["a"]);
+    }
+
+    [Theory]
+    [InlineData(true, "new-value")]
+    [InlineData(false, "old-value")]
+    public async Task A_subscription_starts_with_stale_settings_only_if_no_other_member_answers(
+        bool hasOther,
+        string value
+    )
+    {
+        var other = hasOther ? cluster.Host.Url("concord") : TestClients.Dead();
+        await using var client = new ConcordClient(
+            TestClients.Options(cluster.Host.Url("concord", cluster.Lonely), TestClients.Dead(), other) with
+            {
+                Credentials = ConcordCredentials.FromToken(cluster.Service),
+                SpreadOverEndpoints = false,
+            }
+        );
+
+        await using var subscription = client.Subscribe(new("shop", "prod"));
+        await subscription.FirstAttempt;
+
+        Assert.Equal(value, subscription.Current?.Settings["a"]);
     }
 
     [Fact]

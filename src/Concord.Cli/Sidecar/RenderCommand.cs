@@ -101,7 +101,7 @@ internal sealed class RenderCommand : SidecarCommand
         }
 
         delivery.LogConnection();
-        delivery.InputFailed += services.RetryLater;
+        delivery.InputFailed += _ => services.RetryLater();
         try
         {
             await services.FollowAsync(

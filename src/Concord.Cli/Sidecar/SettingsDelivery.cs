@@ -50,8 +50,8 @@ internal sealed class SettingsDelivery : IAsyncDisposable
         );
     }
 
-    /// <summary>Raised if the settings in use have failed with new input. No release is rejected for that.</summary>
-    public event Action? InputFailed;
+    /// <summary>Raised with the reason if the settings in use have failed with new input.</summary>
+    public event Action<string>? InputFailed;
 
     public ConfigSubscription Subscription { get; }
 
@@ -180,7 +180,7 @@ internal sealed class SettingsDelivery : IAsyncDisposable
         if (fault is not null)
         {
             _context.Log.Warn(fault);
-            InputFailed?.Invoke();
+            InputFailed?.Invoke(fault);
         }
 
         return isTried;

@@ -23,6 +23,11 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
     private int _lastNumber;
     private int _connection;
 
+    // Only the reader of the stream uses these.
+    private AsyncDuplexStreamingCall<V1.WatchConfigRequest, V1.WatchConfigResponse>? _call;
+    private bool _hasTakenAnswer;
+    private bool _hasLeftStaleMember;
+
     /// <summary>The number of its subscriptions.</summary>
     public int Count
     {
@@ -76,7 +81,7 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
     protected override AsyncDuplexStreamingCall<V1.WatchConfigRequest, V1.WatchConfigResponse> Open(
         CallInvoker endpoint,
         CallOptions call
-    ) => new V1.Configs.ConfigsClient(endpoint).Watch(call);
+    ) => _call = new V1.Configs.ConfigsClient(endpoint).Watch(call);
 
     protected override void EndUsers_NeedsGate()
     {
@@ -125,6 +130,14 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
             throw CallErrors.TokenRefused(refusal.Message);
         }
 
+        // A program may use its first settings for life, so the other members are asked before a stale one counts.
+        if (!_hasTakenAnswer && Failures < Invoker.Ring.Count - 1 && IsStale())
+        {
+            _hasLeftStaleMember = true;
+            throw new ConcordUnavailableException("This member has no leader, so its settings may be out of date.");
+        }
+
+        (_hasTakenAnswer, _hasLeftStaleMember) = (true, false);
         ViewFeed? subscription;
         lock (Gate)
         {
@@ -148,9 +161,11 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
             subscriptions = [.. _subscriptions.Values];
         }
 
+        // A stale member has not failed: the second round takes its answer.
+        var haveAllFailed = lost.HaveAllFailed && (!_hasLeftStaleMember || Failures >= 2 * Invoker.Ring.Count);
         foreach (var subscription in subscriptions)
         {
-            subscription.OnDisconnected(lost.Endpoint, ReasonOf(lost), lost.HaveAllFailed);
+            subscription.OnDisconnected(lost.Endpoint, ReasonOf(lost), haveAllFailed);
         }
     }
 
@@ -159,6 +174,11 @@ internal sealed class ConfigStream(FailoverInvoker invoker, ConcordClientOptions
 
     protected override void LogLost(LogLevel level, LostStream lost) =>
         ClientLog.StreamLost(Log, level, CallErrors.Name(lost.Endpoint), ReasonOf(lost), lost.Wait);
+
+    /// <summary>The headers have arrived before the first message.</summary>
+    private bool IsStale() =>
+        _call!.ResponseHeadersAsync is { IsCompletedSuccessfully: true } headers
+        && headers.Result.Get(V1.ConcordHeaders.Stale) is not null;
 
     private static string ReasonOf(LostStream lost) =>
         lost.Reason is ConcordUnavailableException { TimedOut: true } ? "no sign of life" : lost.Reason.Message;

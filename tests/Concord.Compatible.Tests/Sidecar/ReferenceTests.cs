@@ -58,6 +58,25 @@ public sealed class ReferenceTests : SidecarHost
         Assert.Equal("none\npw=first\npw=second\n", Read("out"));
     }
 
+    [Fact]
+    public async Task A_new_value_that_fails_is_a_rejection_until_a_retry_delivers_it()
+    {
+        Write("pass+wörd", "first");
+        await PublishAsync();
+        var program =
+            $"[ $db = pw=first -o -e {PathOf("ready")} ] || exit 3; echo $db >>{PathOf("out")}; exec sleep 600";
+        _ = RunAsync("run", [.. Allow, .. "--restart --start-time 2s -- sh -c".Split(' '), program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+
+        Write("pass+wörd", "second");
+        await Host.UntilPrintsAsync("config instances orders/prod", "A reference has a new value");
+        Write("ready", "");
+        await Host.CliAsync("config", "retry", "orders/prod");
+
+        await UntilAsync("out", "second");
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+    }
+
     [Theory]
     [InlineData("json", ConfigFormat.Json)]
     [InlineData("yaml", ConfigFormat.Yaml)]

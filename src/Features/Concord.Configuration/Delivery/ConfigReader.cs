@@ -210,6 +210,12 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         CancellationToken cancellation
     )
     {
+        if (!store.HasLeader())
+        {
+            // A program that reads only its first answer must be able to prefer another member.
+            store.Context?.IsBehind = true;
+        }
+
         var before = Position();
         bool? isNewest = known.Revision > before.Revision ? await CatchUpAsync() : null;
         try
