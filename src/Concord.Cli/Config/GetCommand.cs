@@ -31,7 +31,7 @@ internal sealed class GetCommand : CliCommand
         Description =
             "How to print: table for people; json, yaml or properties as the document that the service sees; "
             + "env as quoted variables for a shell; value for the bare value of KEY. Docker's --env-file would keep "
-            + "the quotes, so use 'concord render --format docker-env'",
+            + "the quotes, so use 'concord render' with the format docker-env",
     };
 
     private readonly Option<bool> _reveal = new("--reveal")

@@ -580,7 +580,8 @@ public sealed class ConfigReadTests : CliTests
                 }
               ],
               "absent": [],
-              "registered": []
+              "registered": [],
+              "stoppedEarly": []
             }
             """,
             await RunAsync("config", "instances", "-o", "json")

@@ -41,7 +41,7 @@ public sealed class ImageArchiveTests
         Assert.Equal("1654", config.GetProperty("User").GetString());
         Assert.True(config.GetProperty("Volumes").TryGetProperty("/app/data", out _));
         Assert.Equal(
-            ["CMD", "/app/concord", "status"],
+            ["CMD", "/app/concord", "ready"],
             config.GetProperty("Healthcheck").GetProperty("Test").EnumerateArray().Select(word => word.GetString())
         );
     }
