@@ -33,15 +33,6 @@ internal sealed class ProgramRestarter : IAsyncDisposable
             _delivery.Wake();
         };
         program.Changed += _delivery.Wake;
-
-        // The program keeps the former value of a reference, so it must not count as applied. A retry delivers again.
-        _delivery.InputFailed += reason =>
-        {
-            if (Subscription.State.RejectedReason is null)
-            {
-                Subscription.Report(Subscription.Current!, $"A reference has a new value, which fails. {reason}");
-            }
-        };
     }
 
     private ConfigSubscription Subscription => _delivery.Subscription;

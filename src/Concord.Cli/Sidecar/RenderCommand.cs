@@ -101,7 +101,7 @@ internal sealed class RenderCommand : SidecarCommand
         }
 
         delivery.LogConnection();
-        delivery.InputFailed += _ => services.RetryLater();
+        delivery.InputFailed += services.RetryLater;
         try
         {
             await services.FollowAsync(

@@ -42,12 +42,30 @@ internal static class Reverts
 
     private static async Task<long?> FindAsync(SidecarContext context, SettingsSnapshot former, CancellationToken stop)
     {
+        try
+        {
+            return await FindInAsync(context, context.View.Environment, former, stop);
+        }
+        catch (ConcordServerException error) when (error.Code is "unknown_environment" or "permission_denied")
+        {
+            // The defaults alone serve this environment, so it has no history of its own.
+            return await FindInAsync(context, V1.ConfigurationGrant.Defaults, former, stop);
+        }
+    }
+
+    private static async Task<long?> FindInAsync(
+        SidecarContext context,
+        string environment,
+        SettingsSnapshot former,
+        CancellationToken stop
+    )
+    {
         var (client, view) = (context.Call.Client, context.View);
         var configs = new V1.Configs.ConfigsClient(client.Invoker);
         var request = new V1.ListReleasesRequest
         {
             Application = view.Application,
-            Environment = view.Environment,
+            Environment = environment,
             Inherited = true,
             Limit = PageSize,
         };

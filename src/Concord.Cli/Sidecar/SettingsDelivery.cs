@@ -22,6 +22,9 @@ internal sealed class SettingsDelivery : IAsyncDisposable
     private volatile bool _isRefreshDue;
     private bool _isDelivered;
 
+    /// <summary>A reference has a value that was not delivered yet.</summary>
+    private bool _hasNewSecret;
+
     /// <summary>Counts the changes of what goes into a delivery beside the settings.</summary>
     private int _input;
     private int _deliveredInput;
@@ -50,8 +53,8 @@ internal sealed class SettingsDelivery : IAsyncDisposable
         );
     }
 
-    /// <summary>Raised with the reason if the settings in use have failed with new input.</summary>
-    public event Action<string>? InputFailed;
+    /// <summary>Raised if the settings in use have failed with new input.</summary>
+    public event Action? InputFailed;
 
     public ConfigSubscription Subscription { get; }
 
@@ -125,6 +128,7 @@ internal sealed class SettingsDelivery : IAsyncDisposable
             _isRefreshDue = false;
             if (await _context.Secrets.RefreshAsync(Subscription.Received))
             {
+                _hasNewSecret = true;
                 Interlocked.Increment(ref _input);
             }
         }
@@ -180,7 +184,13 @@ internal sealed class SettingsDelivery : IAsyncDisposable
         if (fault is not null)
         {
             _context.Log.Warn(fault);
-            InputFailed?.Invoke(fault);
+            InputFailed?.Invoke();
+
+            // With the former value of a reference, the settings must not count as applied. A retry delivers again.
+            if (_hasNewSecret && Subscription.State.RejectedReason is null)
+            {
+                Subscription.Report(Subscription.Current!, $"A reference has a new value, which fails. {fault}");
+            }
         }
 
         return isTried;
@@ -211,7 +221,7 @@ internal sealed class SettingsDelivery : IAsyncDisposable
             var isTried = await _deliver(resolved = _context.Secrets.Resolve(settings), stop);
             if (isTried)
             {
-                _isDelivered = true;
+                (_isDelivered, _hasNewSecret) = (true, false);
                 _context.Secrets.KeepResolved();
             }
 

@@ -76,7 +76,9 @@ internal sealed class Supervisor(SidecarContext context, string[] command, Insta
         {
             await Task.WhenAny(started.Exit, Task.Delay(StartTime, context.Time, stop));
             stop.ThrowIfCancellationRequested();
-            if (!started.Exit.IsCompleted || await started.Exit == 0)
+
+            // A job may end at once. But a program that has served until this restart has refused its new settings.
+            if (!started.Exit.IsCompleted || (await started.Exit == 0 && watch == Watch.None))
             {
                 _ = WatchAsync(started);
                 return;

@@ -104,6 +104,39 @@ public sealed class RunTests : SidecarHost
         await Host.UntilPrintsAsync("config instances orders/prod", "rejected 5, keeps 3");
     }
 
+    [Theory]
+    [InlineData("orders/default", 3)]
+    [InlineData("orders/prod", 0)]
+    public async Task A_program_that_ends_at_its_restart_gets_its_former_settings(string scope, int code)
+    {
+        await Host.PublishAsync(scope, """{"v":"good"}""");
+        var program = $"[ $v = good ] || exit {code}; exec sleep 600";
+        _ = RunAsync("run", [.. "--restart --start-time 2s -- sh -c".Split(' '), program]);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+
+        await Host.PublishAsync(scope, """{"v":"bad"}""");
+
+        await Host.UntilPrintsAsync("config instances orders/prod", "rejected 2, keeps 1");
+    }
+
+    [Fact]
+    public async Task The_rejection_of_a_rollback_is_recorded_although_the_program_ends()
+    {
+        await Host.PublishAsync("orders/prod", """{"v":"bad"}""");
+        await Host.PublishAsync("orders/prod", """{"v":"good"}""");
+        var running = RunAsync(
+            "run",
+            [.. "--restart --start-time 2s -- sh -c".Split(' '), "[ $v = good ] || exit 3; exec sleep 600"]
+        );
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 2");
+
+        await Host.CliAsync("config", "rollback", "orders/prod", "-m", "back");
+
+        Assert.Equal(3, (await running).ExitCode);
+        var outcome = await Host.SendAsync("concord", "POST /v1/rpc/Rollouts/GetOutcome", """{"release":3}""");
+        outcome.Is(200, "exited with code 3");
+    }
+
     [Fact]
     public async Task Without_servers_it_starts_with_the_last_settings_that_worked()
     {

@@ -147,6 +147,10 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
     public IEnumerable<ConnectedInstance> LockedOutBy(long release) =>
         All().Where(one => one.Status.Presence == Presence.Refused && one.Status.LockedOutBy == release);
 
+    /// <summary>The instances that have rejected this release, and then ended.</summary>
+    public IEnumerable<ConnectedInstance> Rejecting(long release) =>
+        All().Where(one => one.Status.Presence != Presence.Refused && one.Status.RejectedRelease == release);
+
     /// <summary>The rollout whose release a query gets, or 0. Most refused callers cost no selection.</summary>
     private long StagedFor(ConfigQuery query)
     {

@@ -98,6 +98,12 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
             found.AddRange(hub.Absent.LockedOutBy(release).Select(one => DescribeLockedOut(state, one, rollout)));
         }
 
+        // A program without other settings ends just after its rejection. In a rollout, the gates notice that.
+        found.AddRange(
+            rollout is null
+                ? hub.Absent.Rejecting(release).Select(one => DescribeAbsent(state, one, one.Status.Reason))
+                : []
+        );
         _changes = changes;
         var listed = Condense(found);
         return _last = listed.SequenceEqual(_last.Subscribers!) ? _last : new(Random.Shared.NextInt64(), listed);
@@ -228,7 +234,14 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
     }
 
     /// <summary>A refused client asks again, or polls, and then has no subscription any more.</summary>
-    private Subscriber DescribeLockedOut(ConfigState state, ConnectedInstance one, Rollout rollout)
+    private Subscriber DescribeLockedOut(ConfigState state, ConnectedInstance one, Rollout rollout) =>
+        DescribeAbsent(state, one, LockOutReason(one.Status.AbsenceReason)) with
+        {
+            IsLockedOut = true,
+            Workload = rollout.Plan.Restarts ? one.Status.Instance.WorkloadIn(one.Status.View) : null,
+        };
+
+    private Subscriber DescribeAbsent(ConfigState state, ConnectedInstance one, string reason)
     {
         var (instance, view) = (one.Status.Instance, one.Status.View);
         var sources = SourcesOf(ViewLayers.Of(state, At(view.With(one.Labels), release)));
@@ -236,9 +249,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
         {
             Reports = true,
             Environment = state.Spelled(view.Application, view.Environment),
-            IsLockedOut = true,
-            Workload = rollout.Plan.Restarts ? instance.WorkloadIn(view) : null,
-            Rejection = new(instance.Id, LockOutReason(one.Status.AbsenceReason), sources),
+            Rejection = new(instance.Id, reason, sources),
         };
     }
 
