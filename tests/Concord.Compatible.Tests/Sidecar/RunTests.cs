@@ -87,6 +87,24 @@ public sealed class RunTests : SidecarHost
     }
 
     [Fact]
+    public async Task A_revert_is_found_behind_many_later_releases()
+    {
+        string[] program = ["--start-time", "1h", "--", "sh", "-c", $"echo $v >>{PathOf("out")}; [ $v = harmful ]"];
+        await Host.PublishAsync("orders/prod", """{"v":"right"}""");
+        await Host.PublishAsync("orders/prod", """{"v":"harmful"}""");
+        await RunAsync("run", program);
+        await Host.CliAsync("config", "revert", "2", "-m", "why");
+        for (var later = 0; later < 10; later++)
+        {
+            await Host.PublishAsync("orders/prod", $$"""{"v":"right","later":{{later}}}""");
+        }
+
+        var run = await RunAsync("run", ["--restart", .. program]);
+
+        Assert.Equal((1, "harmful\nright\n"), (run.ExitCode, Read("out")));
+    }
+
+    [Fact]
     public async Task A_revert_of_another_configuration_leaves_the_fallback()
     {
         await Host.PublishAsync("orders/prod/other", """{"x":1}""");

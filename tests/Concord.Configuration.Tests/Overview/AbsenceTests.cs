@@ -70,6 +70,26 @@ public sealed class AbsenceTests
     }
 
     [Fact]
+    public async Task An_early_stop_is_named_only_to_those_who_may_read_its_settings()
+    {
+        await using var team = await Team.StartAsync();
+        await team.OkAsync("root", "role add bob", "user add bob:bob --role bob", "role grant-config bob read billing");
+        using var stream = await FollowAsync(await team.Server.AsAsync("eve"), "orders");
+        await Wait.UntilAsync(() => HasAsync("eve", "config instances", "applied 3"), "it reports");
+
+        await stream.RequestStream.WriteAsync(new() { Unsubscribe = new() }, Cancellation);
+
+        foreach (var command in new[] { "config instances", "config activity" })
+        {
+            await Wait.UntilAsync(() => HasAsync("eve", command, "after its start"), "a reader sees it");
+            Assert.False(await HasAsync("bob", command, "orders"), command);
+        }
+
+        async Task<bool> HasAsync(string user, string command, string text) =>
+            (await team.OkAsync(user, command)).Contains(text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_required_rollout_does_not_complete_without_a_canary_while_an_instance_is_lost()
     {
         await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 0);

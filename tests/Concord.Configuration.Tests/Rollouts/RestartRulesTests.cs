@@ -49,6 +49,18 @@ public sealed class RestartRulesTests
     }
 
     [Fact]
+    public void A_rejection_aborts_a_rollout_before_it_gets_restarts()
+    {
+        var rollout = Rollout with { Plan = RolloutPlan.Named("quick"), Steps = [new(0, 2, 2)] };
+        var processes = Waiting(2).ConvertAll(static one => one with { Workload = null });
+        processes[1] = processes[1] with { Uptake = Uptake.Rejected };
+
+        var next = new RolloutController().Next(rollout, At(0, Of(processes)))!.Next;
+
+        Assert.Equal((RolloutState.Aborted, false), (next.State, next.Plan.Restarts));
+    }
+
+    [Fact]
     public void A_small_importer_is_not_stopped_at_once()
     {
         var asked = new RestartPacer().Choose(Of([.. Waiting(50), .. Waiting(2, "cart")]), Uptake.Applied);
