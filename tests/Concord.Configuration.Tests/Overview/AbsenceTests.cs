@@ -143,7 +143,7 @@ public sealed class AbsenceTests
         await UntilAsync(cluster, "py applied");
         await SayGoodbyeAsync(2);
         await UntilAsync(cluster);
-        await cluster.UntilAsync("stopped . s after its start, with release 1", "config instances shop/prod");
+        await cluster.UntilAsync(@"stopped \d+ s after its start, with release 1", "config instances shop/prod");
 
         // The goodbye outlasts the member that has taken it.
         await cluster.Servers.Server(1).Services.GetRequiredService<FleetInstances>().CheckLossesAsync();
