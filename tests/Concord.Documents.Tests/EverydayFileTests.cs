@@ -20,22 +20,41 @@ public sealed class EverydayFileTests
     }
 
     [Theory]
-    [InlineData(ConfigFormat.Yaml, "\"a:read\": 1\n", "'a:read' has a colon")]
-    [InlineData(ConfigFormat.Json, """{"q": {"a:read": 1}}""", "'a:read' has a colon")]
-    [InlineData(ConfigFormat.Toml, "[q]\n'a:read' = 1\n", "'a:read' has a colon")]
-    [InlineData(ConfigFormat.Yaml, "a:\n  port:\u00a080\n", "Line 2 has a special space")]
-    [InlineData(ConfigFormat.Yaml, "a:\n\u00a0\u00a0port: 80\n", "Line 2 has a special space")]
-    [InlineData(ConfigFormat.Yaml, "a:\n  -\u3000x\n", "Line 2 has a special space")]
-    [InlineData(ConfigFormat.Env, "A=1\nB=x/$A\nC=\"$A\"\nD='$A'\n", "in 'B', 'C', although")]
-    public void A_surprising_reading_gets_a_note(ConfigFormat format, string text, string note) =>
-        Assert.Contains(note, Assert.Single(ReadingNotes.Of(new(format, text))), StringComparison.Ordinal);
+    [InlineData(ConfigFormat.Yaml, "a:\n  port:\u00a080\n", "special space", 2)]
+    [InlineData(ConfigFormat.Yaml, "a:\n\u00a0\u00a0port: 80\n", "special space", 2)]
+    [InlineData(ConfigFormat.Yaml, "a:\n  -\u3000x\n", "special space", 2)]
+    [InlineData(ConfigFormat.Env, "A=1\nB=x/$A\nD='$A'\n", "'B' has a $NAME", 0)]
+    [InlineData(ConfigFormat.Env, "A=1\nC=\"$A\"\n", "'C' has a $NAME", 0)]
+    [InlineData(ConfigFormat.Yaml, "a: 1\ndsn: ENC[AES256_GCM,data:bWFkZQ==]\n", "'dsn' is still encrypted", 2)]
+    [InlineData(ConfigFormat.Yaml, "sops:\n  mac: masked\n", "'sops:mac' is still encrypted", 2)]
+    [InlineData(ConfigFormat.Properties, "dsn={cipher}AQB3\n", "'dsn' is still encrypted", 1)]
+    [InlineData(ConfigFormat.Text, "a\n<<<<<<< HEAD\nb\n=======\n>>>>>>> topic\n", "conflict markers", 2)]
+    [InlineData(ConfigFormat.Properties, "a=1\r\n#---\r\nspring.config.activate.on-profile=dev\r\n", "'#---'", 2)]
+    [InlineData(ConfigFormat.Properties, "a=1\n%prod.a=2\n", "'%prod' names a profile", 0)]
+    [InlineData(ConfigFormat.Yaml, "\"%dev,test\":\n  a: 2\n", "'%dev,test' names a profile", 0)]
+    [InlineData(ConfigFormat.Yaml, "a.b: 1\na:\n  B: 2\n", "'a.b' and 'a:B' are one key", 3)]
+    public void A_text_for_another_program_is_found(ConfigFormat format, string text, string problem, int line)
+    {
+        var document = new ConfigDocument(format, text);
+
+        var found = Assert.Single(Misreadings.Of(document, document.Parse("application")));
+
+        Assert.Contains(problem, found.Problem, StringComparison.Ordinal);
+        Assert.Equal(line, found.Line);
+    }
 
     [Theory]
-    [InlineData(ConfigFormat.Json, """{"Logging:Level": "a:b"}""")]
+    [InlineData(ConfigFormat.Json, """{"Logging:Level": "a:b", "q": {"a:read": 1}, "%done": 1}""")]
     [InlineData(ConfigFormat.Yaml, "a: 10\u00a0km\nb: \"x:\u00a0y\"\nc: |\n  x:\u00a0y\n")]
     [InlineData(ConfigFormat.Env, "A=${B}\nB=5$\nC=\"\\$A\"\nD=$$A # $A\n")]
-    public void An_intended_reading_gets_none(ConfigFormat format, string text) =>
-        Assert.Empty(ReadingNotes.Of(new(format, text)));
+    [InlineData(ConfigFormat.Properties, "#---\nspring.profiles.active=dev\n")]
+    [InlineData(ConfigFormat.Text, "Title\n=======\n$HOME\n")]
+    public void An_intended_text_is_not(ConfigFormat format, string text)
+    {
+        var document = new ConfigDocument(format, text);
+
+        Assert.Empty(Misreadings.Of(document, document.Parse("application")));
+    }
 
     [Theory]
     [InlineData("redis:host", "Redis.host", true)]

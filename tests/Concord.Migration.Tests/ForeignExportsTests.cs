@@ -18,7 +18,7 @@ public sealed class ForeignExportsTests
     {
         var document = new ConfigDocument(format, text);
 
-        var note = ForeignExports.Notes(document, document.Parse("application")).SingleOrDefault();
+        var note = Misreadings.Of(document, document.Parse("application")).SingleOrDefault()?.Remedy;
 
         Assert.Equal(system, note?.Split("--from ")[1].Split(' ')[0]);
     }

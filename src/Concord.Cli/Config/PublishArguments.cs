@@ -25,7 +25,7 @@ internal sealed class PublishArguments(string[] harms, bool needsMessage = true,
     };
 
     /// <summary>For a command that publishes drafts.</summary>
-    public static string[] HarmsOfDrafts => [Harms.LockOut, Harms.Delete, Harms.Others];
+    public static string[] HarmsOfDrafts => [Harms.LockOut, Harms.Delete, Harms.Others, Harms.AsWritten, Harms.Reread];
 
     public void AddTo(Command command)
     {

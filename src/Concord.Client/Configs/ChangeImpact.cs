@@ -140,6 +140,8 @@ public sealed record RestartKey(string Key, int Instances);
 public sealed record KilledFlag(string Name, long Release);
 
 /// <summary>One part of an impact, for people.</summary>
-/// <param name="Kind">reach, lock-out, delete, pinned, restart, flags, secrets, kept, canaries or incomplete.</param>
+/// <param name="Kind">
+/// reach, lock-out, delete, pinned, restart, flags, secrets, kept, canaries, as-written, reread or incomplete.
+/// </param>
 /// <param name="Remedy">Empty if there is none.</param>
 public sealed record ImpactLine(string Kind, bool IsWarning, string Text, string Remedy);

@@ -93,8 +93,9 @@ public sealed record PublishOptions
     public string Emergency { get; init; } = "";
 
     /// <summary>
-    /// The harms that you accept: <c>lock-out</c>, <c>delete</c>, <c>others</c>, <c>secrets</c> or <c>flags</c>. Any
-    /// other harm is refused with the code <c>unconfirmed</c>.
+    /// The harms that you accept: <c>lock-out</c>, <c>delete</c>, <c>others</c>, <c>secrets</c>, <c>flags</c>,
+    /// <c>as-written</c> or <c>reread</c>.
+    /// Any other harm is refused with the code <c>unconfirmed</c>.
     /// </summary>
     public IReadOnlyList<string> Confirm { get; init; } = [];
 

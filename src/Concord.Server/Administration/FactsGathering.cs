@@ -1,5 +1,6 @@
 using Concord.AccessControl.Machines;
 using Concord.Api.Native.Configs;
+using Concord.Configuration.Releases;
 using Concord.Http;
 using Concord.Mvcc;
 using Concord.Operations;
@@ -21,6 +22,9 @@ internal sealed class FactsGathering(
     /// <summary>The answer must fit into a message, and one policy usually covers them all.</summary>
     private const int UnprotectedMax = 100;
 
+    /// <summary>The answer must fit into a message. The next run lists further ones.</summary>
+    private const int OldDocumentsMax = 100;
+
     /// <summary>A frozen member must not use up the caller's deadline.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(4);
 
@@ -30,6 +34,7 @@ internal sealed class FactsGathering(
         MemberFacts[] members = [own.Read(), .. await AskOthersAsync(http.RequestAborted)];
         var tokens = await machines.ListTokensAsync(http.Context());
         var unprotected = await configs.Policies(http).ListUnprotectedAsync(UnprotectedMax, http.RequestAborted);
+        var documents = await DocumentHarms.ListStoredAsync(configs.Store(http), OldDocumentsMax, http.RequestAborted);
         var view = store.View;
         return new()
         {
@@ -44,6 +49,7 @@ internal sealed class FactsGathering(
             HasAccessControl = view.Auth.IsEnabled,
             LastBackupUnixMs = backups?.Newest?.ToUnixTimeMilliseconds() ?? 0,
             Unprotected = { unprotected },
+            OldDocuments = { documents },
             Tokens =
             {
                 tokens

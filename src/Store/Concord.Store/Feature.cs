@@ -63,6 +63,7 @@ public sealed class Feature
     public static readonly Feature RolloutSettings = new(Fifth, "Rollout settings in policies and schedules");
 
     public static readonly Feature MappedWorkloads = new(Sixth, "Trust rules with {app} and {env}");
+    public static readonly Feature ReadingRules = new(Sixth, "The new rules for reading documents");
     public static readonly Feature ConfirmedReviews = new(Sixth, "Confirmations in reviews and schedules");
 
     private Feature(FeatureLevel level, string subject)

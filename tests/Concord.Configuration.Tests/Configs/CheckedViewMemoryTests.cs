@@ -35,7 +35,7 @@ public sealed class CheckedViewMemoryTests
                 )
         );
 
-        var (_, problems) = Interpolation.Resolve(FlatSettings.Of(document.Parse("application")));
+        var (_, _, problems) = Interpolation.Resolve(FlatSettings.Of(document.Parse("application")));
 
         var reasons = problems
             .Select(static problem => problem.Reason)

@@ -1039,18 +1039,6 @@ public sealed class DraftWritingTests
         Assert.Contains("'A:B'", Assert.Single(edit.Notes), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("hosts[1]", "hosts:1")]
-    [InlineData("db.hosts[0].port", "db:hosts:0:port")]
-    public async Task A_key_with_an_index_in_brackets_gets_a_hint(string typed, string meant)
-    {
-        await using var centre = new ConfigCentre();
-
-        var draft = await SetKeyAsync(centre, "ann", typed, "z");
-
-        Assert.EndsWith($"Did you mean '{meant}'?", Assert.Single(draft.Notes), StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task Who_drafted_only_a_new_format_stays_an_author()
     {
@@ -1087,19 +1075,14 @@ public sealed class DraftWritingTests
     public async Task A_note_warns_when_a_group_hides_a_value_of_the_defaults(string text, bool isLost)
     {
         await using var centre = new ConfigCentre();
-        await centre.PutAsync(
+        await centre.ReleaseAsync(
             "orders/default",
             "level.org=WARN\nlevel.com=WARN\nlevel.com.a=INFO\nempty=\nhosts=a,b\n"
         );
 
         var draft = await centre.PutAsync("orders/prod", text);
 
-        Assert.Equal(
-            isLost ? ["'level:org'"] : [],
-            draft
-                .Notes.Where(static note => note.Contains("is a group here", StringComparison.Ordinal))
-                .Select(static note => note.Split(' ')[0])
-        );
+        Assert.Equal(isLost, draft.Notes.Any(static note => note.Contains("would be lost", StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -1152,7 +1135,7 @@ public sealed class DraftWritingTests
     }
 
     [Fact]
-    public async Task A_note_warns_when_a_key_begins_a_list_that_hides_a_group_of_the_defaults()
+    public async Task A_key_keeps_the_rest_of_a_numbered_group_of_the_defaults()
     {
         await using var centre = new ConfigCentre();
         await centre.PutAsync("orders/default", "shard.0.host=a\nshard.0.port=1\n");
@@ -1166,86 +1149,7 @@ public sealed class DraftWritingTests
             TestContext.Current.CancellationToken
         );
 
-        Assert.Contains(draft.Notes, static note => note.Contains("'shard:0:port'", StringComparison.Ordinal));
-    }
-
-    /// <summary>A YAML key whose settings are all commented out is null, and null replaces what is below it.</summary>
-    [Theory]
-    [InlineData("orders/prod", "logging:\n#  level: debug\n", "'logging' is a single value here", "'logging:format'")]
-    [InlineData("orders/prod@zone=eu", "http: {client: 5s}\n", "'http:client' is", "'http:client:timeout'")]
-    [InlineData("orders/prod", "list: {1: 5}\n", "below 'list' replace the whole list", "'list:0'")]
-    [InlineData("orders/prod", "list: {0: 5}\n", null, null)]
-    [InlineData("orders/prod", "logging.level: debug\n", "'logging.level' does not replace", "'logging:level'")]
-    [InlineData("orders/prod", "logging: {}\nhttp: {client: {timeout: 5s}}\nlist: []\n", null, null)]
-    public async Task A_note_warns_when_a_value_hides_a_group_of_the_defaults(
-        string path,
-        string text,
-        string? place,
-        string? lost
-    )
-    {
-        await using var centre = new ConfigCentre();
-        await centre.PutAsync(
-            "orders/default",
-            ConfigFormat.Yaml,
-            "logging: {level: info, format: json}\nhttp: {client: {timeout: 1s}}\nlist: [1]\n"
-        );
-        await centre.PublishAsync("orders/default");
-        await centre.ReleaseAsync("orders/prod", "x=1\n");
-
-        var notes = (await centre.PutAsync(path, ConfigFormat.Yaml, text))
-            .Notes.Where(static note => !note.Contains("becomes yaml", StringComparison.Ordinal))
-            .ToList();
-
-        Assert.Equal(place is null ? 0 : 1, notes.Count);
-        Assert.All(notes, note =>
-        {
-            Assert.Contains(place!, note, StringComparison.Ordinal);
-            Assert.Contains(lost!, note, StringComparison.Ordinal);
-        });
-    }
-
-    [Fact]
-    public async Task A_note_warns_of_spring_profiles_in_one_properties_file()
-    {
-        await using var centre = new ConfigCentre();
-
-        var draft = await centre.PutAsync("orders/default", "a=1\r\n#---\r\nspring.config.activate.on-profile=x\r\n");
-
-        Assert.Single(draft.Notes, static note => note.Contains("of all profiles", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task A_note_warns_of_what_is_lost_of_defaults_that_are_still_a_draft()
-    {
-        await using var centre = new ConfigCentre();
-        await centre.PutAsync("orders/default", ConfigFormat.Yaml, "server: {port: 80}\nmail: {a: 1}\ndb: {b: 1}\n");
-
-        var draft = await centre.PutAsync("orders/prod", ConfigFormat.Yaml, "server.port: 443\nmail:\ndb:\n");
-
-        Assert.Single(draft.Notes, static note => note.Contains("not replace 'server:port'", StringComparison.Ordinal));
-        Assert.Equal(2, draft.Notes.Count(static note => note.Contains("lose the group", StringComparison.Ordinal)));
-    }
-
-    [Theory]
-    [InlineData(ConfigFormat.Properties)]
-    [InlineData(ConfigFormat.Json)]
-    [InlineData(ConfigFormat.Yaml)]
-    internal async Task A_note_warns_when_a_key_that_is_set_replaces_a_list_of_the_defaults(ConfigFormat format)
-    {
-        await using var centre = new ConfigCentre();
-        await centre.ReleaseAsync("orders/default", "servers[0].host=a\nservers[0].port=1\n");
-
-        var draft = await centre.Drafts.EditAsync(
-            ConfigCentre.Path("orders/prod"),
-            [KeyValuePair.Create("servers.0.port", "2")],
-            [],
-            format,
-            "ann",
-            default
-        );
-
-        Assert.Contains(draft.Notes, static note => note.Contains("'servers:0:host'", StringComparison.Ordinal));
+        Assert.Equal("shard[0].host=prod\nshard[0].port=1\n", draft.Record.Content);
     }
 
     [Theory]
@@ -1253,7 +1157,7 @@ public sealed class DraftWritingTests
     [InlineData("shared/production", "orders/prod")]
     [InlineData("shared/default", "orders/default")]
     [InlineData("orders/prod@zone=eu", "orders/prod@host=a,zone=eu")]
-    public async Task A_note_warns_when_a_key_replaces_a_list_of_any_lower_layer(string lower, string upper)
+    public async Task A_key_keeps_the_rest_of_a_list_of_any_lower_layer(string lower, string upper)
     {
         await using var centre = new ConfigCentre();
         await centre.ReleaseAsync("shared/default", "s=1\n");
@@ -1270,23 +1174,7 @@ public sealed class DraftWritingTests
             default
         );
 
-        var named = $"whole list or group of {ConfigCentre.Path(lower)}.";
-        Assert.Contains(draft.Notes, note => note.Contains(named, StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task A_note_warns_when_a_key_with_dots_misses_the_name_with_a_dot()
-    {
-        await using var centre = new ConfigCentre();
-        await centre.PutAsync("orders/prod", ConfigFormat.Yaml, "level:\n  org.hibernate: info\n");
-        await PublishAllAsync(centre);
-
-        Assert.Empty((await SetKeyAsync(centre, "ann", "level:org.hibernate", "warn")).Notes);
-        Assert.Contains(
-            "does not change 'level:org.hibernate'",
-            Assert.Single((await SetKeyAsync(centre, "ann", "level.org.hibernate", "debug")).Notes),
-            StringComparison.Ordinal
-        );
+        Assert.Equal("servers[0]=c\nservers[1]=b\n", draft.Record.Content);
     }
 
     [Fact]

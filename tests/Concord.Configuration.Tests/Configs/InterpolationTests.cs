@@ -150,7 +150,7 @@ public sealed class InterpolationTests
     private static (Dictionary<string, string> Values, List<ViewProblem> Problems) Resolve(string properties)
     {
         var settings = FlatSettings.Of(new ConfigDocument(ConfigFormat.Properties, properties).Parse("x"));
-        var (values, problems) = Interpolation.Resolve(settings);
+        var (values, _, problems) = Interpolation.Resolve(settings);
         return (settings.Zip(values).ToDictionary(static pair => pair.First.Key, static pair => pair.Second), problems);
     }
 }

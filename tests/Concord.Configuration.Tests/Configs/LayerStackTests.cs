@@ -60,7 +60,7 @@ public sealed class LayerStackTests
                     .Select(part => (seed, part));
         }
 
-        Assert.InRange(stacked, 300, 950);
+        Assert.InRange(stacked, 150, 950);
 
         static bool IsOwn(ConfigPath path) => path.Application == "shop";
     }

@@ -94,13 +94,16 @@ public sealed class PreviewTests : IAsyncDisposable
         await EditAsync("db.hosts.1.name", keepsLists: true);
         var draft = await EditAsync("db:hosts:0", keepsLists: true);
 
-        // The numbers become strings in a format without types.
-        var retyped = format?.HasTypes() is false ? ", db:hosts:1:ports:0 1>1, db:hosts:1:ports:1 2>2" : "";
+        // A copy in .properties has no numbers. The other formats without types need no copy.
+        var retyped = format == ConfigFormat.Properties ? ", db:hosts:1:ports:0 1>1, db:hosts:1:ports:1 2>2" : "";
         Assert.Equal(
             [$"orders/prod 0: db:hosts:0 a>new, db:hosts:1:name b>new{retyped}"],
             await PreviewAsync("orders/prod")
         );
-        Assert.Contains("${z}", draft.Record.Content, StringComparison.Ordinal);
+        Assert.Equal(
+            format is not (ConfigFormat.Ini or ConfigFormat.Env),
+            draft.Record.Content!.Contains("${z}", StringComparison.Ordinal)
+        );
     }
 
     [Fact]

@@ -86,14 +86,14 @@ public sealed class RenderedDocumentTests
                     var view = new ConfigNode("");
                     LayerMerge.Apply(view, Parent(isList: false, members), 0);
                     var settings = FlatSettings.Of(view);
-                    var (values, _) = Interpolation.Resolve(settings);
+                    var (values, _, _) = Interpolation.Resolve(settings);
                     var resolved = settings
                         .Zip(values, static (setting, value) => new ResolvedSetting(setting.Key, value, setting.Value))
                         .ToList();
 
                     var rendered = ViewRenderer.Render(view, resolved, format);
                     var read = FlatSettings.Of(new ConfigDocument(format, rendered).Parse("x", isNew: true));
-                    var (again, problems) = Interpolation.Resolve(read);
+                    var (again, _, problems) = Interpolation.Resolve(read);
 
                     // .properties has no null.
                     var hasNull = format != ConfigFormat.Properties;

@@ -83,7 +83,7 @@ public sealed class ViewMemoryTests
             string.Concat(Enumerable.Range(0, 1000).Select(static i => $"k{i}=${{k{(i + 1) % 1000}}}\n"))
         ).Parse("application");
 
-        var (_, problems) = Interpolation.Resolve(FlatSettings.Of(tree));
+        var (_, _, problems) = Interpolation.Resolve(FlatSettings.Of(tree));
 
         Assert.Equal(1000, problems.Count);
         Assert.Equal(

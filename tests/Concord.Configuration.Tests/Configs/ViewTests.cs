@@ -332,7 +332,7 @@ public sealed class ViewTests
         );
 
         var entry = Assert.Single(entries);
-        Assert.Equal(("A:X", "12", "${a.y}2"), (entry.Setting.Key, entry.Setting.Value, entry.Setting.Raw.Text));
+        Assert.Equal(("a:x", "12", "${a.y}2"), (entry.Setting.Key, entry.Setting.Value, entry.Setting.Raw.Text));
         Assert.Equal(
             ("orders/prod/application", 2L, LayerKind.Environment),
             (entry.Source.Layer.Head.Path.Text, entry.Source.Release, entry.Source.Layer.Kind)
@@ -435,9 +435,10 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task Of_two_keys_that_are_one_for_Java_the_higher_layer_comes_last()
+    public async Task Of_two_stored_keys_that_are_one_for_Java_the_higher_layer_comes_last()
     {
         await using var centre = new ConfigCentre();
+        centre.Bare.Level = Concord.Mvcc.FeatureLevel.Fifth;
         await centre.ReleaseAsync("orders/default", "a\\.b=low\nc.d=low\n");
         await centre.ReleaseAsync("orders/prod", "a.b=high\nc\\.d=high\n");
 

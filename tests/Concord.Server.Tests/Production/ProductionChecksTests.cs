@@ -37,6 +37,9 @@ public sealed class ProductionChecksTests
         ["disk of n2 has 1855 MiB free"] = ("room", f => f.Members[1].DiskFreeBytes -= 1 << 20),
         ["n2 cannot tell the free space"] = ("room", f => f.Members[1].ClearDiskFreeBytes()),
         ["241 connections are open, and 300 fit if"] = ("room", f => f.Members[1].Connections++),
+        ["shop/prod/application: It differs."] = ("documents", f =>
+            f.OldDocuments.Add("shop/prod/application: It differs.")
+        ),
         ["mirror m is failing"] = ("background", f =>
             f.Problems.Add(new ListProblemsResponse.Types.Problem { Summary = "mirror m is failing", Detail = "d" })
         ),

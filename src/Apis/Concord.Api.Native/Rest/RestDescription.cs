@@ -15,7 +15,8 @@ internal static class RestDescription
     /// </summary>
     public const string AnyType = "*/*";
 
-    public const string Confirm = "The harms that you accept: lock-out, delete, others, secrets or flags.";
+    public const string Confirm =
+        "The harms that you accept: lock-out, delete, others, secrets, flags, as-written or reread.";
 
     private static readonly Dictionary<string, string> Parameters = new(StringComparer.Ordinal)
     {

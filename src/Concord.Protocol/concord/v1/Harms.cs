@@ -18,7 +18,13 @@ public static class Harms
     /// <summary>A rollback or revert switches flags on too.</summary>
     public const string Flags = "flags";
 
-    public static IReadOnlyList<string> All { get; } = [LockOut, Delete, Others, Secrets, Flags];
+    /// <summary>A document has a text that is probably not meant for services, such as a ciphertext.</summary>
+    public const string AsWritten = "as-written";
+
+    /// <summary>Services get a key that the release does not write with another spelling, value or type.</summary>
+    public const string Reread = "reread";
+
+    public static IReadOnlyList<string> All { get; } = [LockOut, Delete, Others, Secrets, Flags, AsWritten, Reread];
 
     /// <summary>What somebody agrees to with the word, for a question or a check box.</summary>
     public static string ActionOf(string word) =>
@@ -29,6 +35,8 @@ public static class Harms
             Others => "Include the drafts of others",
             Secrets => "Take the secrets back",
             Flags => "Switch the flags on",
+            AsWritten => "Deliver the document as it is written",
+            Reread => "Change the other keys too",
             _ => $"Confirm '{word}'",
         };
 

@@ -53,6 +53,7 @@ internal static class ProductionChecks
         new("production", AsksMembers: false, Production, static _ => "Changes need a rollout or an approval."),
         new("tokens", AsksMembers: false, Tokens, static _ => $"None expires within {Span(TokenNoticeMs)}."),
         new("room", AsksMembers: true, Room, static _ => "Quota, memory, disks and connections have room."),
+        new("documents", AsksMembers: false, Documents, static _ => "None depends on the rules before 0.6."),
         new("background", AsksMembers: false, Background, static _ => "No mirror or region is failing."),
     ];
 
@@ -355,6 +356,12 @@ internal static class ProductionChecks
             );
         }
     }
+
+    private static IEnumerable<Fault> Documents(ClusterFacts facts) =>
+        facts.OldDocuments.Select(static one => new Fault(
+            one,
+            "Correct the document, or publish any change of it: docs/reference/formats.md#documents-from-before-06."
+        ));
 
     private static IEnumerable<Fault> Background(ClusterFacts facts) =>
         facts.Problems.Select(static one => new Fault(one.Summary + ".", one.Detail));

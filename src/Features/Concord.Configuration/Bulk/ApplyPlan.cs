@@ -226,7 +226,7 @@ internal sealed class ApplyPlan
 
         if (!path.IsImports && _warnings.Count < ConfigLimits.ProblemsListed)
         {
-            _warnings.AddRange(ContentNotes.Of(path, file, file.Parse(path.Name), []));
+            _warnings.AddRange(ContentNotes.Of(path, file.Parse(path.Name), []));
         }
 
         // Another checkout of the same commit must not replace the draft that is under review.

@@ -50,7 +50,10 @@ public sealed class OfflineCheck
         {
             var tree = document.Parse(path.Name, isNew: true);
             TrafficCheck.Layer(path, tree);
-            _warnings.AddRange(ContentNotes.Of(path, document, tree, []));
+            _warnings.AddRange(ContentNotes.Of(path, tree, []));
+            _warnings.AddRange(
+                Misreadings.Of(document, tree).Take(AsWritten.Listed).Select(one => AsWritten.Note(path, one))
+            );
         }
 
         return DraftReferences.Decide(_empty, path, document);

@@ -112,7 +112,9 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
         for (var number = view.Layers.Layers.Count - 1; number >= 0; number--)
         {
             var layer = view.Layers.Layers[number];
-            var values = ValuesOf(state, layer);
+            var values = FlatSettings
+                .Of(state.Tree(layer.Head))
+                .ToLookup(static one => KeyText.Undotted(one.Key), KeyText.Identity);
             var changes = state.LastChanges(layer.Head);
             var authorOf = KeyHistory.Authors(state, layer.Head.Path, layer.Head.Release);
             var people = new Dictionary<long, Authorship>();
@@ -120,13 +122,14 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
             for (var i = 0; i < asked.Count; i++)
             {
                 var (key, _, raw) = asked[i];
+                var own = raw.Layer >= number ? SettingOf(key) : null;
                 if (raw.Layer == number)
                 {
-                    sources[i] = Origin(key, asWritten(raw.Text));
+                    sources[i] = Origin(own?.Key ?? key, asWritten(raw.Text));
                 }
-                else if (raw.Layer > number && values.TryGetValue(key, out var value))
+                else if (own is { Value.Text: var value })
                 {
-                    hidden[i].Add(Origin(key, asWritten(value)));
+                    hidden[i].Add(Origin(own.Value.Key, asWritten(value)));
                     hiddenCount++;
                     characters += value.Length;
                 }
@@ -144,6 +147,13 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
                     )
                 );
             }
+
+            // The layer may nest the key in another way. If the view has that spelling too, it is another key.
+            FlatSetting? SettingOf(string key) =>
+                values[KeyText.Undotted(key)]
+                    .Where(one => KeyText.Identity.Equals(one.Key, key) || view.Settings.Find(one.Key) is null)
+                    .Cast<FlatSetting?>()
+                    .FirstOrDefault();
 
             ValueOrigin Origin(string key, string value)
             {
@@ -176,11 +186,6 @@ public sealed record Explanation(ResolvedView View, IReadOnlyList<ExplainedSetti
                 "Leave the key out to see all keys."
             )
         );
-
-    private static Dictionary<string, string> ValuesOf(ConfigState state, Layer layer) =>
-        FlatSettings
-            .Of(state.Tree(layer.Head))
-            .ToDictionary(static setting => setting.Key, static setting => setting.Value.Text, KeyText.Identity);
 
     private static bool IsBelow(string key, string prefix) =>
         prefix.Length == 0 || KeyText.IsAtOrBelow(key, prefix) || KeyText.IsAtOrBelow(key, KeyText.Normalise(prefix));

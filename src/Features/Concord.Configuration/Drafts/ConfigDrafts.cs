@@ -73,7 +73,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
 
     /// <summary>Sets and removes keys of the draft, or of what is published when there is no draft.</summary>
     /// <param name="format">The format if the configuration does not exist yet. See <see cref="DraftTypes"/>.</param>
-    /// <param name="keepsLists">See <see cref="InheritedLists"/>.</param>
+    /// <param name="keepsLists">False: elements begin a new list. See <see cref="InheritedLists"/>.</param>
     public Task<StoredDraft> EditAsync(
         ConfigPath path,
         IReadOnlyCollection<KeyValuePair<string, string>> set,
@@ -82,7 +82,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         string author,
         CancellationToken cancellation,
         string? match = null,
-        bool keepsLists = false,
+        bool keepsLists = true,
         SecretMarks? marks = null,
         GivenTypes? types = null
     )
@@ -100,6 +100,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             );
         }
 
+        List<string> keys = [];
         return WriteAsync(
             path,
             author,
@@ -118,41 +119,21 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                     state.Rights.RequireRead(path);
                 }
 
-                return writer.Edit(
-                    start =>
-                    {
-                        start = keepsLists
-                            ? InheritedLists.CopyInto(start, format, state, path, set.Select(static pair => pair.Key))
-                            : start;
-                        var expanded = BracketList.Expand(
-                            start,
-                            path.Name,
-                            set.Where(one => !types.ByKey.ContainsKey(one.Key))
-                        );
-                        var typed = set.Where(one => types.ByKey.ContainsKey(one.Key))
-                            .ToLookup(one => types.IsNull(one.Key));
-                        List<string> removed = [.. remove, .. expanded.Remove];
-                        var masked = secrets.Seal(
-                            [.. expanded.Set, .. typed[false]],
-                            removed,
-                            start?.KeepsReferences is true
-                        );
-                        var document = new DraftTypes(state, writer, types).Edit(
-                            start,
-                            format,
-                            [.. masked, .. typed[true]],
-                            removed
-                        );
-                        document = secrets.Seal(document, isEdit: true);
-                        Check(state, path, document, secrets, isNew: false);
-                        return document;
-                    },
-                    set.Select(static pair => pair.Key),
-                    match
-                );
+                var edit = new KeyEdit(set, remove, types).SpelledAs(state.PresentDocument(path), path);
+                keys.Clear();
+                keys.AddRange(edit.Keys.Select(static key => KeyText.Normalise(key.Trim())));
+                return writer.Edit(start => Apply(edit, start), edit.Keys, match);
+
+                ConfigDocument Apply(KeyEdit asked, ConfigDocument? start)
+                {
+                    start = keepsLists ? InheritedLists.CopyInto(start, format, state, writer, asked) : start;
+                    var document = asked.ApplyTo(start, format, state, writer, secrets);
+                    Check(state, path, document, secrets, isNew: false);
+                    return document;
+                }
             },
             cancellation,
-            keys: [.. set.Select(static pair => KeyText.Normalise(pair.Key.Trim()))]
+            keys: keys
         );
     }
 

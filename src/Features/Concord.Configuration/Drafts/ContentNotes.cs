@@ -8,21 +8,9 @@ namespace Concord.Configuration.Drafts;
 internal static class ContentNotes
 {
     /// <param name="keys">The keys that were set. Empty for a whole document.</param>
-    public static IEnumerable<string> Of(
-        ConfigPath path,
-        ConfigDocument document,
-        ConfigNode tree,
-        IReadOnlyList<string> keys
-    )
+    public static IEnumerable<string> Of(ConfigPath path, ConfigNode tree, IReadOnlyList<string> keys)
     {
         var notes = CredentialNote.Of(path, tree, keys).ToList();
-        notes.AddRange(keys.Count == 0 ? ReadingNotes.Of(document).Select(note => $"{path}: {note}") : []);
-
-        // The document was parsed, so the marker is inside a value, where it may be meant.
-        if (ConflictMarkers.Hint(document.Text) is { } conflict)
-        {
-            notes.Add($"{path}: {conflict}");
-        }
 
         // The section is not converted here, because a .NET service may read it as ordinary settings.
         if (

@@ -12,12 +12,6 @@ internal static class CredentialNote
     /// <param name="keys">The keys that were set. Empty for a whole document.</param>
     public static IEnumerable<string> Of(ConfigPath path, ConfigNode tree, IReadOnlyList<string> keys)
     {
-        if (FlatSettings.Of(tree).Any(static one => Credentials.IsEncryptedBySops(one.Value.Text)))
-        {
-            yield return $"{path} is still encrypted with sops, and services would get the ciphertexts. "
-                + "Decrypt the file, and mark its values as secret.";
-        }
-
         var written = keys.ToHashSet(KeyText.Identity);
         var found = FlatSettings
             .Of(tree)

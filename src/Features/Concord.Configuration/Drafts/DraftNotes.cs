@@ -1,3 +1,4 @@
+using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;
@@ -9,7 +10,7 @@ namespace Concord.Configuration.Drafts;
 internal static class DraftNotes
 {
     /// <param name="wasAsked">As in <see cref="DraftReferences.Notes"/>.</param>
-    /// <param name="keys">As in <see cref="HiddenGroups.Notes"/>.</param>
+    /// <param name="keys">The keys that are set one by one. Empty for a whole document.</param>
     public static IReadOnlyList<string> Of(
         ConfigState state,
         ConfigPath path,
@@ -50,18 +51,9 @@ internal static class DraftNotes
         }
 
         var tree = document.Parse(path.Name);
-        notes.AddRange(ContentNotes.Of(path, document, tree, keys));
-        notes.AddRange(DottedKeys.Notes(tree, keys, state.Checkpoint));
+        notes.AddRange(ContentNotes.Of(path, tree, keys));
         notes.AddRange(BracketList.Notes(tree, keys));
-        notes.AddRange(keys.Count == 0 ? ForeignExports.Notes(document, tree) : []);
-        if (document.Format == ConfigFormat.Properties && HasSpringDocuments(document.Text))
-        {
-            notes.Add(
-                "Spring begins a new document at a line '#---', but here it is a comment. Services get the settings "
-                    + "of all profiles. 'concord migrate --from spring PATH' puts each part into its environment."
-            );
-        }
-
+        notes.AddRange(AsWritten.Notes(state, path, document));
         if (KeyWithEmptyPart(tree) is { } key)
         {
             notes.Add(
@@ -82,8 +74,6 @@ internal static class DraftNotes
             );
         }
 
-        // A document may have thousands of lower layers.
-        notes.AddRange(HiddenGroups.Notes(state, path, tree, keys).Distinct().Take(ConfigLimits.ProblemsListed));
         return notes;
     }
 
@@ -92,12 +82,6 @@ internal static class DraftNotes
             .Of(tree)
             .Select(static setting => setting.Key)
             .FirstOrDefault(static key => key.Split(KeyText.Separator).Contains(""));
-
-    private static bool HasSpringDocuments(string text) =>
-        (
-            text.Contains("spring.config.activate.", StringComparison.Ordinal)
-            || text.Contains("spring.profiles=", StringComparison.Ordinal)
-        ) && text.Split('\n').Any(static line => line.TrimEnd() is "#---" or "!---");
 
     private static bool LooksCommented(string? value) =>
         value is not null

@@ -237,7 +237,7 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
     private static ConfigException Invalid(string message, string remedy) =>
         new(new(ConfigErrorCode.InvalidRequest, message, Field, remedy));
 
-    private static string NameOf(string key) => KeyText.Normalise(key.Trim());
+    private static string NameOf(string key) => KeyText.Undotted(key.Trim());
 
     private bool IsSecret(string key) =>
         _marked.Includes(key)

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
@@ -9,7 +8,7 @@ namespace Concord.Configuration.Drafts;
 /// <summary>
 /// Notes about what is allowed but often a mistake. The writer of a draft gets them at once, before it is published.
 /// </summary>
-internal static partial class DraftWarnings
+internal static class DraftWarnings
 {
     /// <summary>
     /// A draft for an application or environment that does not exist creates it. The name may be misspelt, so the
@@ -95,10 +94,7 @@ internal static partial class DraftWarnings
         }
     }
 
-    /// <summary>
-    /// In environment variables two underscores mean ':', and in .properties files <c>[1]</c> is an element of a list.
-    /// In a key that is set, both belong to the name.
-    /// </summary>
+    /// <summary>In environment variables two underscores mean ':'. In a key that is set, they belong to the name.</summary>
     public static void CheckKeys(IEnumerable<string> keys, List<string> notes)
     {
         foreach (var key in keys.Where(static key => key.Trim('_').Contains("__", StringComparison.Ordinal)).Take(3))
@@ -109,17 +105,5 @@ internal static partial class DraftWarnings
                     + $"did you mean '{ConfigNames.Shorten(key.Replace("__", ":", StringComparison.Ordinal))}'?"
             );
         }
-
-        foreach (var key in keys.Where(static key => ListIndex().IsMatch(key)).Take(3))
-        {
-            var meant = ListIndex().ReplaceEach(key.Replace('.', ':'), static index => index.Result(":$1"));
-            notes.Add(
-                $"'{ConfigNames.Shorten(key)}' is a key with brackets in its name, not an element of a list. "
-                    + $"Did you mean '{ConfigNames.Shorten(meant)}'?"
-            );
-        }
     }
-
-    [GeneratedRegex(@"(?<=[^.:])\[([0-9]+)\]")]
-    private static partial Regex ListIndex();
 }

@@ -42,6 +42,8 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
 
     public ConfigPath Path => path;
 
+    public string Author => author;
+
     /// <summary>What the writer should know, for people.</summary>
     public IReadOnlyList<string> Notes => _notes;
 

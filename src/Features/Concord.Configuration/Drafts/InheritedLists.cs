@@ -17,30 +17,63 @@ internal static class InheritedLists
         ConfigDocument? document,
         ConfigFormat? format,
         ConfigState state,
-        ConfigPath path,
-        IEnumerable<string> keys
+        DraftWriter writer,
+        KeyEdit edit
     )
     {
-        var inherited = new Lazy<ConfigNode>(() => Below(state, path));
-        var lists = keys.Select(static key => KeyText.Normalise(key.Trim()).Split(KeyText.Separator))
-            .Where(parts => !path.IsImports && parts.Any(static part => part.All(char.IsAsciiDigit)))
-            .SelectMany(parts => Walk(inherited.Value, parts[..^1]).Where(static step => step.Node.IsList).Take(1))
-            .Distinct();
-        foreach (var (key, list) in lists.Where(static one => one.Node.Children.Count > 0))
+        // These formats write elements as a group, which changes only those.
+        var path = writer.Path;
+        if (path.IsImports || (document?.Format ?? format) is ConfigFormat.Env or ConfigFormat.Ini)
         {
-            // .properties has only texts.
-            var isTyped = FlatSettings.Of(list).Exists(static one => one.Value.Kind != ScalarKind.Text);
-            document ??= new(format ?? (isTyped ? ConfigFormat.Json : ConfigFormat.Properties), "");
-            var parts = key.Split(KeyText.Separator);
-            if (Walk(document.Parse(path.Name), parts).Count() < parts.Length)
+            return document;
+        }
+
+        var inherited = new Lazy<ConfigNode>(() => Below(state, writer));
+        var lists = edit
+            .Set.SelectMany(ListKeys)
+            .Distinct(KeyText.Identity)
+            .Select(key => (Key: key, Found: KeySpelling.Find(inherited.Value, key)))
+            .Select(one => (one.Key, List: one.Found is null ? null : inherited.Value.At(Parts(one.Found))))
+            .Where(static one =>
+                one.List is { Value: null, Children.Count: > 0 } list && LayerMerge.HasAllIndexes(list)
+            );
+        var written = edit.Keys.Select(static key => KeyText.Undotted(key.Trim())).ToHashSet(KeyText.Identity);
+        foreach (var (key, list) in lists)
+        {
+            var settings = FlatSettings.Of(list!);
+            if (settings.TrueForAll(one => written.Contains(KeyText.Undotted(KeyText.Join(key, one.Key)))))
             {
-                RefuseSecrets(key, list);
+                continue;
+            }
+
+            // .properties has only texts.
+            var isTyped = settings.Exists(static one => one.Value.Kind != ScalarKind.Text);
+            document ??= new(format ?? (isTyped ? ConfigFormat.Json : ConfigFormat.Properties), "");
+            if (KeySpelling.Find(document.Parse(path.Name), key) is null)
+            {
+                RefuseSecrets(key, list!);
+                list!.IsList = true;
                 document = ListCopy.Into(document, path.Name, key, list, state.Checkpoint);
             }
         }
 
         return document;
     }
+
+    /// <summary>The groups above a key that may be lists, outermost first, and the key if its value is a list.</summary>
+    private static IEnumerable<string> ListKeys(KeyValuePair<string, string> setting)
+    {
+        // The editors refuse a longer key.
+        var key = setting.Key.Length > ConfigLimits.KeyCharacters ? "" : KeyText.Normalise(setting.Key.Trim());
+        var parts = Parts(key);
+        return Enumerable
+            .Range(1, Math.Min(parts.Length - 1, ConfigLimits.NestingDepth))
+            .Where(at => parts[at].All(char.IsAsciiDigit))
+            .Select(at => string.Join(KeyText.Separator, parts[..at]))
+            .Concat(BracketList.IsOne(setting.Value) ? [key] : []);
+    }
+
+    private static string[] Parts(string key) => key.Split(KeyText.Separator);
 
     /// <summary>A copy of a secret would have other readers, and would miss the rotation of its original.</summary>
     private static void RefuseSecrets(string key, ConfigNode list)
@@ -58,30 +91,31 @@ internal static class InheritedLists
         }
     }
 
-    /// <summary>The published layers below a configuration, as far as the caller may read them.</summary>
-    private static ConfigNode Below(ConfigState state, ConfigPath path)
+    /// <summary>
+    /// The layers below a configuration, as far as the caller may read them. The writer's own drafts count, because
+    /// they may be published together with this one.
+    /// </summary>
+    private static ConfigNode Below(ConfigState state, DraftWriter writer)
     {
-        var planned = state.With([new(path, new(ConfigFormat.Properties, ""))]);
-        var heads = ViewLayers
-            .Of(planned, new(path.Application, path.Environment, [path.Name], path.Selector))
-            .Layers.Select(static layer => layer.Head);
+        var path = writer.Path;
+        var drafted = LowerLayers
+            .Of(state, path)
+            .Distinct()
+            .Where(lower => lower != path && state.Rights.MayReadDraft(lower))
+            .Select(state.Draft)
+            .Where(draft => draft is not null && DraftAuthors.Others(state, draft, writer.Author).Count == 0)
+            .Select(static draft => new PlannedChange(draft!.Path, draft.Record.Document));
+        var planned = state.With([.. drafted, new(path, new(ConfigFormat.Properties, ""))]);
+        var view = ViewLayers.Of(planned, new(path.Application, path.Environment, [path.Name], path.Selector));
         var tree = new ConfigNode("");
-        foreach (var head in heads.TakeWhile(head => head.Path != path).Where(head => state.Rights.MayRead(head.Path)))
+        foreach (var head in view.Layers.Select(static layer => layer.Head).TakeWhile(head => head.Path != path))
         {
-            LayerMerge.Apply(tree, state.Tree(head), layer: 0);
+            if (state.Rights.MayRead(head.Path) || view.IsShared(state.Rights, head.Path))
+            {
+                LayerMerge.Apply(tree, planned.Tree(head), layer: 0);
+            }
         }
 
         return tree;
-    }
-
-    /// <summary>The nodes on the way to a key, as far as they exist.</summary>
-    private static IEnumerable<(string Key, ConfigNode Node)> Walk(ConfigNode node, string[] parts)
-    {
-        string? key = null;
-        for (var i = 0; i < parts.Length && node.TryGet(parts[i], out var child); i++)
-        {
-            (key, node) = (KeyText.Join(key, child.Name), child);
-            yield return (key, node);
-        }
     }
 }

@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using Concord.Documents.Editing;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
@@ -56,12 +57,14 @@ internal sealed class KeyPatterns(IReadOnlyCollection<string> patterns)
 
     private static bool HasWildcard(string pattern) => pattern.Contains('*', StringComparison.Ordinal);
 
-    private static string[] Spellings(string pattern) => [pattern, KeyText.Normalise(pattern.Trim())];
+    private static string[] Spellings(string pattern) =>
+        [pattern, KeyText.Normalise(pattern.Trim()), KeyText.Undotted(TypedKeys.WithIndexes(pattern.Trim()))];
 
     /// <summary>The patterns that include the key.</summary>
     public IEnumerable<string> Matching(string key) =>
         KeyText
             .Upwards(key)
+            .Append(KeyText.Undotted(key))
             .SelectMany(group => _names[group])
             .Concat(
                 _wildcards.Where(one => Spellings(one).Any(text => FileSystemName.MatchesSimpleExpression(text, key)))

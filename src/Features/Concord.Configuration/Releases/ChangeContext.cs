@@ -129,6 +129,8 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
 
     internal ImpactAnalysis Analysis => _analysis ??= new(this);
 
+    internal List<(Harm Harm, ImpactLine Line)> HarmsOfDocuments => field ??= DocumentHarms.Of(this);
+
     internal FollowedViews Followed => _followed ??= new(this);
 
     /// <summary>An affected view has secrets.</summary>

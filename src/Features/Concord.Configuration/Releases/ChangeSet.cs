@@ -53,6 +53,10 @@ public sealed record DocumentChange(
 
     /// <summary>False for a deletion and a rollback.</summary>
     public bool StoresText => After is not null && RestoredFrom is null;
+
+    /// <summary>See <see cref="ConfigDocument.HasOldRules"/>.</summary>
+    internal DocumentChange WithRules(bool areOld) =>
+        After is null ? this : this with { After = After with { HasOldRules = areOld } };
 }
 
 /// <param name="Word">The harm that would take it back.</param>

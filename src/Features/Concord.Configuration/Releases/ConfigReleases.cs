@@ -134,6 +134,14 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             }
 
             var change = planner(state, spelled, actor);
+            if (!store.Has(Feature.ReadingRules))
+            {
+                change = change with
+                {
+                    Documents = [.. change.Documents.Select(static one => one.WithRules(areOld: true))],
+                };
+            }
+
             var context = last = new ChangeContext(state, change, request.WithDefaults(state, change), time.GetUtcNow())
             {
                 Census = census,

@@ -53,7 +53,7 @@ public sealed class HarmPolicy : IChangePolicy
     /// <exception cref="ConfigException">One is not confirmed, or a policy forbids it.</exception>
     private static List<Harm> Require(ChangeContext context, bool examinesFleet)
     {
-        List<Harm> harms = [.. OfRequest(context.Change)];
+        List<Harm> harms = [.. OfRequest(context.Change), .. context.HarmsOfDocuments.Select(static one => one.Harm)];
         if (examinesFleet)
         {
             RequireAllowed(context);
@@ -91,7 +91,14 @@ public sealed class HarmPolicy : IChangePolicy
         string.Join(' ', lines.Select(static one => one.Remedy).Where(static one => one.Length > 0).Distinct());
 
     private static IEnumerable<ImpactLine> LinesOf(ChangeContext context, string word) =>
-        word == Harms.Others ? [OthersLine(context)] : ImpactText.OfHarm(context.Impact, word);
+        word switch
+        {
+            Harms.Others => [OthersLine(context)],
+            Harms.AsWritten or Harms.Reread => context
+                .HarmsOfDocuments.Select(static one => one.Line)
+                .Where(one => one.Kind == word),
+            _ => ImpactText.OfHarm(context.Impact, word),
+        };
 
     private static ImpactLine OthersLine(ChangeContext context)
     {

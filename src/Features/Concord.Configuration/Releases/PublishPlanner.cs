@@ -99,7 +99,9 @@ internal static class PublishPlanner
                 : leftOf.Contains(one.Path) ? divider.Divide(one, [.. takenOf[one.Path]], [.. leftOf[one.Path]])
                 : one
             );
-        return new(actor, ChangeKind.Publish, [.. documents])
+
+        // A merge or a division may have begun with the published text.
+        return new(actor, ChangeKind.Publish, [.. documents.Select(static one => one.WithRules(areOld: false))])
         {
             UnchangedDrafts = unchanged,
             Selected = new(

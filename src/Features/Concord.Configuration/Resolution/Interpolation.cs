@@ -49,6 +49,7 @@ public sealed class Interpolation
     private readonly Dictionary<string, int> _index;
     private readonly State[] _states;
     private readonly string[] _values;
+    private readonly Dictionary<int, int> _origins = [];
     private readonly List<ViewProblem> _problems = [];
     private readonly List<Frame> _frames = [];
     private readonly Dictionary<int, string?> _hiddenTargets = [];
@@ -103,7 +104,8 @@ public sealed class Interpolation
     /// <param name="hiddenLayers">Layers that other layers may not refer to, as if they had no keys. Empty for
     /// none.</param>
     /// <param name="foreignLayers">Layers that may refer to hidden ones anyway.</param>
-    public static (string[] Values, List<ViewProblem> Problems) Resolve(
+    /// <returns>The origins name, for each setting that is only a reference, the one that has the value.</returns>
+    public static (string[] Values, Dictionary<int, int> Origins, List<ViewProblem> Problems) Resolve(
         IReadOnlyList<FlatSetting> settings,
         IReadOnlyList<bool>? hiddenLayers = null,
         IReadOnlyList<bool>? foreignLayers = null
@@ -115,7 +117,7 @@ public sealed class Interpolation
             interpolation.Visit(i);
         }
 
-        return (interpolation._values, interpolation._problems);
+        return (interpolation._values, interpolation._origins, interpolation._problems);
     }
 
     /// <summary>
@@ -307,7 +309,11 @@ public sealed class Interpolation
 
     private bool Take(Frame frame, int target)
     {
-        frame.At++;
+        if (++frame.At == frame.Text.Length && _settings[frame.Setting].Value.TakesType)
+        {
+            _origins[frame.Setting] = _origins.GetValueOrDefault(target, target);
+        }
+
         frame.Output.Length = frame.Parts.Pop().Offset;
         return Append(frame, _values[target]);
     }

@@ -39,7 +39,14 @@ internal sealed class LayerStack
         foreach (var (number, layer) in layers.Index())
         {
             var replaced = new List<string>();
-            if (!layers.Skip(number + 1).All(upper => TryFindReplaced(layer.Tree, upper.Tree, null, replaced)))
+            if (
+                !layers
+                    .Skip(number + 1)
+                    .All(upper =>
+                        TryFindReplaced(layer.Tree, upper.Tree, null, replaced)
+                        && KeySpelling.Follow(upper.Tree, layer.Tree) == upper.Tree
+                    )
+            )
             {
                 return null;
             }
@@ -168,7 +175,7 @@ internal sealed class LayerStack
 
         return true;
 
-        static bool IsAtom(ConfigNode node) => node.IsList || node is { Value: not null, Children.Count: 0 };
+        static bool IsAtom(ConfigNode node) => node.IsList || node is { Value.IsBlank: false, Children.Count: 0 };
 
         static bool IsGroup(ConfigNode node) => node is { IsList: false, Value: null, IsEmpty: false };
     }

@@ -283,7 +283,7 @@ public sealed class ResolvedView
     )
     {
         var problemsOfMerge = problems.Count;
-        var (values, unresolved) = Interpolation.Resolve(
+        var (values, origins, unresolved) = Interpolation.Resolve(
             flat,
             maySee is null ? null : layers.Layers.Select(layer => !maySee(layer.Head.Path)).ToList(),
             isForeign is null ? null : layers.Layers.Select(layer => isForeign(layer.Head.Path)).ToList()
@@ -292,7 +292,8 @@ public sealed class ResolvedView
         var filled = new ResolvedSetting[flat.Count];
         for (var i = 0; i < filled.Length; i++)
         {
-            filled[i] = new(flat[i].Key, values[i], flat[i].Value);
+            var raw = flat[i].Value;
+            filled[i] = new(flat[i].Key, values[i], raw.TakesType ? raw with { Kind = TypeTakenBy(i) } : raw);
         }
 
         var settings = stack?.Settings.With(filled) ?? new(filled);
@@ -311,6 +312,17 @@ public sealed class ResolvedView
         }
 
         return new(key, layers, tree, stack, settings, problems) { ProblemsOfMerge = problemsOfMerge };
+
+        ScalarKind TypeTakenBy(int setting)
+        {
+            if (!origins.TryGetValue(setting, out var origin))
+            {
+                return ScalarKind.Text;
+            }
+
+            var type = flat[origin].Value.TypeIn(layers.Layers[flat[origin].Value.Layer].Head.Format);
+            return type is ScalarKind.Number or ScalarKind.Boolean or ScalarKind.Null ? type : ScalarKind.Text;
+        }
     }
 
     /// <summary>

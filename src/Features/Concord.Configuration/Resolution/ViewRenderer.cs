@@ -202,7 +202,10 @@ public sealed class ViewRenderer
             case ScalarKind.Null:
                 json.WriteNullValue();
                 break;
-            case ScalarKind.Number or ScalarKind.Boolean:
+            case ScalarKind.Boolean:
+                json.WriteBooleanValue(bool.Parse(setting.Value));
+                break;
+            case ScalarKind.Number:
                 // A raw value would not be indented. An element is indented, and it keeps the spelling of the number.
                 using (var literal = JsonDocument.Parse(JsonNumber.From(setting.Value) ?? setting.Value))
                 {
@@ -343,21 +346,33 @@ public sealed class ViewRenderer
     private static bool IsArray(ConfigNode node) =>
         node.IsList && !node.Children.Any(static child => child.Value is not null && child.Children.Count > 0);
 
-    /// <summary>The members to write. Keys below a value are written beside it.</summary>
-    private IEnumerable<(string Name, ConfigNode Node, string Key)> Members(ConfigNode node, string? key)
+    /// <summary>The members of an object, without those that are written beside it.</summary>
+    private IEnumerable<(string Name, ConfigNode Node, string Key)> Members(ConfigNode node, string? key) =>
+        Elements(node)
+            .Where(one => !IsBeside(node, one.Node))
+            .SelectMany(one => Written(one.Name, one.Node, KeyText.Join(key, one.Name)));
+
+    /// <summary>A node, and those below it that stand beside it, with a colon in their names.</summary>
+    private IEnumerable<(string Name, ConfigNode Node, string Key)> Written(string name, ConfigNode node, string key)
     {
-        foreach (var (name, child) in Elements(node))
+        var beside = node.Children.Count(child => IsBeside(node, child));
+        if (node.Value is not null || beside == 0 || beside < node.Children.Count)
         {
-            yield return (name, child, KeyText.Join(key, name));
-            if (child is { Value: not null, IsList: false })
+            yield return (name, node, key);
+        }
+
+        foreach (var (inner, child) in beside == 0 ? [] : Elements(node).Where(one => IsBeside(node, one.Node)))
+        {
+            foreach (var member in Written(KeyText.Join(name, inner), child, KeyText.Join(key, inner)))
             {
-                foreach (var (inner, grandchild, innerKey) in Members(child, KeyText.Join(key, name)))
-                {
-                    yield return (KeyText.Join(name, inner), grandchild, innerKey);
-                }
+                yield return member;
             }
         }
     }
+
+    /// <summary>That is how the document has it, and the only way to write a key below a value.</summary>
+    private static bool IsBeside(ConfigNode parent, ConfigNode child) =>
+        !parent.IsList && (child.IsJoined || parent.Value is { Kind: not ScalarKind.EmptyObject });
 
     private IEnumerable<(string Name, ConfigNode Node)> Elements(ConfigNode node) =>
         node.IsList
@@ -369,10 +384,10 @@ public sealed class ViewRenderer
             .Children.OrderBy(static child => child.Name, KeyText.ByteOrder)
             .Select(static child => (child.Name, child));
 
-    /// <summary>A value with a reference is always a text.</summary>
+    /// <summary>A value with a reference is a text, unless the reference is all of it.</summary>
     public static ScalarKind KindOf(ResolvedSetting setting)
     {
-        var kind = setting.Raw.Text == setting.Value ? setting.Raw.Kind : ScalarKind.Text;
+        var kind = setting.Raw.TakesType || setting.Raw.Text == setting.Value ? setting.Raw.Kind : ScalarKind.Text;
         return kind == ScalarKind.Number && JsonNumber.From(setting.Value) is null ? ScalarKind.Text : kind;
     }
 }

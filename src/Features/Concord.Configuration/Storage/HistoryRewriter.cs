@@ -69,7 +69,7 @@ public sealed class HistoryRewriter(ConfigStore store)
 
             var release = ConfigKeys.NumberOf(item);
             var before = state.Document(path, release)!;
-            var after = release > start.Release ? rewrite(before) : before;
+            var after = release > start.Release ? rewrite(before) with { HasOldRules = before.HasOldRules } : before;
             var text = new Text(item, new ReleaseContent.Written(after).Encode(), after != before);
             Store(older, text);
             if (text.IsChanged && release == live)

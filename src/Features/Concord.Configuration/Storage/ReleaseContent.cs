@@ -16,24 +16,30 @@ internal abstract record ReleaseContent
     private const byte DeltaMark = 254;
     private const byte ReferenceMark = 255;
     private const byte KeepsReferences = 64;
+    private const byte NewRules = 32;
 
     private ReleaseContent() { }
 
-    /// <summary>The format (plus 64 if <c>${…}</c> stays as it is), and then the document as written.</summary>
+    /// <summary>
+    /// The format, plus 64 if <c>${…}</c> stays as it is, plus 32 for the rules of 0.6. Then the document as written.
+    /// </summary>
     public sealed record Written(ConfigDocument Document) : ReleaseContent
     {
         public override byte[] Encode()
         {
             var value = new byte[1 + Encoding.UTF8.GetByteCount(Document.Content)];
-            value[0] = (byte)((byte)Document.Format | (Document.KeepsReferences is true ? KeepsReferences : 0));
+            var marks =
+                (Document.KeepsReferences is true ? KeepsReferences : 0) | (Document.HasOldRules ? 0 : NewRules);
+            value[0] = (byte)((byte)Document.Format | marks);
             Encoding.UTF8.GetBytes(Document.Content, value.AsSpan(1));
             return value;
         }
 
         public static ConfigDocument Read(ReadOnlySpan<byte> value) =>
-            new((ConfigFormat)(value[0] & ~KeepsReferences), Encoding.UTF8.GetString(value[1..]))
+            new((ConfigFormat)(value[0] & ~(KeepsReferences | NewRules)), Encoding.UTF8.GetString(value[1..]))
             {
                 KeepsReferences = (value[0] & KeepsReferences) != 0,
+                HasOldRules = (value[0] & NewRules) == 0,
                 IsReleased = true,
             };
     }

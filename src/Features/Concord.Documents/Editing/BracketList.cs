@@ -46,6 +46,8 @@ public static class BracketList
         return edit;
     }
 
+    public static bool IsOne(string value) => Parse(value) is not null;
+
     /// <summary>Tells a writer who seems to have meant a list that the key has become a text.</summary>
     public static IEnumerable<string> Notes(ConfigNode tree, IEnumerable<string> keys) =>
         keys.Where(key => Find(tree, key)?.Value is { } value && Parse(value.Text) is { Count: > 1 })
@@ -65,9 +67,7 @@ public static class BracketList
             : new(text[from - 1] == ',' ? from - 1 : start, end, "");
     }
 
-    private static ConfigNode? Find(ConfigNode tree, string key) =>
-        key.Split(KeyText.Separator)
-            .Aggregate((ConfigNode?)tree, static (node, part) => node?.TryGet(part, out var one) is true ? one : null);
+    private static ConfigNode? Find(ConfigNode tree, string key) => tree.At(key.Split(KeyText.Separator));
 
     /// <summary>Null unless the text is a flat list in the syntax of YAML, which includes that of JSON.</summary>
     private static List<string>? Parse(string text)

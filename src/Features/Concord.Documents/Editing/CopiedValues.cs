@@ -65,10 +65,7 @@ internal static partial class CopiedValues
             TomlSize.Check(text);
         }
 
-        return ConfigDocument.From(document.Format, text) with
-        {
-            KeepsReferences = document.KeepsReferences,
-        };
+        return document.WithText(text);
 
         // The document itself may have the text of a placeholder, any number of times.
         string Literal(Match match)
@@ -169,7 +166,7 @@ internal static partial class CopiedValues
             );
         var text = TextChange.Apply(into, changes);
         text = isEnv ? EnvEditor.CopyMissing(text, from, keys) : text;
-        return ConfigDocument.From(edited.Format, text) with { KeepsReferences = edited.KeepsReferences };
+        return edited.WithText(text);
 
         IEnumerable<(string Key, int Start, int End)> Places(string whole) =>
             isEnv ? EnvEditor.Places(whole) : IniEditor.Places(whole);

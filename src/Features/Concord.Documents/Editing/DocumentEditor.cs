@@ -69,10 +69,7 @@ public static class DocumentEditor
             );
         }
 
-        return ConfigDocument.From(document.Format, text) with
-        {
-            KeepsReferences = document.KeepsReferences,
-        };
+        return document.WithText(text);
     }
 
     /// <summary>

@@ -30,7 +30,7 @@ public static partial class TypedEdit
         }
 
         var text = Placeholder().Replace(edited.Text, match => literals.GetValueOrDefault(match.Value, match.Value));
-        edited = ConfigDocument.From(edited.Format, text) with { KeepsReferences = edited.KeepsReferences };
+        edited = edited.WithText(text);
         var values = FlatSettings
             .Of(edited.Parse(name))
             .ToDictionary(static one => one.Key, static one => one.Value, KeyText.Identity);

@@ -17,6 +17,12 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// </summary>
     public bool IsReleased { get; init; }
 
+    /// <summary>
+    /// True if it was published before 0.6, and keeps the values that it had then. A draft never has these rules. The
+    /// differences are in docs/reference/formats.md.
+    /// </summary>
+    public bool HasOldRules { get; init; }
+
     /// <summary>The document without the byte order mark that an editor may have put before it.</summary>
     public string Text => WithoutMark(Content);
 
@@ -26,6 +32,15 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
         CheckSize(KeyText.Bytes(content));
         return new(format, WithoutMark(content));
     }
+
+    /// <summary>An edited version, which is read in the same way.</summary>
+    /// <exception cref="ConfigException">It is too large to store.</exception>
+    public ConfigDocument WithText(string text) =>
+        From(Format, text) with
+        {
+            KeepsReferences = KeepsReferences,
+            HasOldRules = HasOldRules,
+        };
 
     public bool Equals(ConfigDocument? other) =>
         other is not null && (Format, KeepsReferences, Content) == (other.Format, other.KeepsReferences, other.Content);
@@ -54,11 +69,11 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
     /// for a published one: it is read as far as it can be understood. A new server with stricter rules must not take
     /// settings away from a service.</param>
     /// <exception cref="ConfigException">It is malformed (with line and column) or beyond a limit.</exception>
-    public ConfigNode Parse(string name, bool isNew = false) =>
-        ParseInto(name, new DocumentTree(KeepsReferences is true, isNew) { IsReleased = IsReleased });
-
-    internal ConfigNode ParseInto(string name, DocumentTree tree)
+    public ConfigNode Parse(string name, bool isNew = false)
     {
+        var tree = new DocumentTree(KeepsReferences is true, isNew) { IsReleased = IsReleased, Format = Format };
+        tree.Root.HasOldRules = HasOldRules;
+
         // Root can write the key of a draft by hand, with a longer text.
         if (!IsReleased)
         {

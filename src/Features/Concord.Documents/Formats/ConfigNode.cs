@@ -50,6 +50,12 @@ public readonly record struct ConfigValue(string Text, ScalarKind Kind, int Line
     /// <summary>The text has the masks of a value that was decrypted for delivery.</summary>
     public bool IsMasked { get; init; }
 
+    /// <summary>A YAML key with nothing after it, as when all its settings are commented out. It is null.</summary>
+    public bool IsBlank { get; init; }
+
+    /// <summary>The text is one reference, so the value gets the type of the key that it names.</summary>
+    public bool TakesType { get; init; }
+
     /// <summary>
     /// The type that a typed client receives. In a format without types, <c>true</c> and <c>false</c> are booleans,
     /// because the string "false" is true in Python and JavaScript.
@@ -59,7 +65,7 @@ public readonly record struct ConfigValue(string Text, ScalarKind Kind, int Line
         Kind switch
         {
             ScalarKind.Text when !format.HasTypes() && bool.TryParse(Text, out _) => ScalarKind.Boolean,
-            ScalarKind.Number when JsonNumber.From(Text) is null => ScalarKind.Text,
+            ScalarKind.Number when !TakesType && JsonNumber.From(Text) is null => ScalarKind.Text,
             _ => Kind,
         };
 }
@@ -80,13 +86,22 @@ public sealed class ConfigNode(string name)
     /// <summary>Null while there are fewer than two children.</summary>
     private Dictionary<string, ConfigNode>? _children;
 
-    /// <summary>The name as written. In a merged tree, it is the spelling of the highest layer.</summary>
+    /// <summary>The name as written. In a merged tree, it is the spelling of the lowest layer.</summary>
     public string Name { get; set; } = name;
 
     public ConfigValue? Value { get; set; }
 
     /// <summary>The children are elements named 0, 1, …; an empty list has none.</summary>
     public bool IsList { get; set; }
+
+    /// <summary>The document has this name and that of its parent as one name, with a colon between them.</summary>
+    public bool IsJoined { get; set; }
+
+    /// <summary>Set at the top of a document: see <see cref="ConfigDocument.HasOldRules"/>.</summary>
+    public bool HasOldRules { get; internal set; }
+
+    /// <summary>False if no child has a dot in its name.</summary>
+    internal bool HasDottedChild { get; private set; }
 
     /// <summary>True for an empty object, an empty list, and an XML element without content.</summary>
     public bool IsEmpty => Value is null && _only is null && _children is null;
@@ -104,6 +119,10 @@ public sealed class ConfigNode(string name)
         return child is not null;
     }
 
+    /// <summary>The node at the end of these names. Null if there is none.</summary>
+    public ConfigNode? At(IEnumerable<string> names) =>
+        names.Aggregate((ConfigNode?)this, static (node, name) => node?.TryGet(name, out var one) is true ? one : null);
+
     /// <summary>Returns the child with this name. Creates it if it does not exist.</summary>
     public ConfigNode Child(string name)
     {
@@ -119,6 +138,7 @@ public sealed class ConfigNode(string name)
     /// <summary>Puts a child in the place of the one with the same name, if there is one.</summary>
     public void Replace(ConfigNode child)
     {
+        HasDottedChild |= child.Name.Contains('.', StringComparison.Ordinal);
         if (_children is null && (_only is null || IsOnly(child.Name)))
         {
             _only = child;

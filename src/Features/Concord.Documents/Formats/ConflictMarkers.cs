@@ -11,6 +11,9 @@ public static partial class ConflictMarkers
     public static string? Hint(string text) =>
         LineIn(text) is { } line ? $"Line {line} looks like one of git's conflict markers. {Remedy}" : null;
 
+    internal static IEnumerable<Misreading> In(string text) =>
+        LineIn(text) is { } line ? [new("The document has git's conflict markers.", Remedy, line)] : [];
+
     internal static void Refuse(string text)
     {
         if (LineIn(text) is { } line)

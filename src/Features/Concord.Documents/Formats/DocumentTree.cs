@@ -30,13 +30,10 @@ public sealed class DocumentTree(bool keepsReferences, bool isNew)
 
     public ConfigNode Root { get; } = new("");
 
-    /// <summary>The first name at the top that <see cref="Descend"/> has split.</summary>
-    internal string? TopNameWithColon { get; private set; }
+    internal ConfigFormat Format { get; init; }
 
-    /// <summary>The first such name inside a group.</summary>
-    internal string? NestedNameWithColon { get; private set; }
-
-    public void SetValue(ConfigNode node, string text, ScalarKind kind, int line, int column)
+    /// <param name="isBlank">As <see cref="ConfigValue.IsBlank"/>.</param>
+    public void SetValue(ConfigNode node, string text, ScalarKind kind, int line, int column, bool isBlank = false)
     {
         if (node.Value is { } first)
         {
@@ -61,7 +58,11 @@ public sealed class DocumentTree(bool keepsReferences, bool isNew)
             );
         }
 
-        node.Value = new(keepsReferences ? Escaped(text) : text, kind, line, column);
+        node.Value = new(keepsReferences ? Escaped(text) : text, kind, line, column)
+        {
+            IsBlank = isBlank && !Root.HasOldRules,
+            TakesType = !keepsReferences && !Root.HasOldRules && ReferenceText.IsOneReference(text),
+        };
     }
 
     /// <summary>Marks a node as a list, which must be new.</summary>
@@ -80,7 +81,10 @@ public sealed class DocumentTree(bool keepsReferences, bool isNew)
         node.IsList = true;
     }
 
-    /// <summary>The node for a name in an object. <c>a:b</c> is <c>b</c> in <c>a</c>, as in .NET's keys.</summary>
+    /// <summary>
+    /// The node for a name in an object. <c>a:b</c> is <c>b</c> in <c>a</c>, as in .NET's keys. Typed clients get it as
+    /// one name, except at the top of JSON, where it is .NET's usual way to write a key.
+    /// </summary>
     public ConfigNode Descend(ConfigNode parent, string name, int line, int column)
     {
         CheckLength(name, line, column);
@@ -91,23 +95,22 @@ public sealed class DocumentTree(bool keepsReferences, bool isNew)
             CheckDepth(depth, line, column);
             var colon = rest.IndexOf(KeyText.Separator);
             node = Child(node, Shared(colon < 0 ? rest : rest[..colon]), line, column);
+            if (depth > 1 && (parent != Root || Format != ConfigFormat.Json))
+            {
+                Join(node);
+            }
+
             if (colon < 0)
             {
                 return node;
             }
 
-            if (parent == Root)
-            {
-                TopNameWithColon ??= name;
-            }
-            else
-            {
-                NestedNameWithColon ??= name;
-            }
-
             rest = rest[(colon + 1)..];
         }
     }
+
+    /// <summary>Notes that a colon stands before a name. In formats without nesting, it only separates.</summary>
+    internal void Join(ConfigNode node) => node.IsJoined |= Format.HasTypes() && !Root.HasOldRules;
 
     /// <summary>Returns the child with this name. Creates it if it does not exist.</summary>
     public ConfigNode Child(ConfigNode parent, string name, int line, int column)

@@ -47,20 +47,24 @@ public static partial class ForeignExports
             : null;
 
     /// <summary>Names the first key of each kind that its old system read in another way.</summary>
-    public static IEnumerable<string> Notes(ConfigDocument document, ConfigNode tree)
+    internal static IEnumerable<Misreading> Misreadings(ConfigDocument document, List<FlatSetting> settings)
     {
         if (Hint(document) is { } hint)
         {
-            return [hint];
+            return [new("Services would get the export's own keys, not the settings in it.", hint)];
         }
 
         var lines = document.Format == ConfigFormat.Properties ? document.Text : "";
-        var settings = document.Format == ConfigFormat.Text ? [] : FlatSettings.Of(tree);
         (string? Key, string Effect, string What, string System)[] findings =
         [
             (KeyOf(ColonInKey()), "ends at its first ':' in this format", "Apollo's text view", "apollo"),
             (KeyOf(UnknownEscape()), "loses a backslash in this format", "Apollo's text view", "apollo"),
-            (KeyOf(DotInBrackets()), "is split at the dots in its brackets", "a file of Spring", "spring"),
+            (
+                SpringKeys.IsMarked(document) ? null : KeyOf(DotInBrackets()),
+                "is split at the dots in its brackets",
+                "a file of Spring",
+                "spring"
+            ),
             (settings.Find(IsConsulDocument).Key, "holds a document as one text", "a key of Consul", "consul"),
             (
                 settings.Find(IsVaultReference).Key,
@@ -71,7 +75,10 @@ public static partial class ForeignExports
         ];
         return findings
             .Where(static one => !string.IsNullOrEmpty(one.Key))
-            .Select(static one => $"'{ConfigNames.Shorten(one.Key!)}' {one.Effect}. {Advice(one.What, one.System)}");
+            .Select(static one => new Misreading(
+                $"'{ConfigNames.Shorten(one.Key!)}' {one.Effect}.",
+                Advice(one.What, one.System)
+            ));
 
         string KeyOf(Regex pattern) => pattern.Match(lines).Groups[1].Value;
     }

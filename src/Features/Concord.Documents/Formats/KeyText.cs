@@ -27,6 +27,9 @@ public static class KeyText
     public static string Normalise(string key) =>
         key.Contains(Separator, StringComparison.Ordinal) ? key : key.Replace('.', Separator);
 
+    /// <summary>The same text for all ways to nest a key: <c>a.b:c</c> and <c>a:b.c</c> are <c>a:b:c</c>.</summary>
+    public static string Undotted(string key) => key.Replace('.', Separator);
+
     public static int Parts(string key) => key.AsSpan().Count(Separator) + 1;
 
     /// <summary>True if the key is the group itself or lies in it.</summary>

@@ -14,6 +14,28 @@ public static partial class ReferenceText
     /// <summary>A text that interpolation turns back into <paramref name="text"/>.</summary>
     public static string Escape(string text) => text.Replace("${", "$${", StringComparison.Ordinal);
 
+    /// <summary>True for <c>${key}</c> and <c>${hosts:${zone}}</c>, without other text.</summary>
+    public static bool IsOneReference(string text)
+    {
+        if (text is not ['$', '{', .., '}'])
+        {
+            return false;
+        }
+
+        var (at, depth) = (2, 1);
+        for (; at < text.Length && depth > 0; at++)
+        {
+            depth += text.AsSpan(at - 1) switch
+            {
+                [not '$', '$', '{', ..] => 1,
+                [_, '}', ..] => -1,
+                _ => 0,
+            };
+        }
+
+        return at == text.Length && depth == 0;
+    }
+
     /// <summary>The reverse of <see cref="Escape"/>.</summary>
     public static string Unescape(string text) => text.Replace("$${", "${", StringComparison.Ordinal);
 

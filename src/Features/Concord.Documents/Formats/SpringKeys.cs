@@ -5,7 +5,11 @@ using Concord.Documents.Model;
 namespace Concord.Documents.Formats;
 
 /// <param name="IsBracketed">The source wrote the name in brackets, so its dots do not separate.</param>
-public readonly record struct KeyPart(string Name, bool IsIndex = false, bool IsBracketed = false);
+public readonly record struct KeyPart(string Name, bool IsIndex = false, bool IsBracketed = false)
+{
+    /// <summary>A colon stands before it.</summary>
+    internal bool IsJoined { get; init; }
+}
 
 /// <summary>
 /// Spring's reading of YAML and .properties, for documents that begin with <see cref="Mark"/>. So one text serves the
@@ -156,6 +160,10 @@ public static partial class SpringKeys
         {
             node.IsList |= part.IsIndex && node != tree.Root;
             node = tree.Descend(node, part.Name, line, column);
+            if (part.IsJoined)
+            {
+                tree.Join(node);
+            }
         }
 
         return node;
@@ -198,7 +206,8 @@ public static partial class SpringKeys
     }
 
     private static IEnumerable<KeyPart> AtColons(string text, bool isBracketed) =>
-        text.Split(KeyText.Separator).Select(name => new KeyPart(name, IsBracketed: isBracketed));
+        text.Split(KeyText.Separator)
+            .Select((name, at) => new KeyPart(name, IsBracketed: isBracketed) { IsJoined = at > 0 && isBracketed });
 
     private static long Magnitude(string digits) =>
         digits switch

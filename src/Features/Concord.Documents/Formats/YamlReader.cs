@@ -239,7 +239,8 @@ internal sealed class YamlReader
                     scalar.Kind == ScalarKind.Null ? "" : ValueOf(scalar),
                     scalar.Kind,
                     (int)scalar.Mark.Line,
-                    (int)scalar.Mark.Column
+                    (int)scalar.Mark.Column,
+                    isBlank: scalar is { Kind: ScalarKind.Null, Text: "" }
                 );
                 break;
             case YamlItem.List list:

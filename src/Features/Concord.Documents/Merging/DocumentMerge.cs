@@ -231,7 +231,11 @@ public static class DocumentMerge
         var decides = (yours.KeepsReferences is true) == (before.KeepsReferences is true) ? theirs : yours;
         try
         {
-            var merged = ConfigDocument.From(yours.Format, text) with { KeepsReferences = decides.KeepsReferences };
+            var merged = ConfigDocument.From(yours.Format, text) with
+            {
+                KeepsReferences = decides.KeepsReferences,
+                HasOldRules = theirs.HasOldRules && yours.HasOldRules,
+            };
             // Nobody wrote this text, so it must follow every rule of its format.
             merged.Parse(path.Name, isNew: true);
             return Changes(expected, settings.Of(merged)).Count == 0 ? merged : null;

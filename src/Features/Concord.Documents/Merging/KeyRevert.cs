@@ -53,7 +53,7 @@ public static partial class KeyRevert
                 var text = path.IsImports
                     ? original.Text
                     : Restore(original.Text, draft.Text, LinesOf(original, isWide), LinesOf(draft, isWide));
-                var result = ConfigDocument.From(draft.Format, text) with { KeepsReferences = draft.KeepsReferences };
+                var result = draft.WithText(text);
                 return DocumentMerge.Changes(expected, settings.Of(result)).Count == 0 ? result : null;
             }
             catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.MalformedDocument)

@@ -103,7 +103,8 @@ internal sealed record DraftEdit(
     IReadOnlyList<string>? Remove = null,
     string? Format = null,
     string? Author = null,
-    [property: Description("Setting an element of an inherited list copies the others.")] bool KeepLists = false,
+    [property: Description("False: elements begin a new list, instead of changing the inherited one.")]
+        bool KeepLists = true,
     [property: Description("Keys or groups that become secret; * stands for any text.")]
         IReadOnlyList<string>? Secret = null,
     [property: Description("Keys in 'set' that are no longer secret.")] IReadOnlyList<string>? Plain = null,

@@ -177,7 +177,7 @@ public sealed class ConfigsService(
                         request.Author,
                         context.CancellationToken,
                         Requests.Match(request.IfMatch),
-                        request.KeepLists,
+                        !request.HasKeepLists || request.KeepLists,
                         new(request.Secret, request.Plain),
                         new(
                             request.ValueTypes.ToDictionary(

@@ -113,7 +113,6 @@ internal static class KeyPage
             Id = Id(visit, visit.Form("name")),
             Author = Authors.Take(visit),
             IfMatch = visit.Form("etag"),
-            KeepLists = true,
         };
         if (visit.Form("do") == "remove")
         {

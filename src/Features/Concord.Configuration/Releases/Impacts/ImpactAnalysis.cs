@@ -68,6 +68,7 @@ internal sealed class ImpactAnalysis(ChangeContext context)
         Try(AddAll);
         var silent = context.Census?.Silent ?? [];
         var lockedOut = _denials.Where(static one => one.IsNew).SelectMany(static one => one.Instances);
+        var ofDocuments = context.Request.DryRun ? context.HarmsOfDocuments : [];
         var impact = new ChangeImpact
         {
             Instances = _served
@@ -89,12 +90,21 @@ internal sealed class ImpactAnalysis(ChangeContext context)
             DeletedFor = _deletions.Followers,
             StoppedMirrors = Tally.Of(_stoppedMirrors.Select(one => (one.Name, context.Before.Rights.IsRoot))),
             Unconfirmed = context.Request is { DryRun: true, IsKillSwitch: false }
-                ? HarmPolicy.Unconfirmed(context, FoundHarms().Concat(HarmPolicy.OfRequest(context.Change)))
+                ? HarmPolicy.Unconfirmed(
+                    context,
+                    FoundHarms()
+                        .Concat(HarmPolicy.OfRequest(context.Change))
+                        .Concat(ofDocuments.Select(static one => one.Harm))
+                )
                 : [],
             Silent = silent,
             Incomplete = _hasGaps || silent.Count > 0,
         };
-        return ImpactText.Describe(_restorations.AddTo(_restarts.AddTo(impact)), context);
+        impact = ImpactText.Describe(_restorations.AddTo(_restarts.AddTo(impact)), context);
+        return impact with
+        {
+            Lines = [.. impact.Lines, .. ofDocuments.Select(static one => one.Line).Take(ConfigLimits.ProblemsListed)],
+        };
     }
 
     private void AddAll()

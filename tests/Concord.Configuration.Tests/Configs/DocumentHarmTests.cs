@@ -1,0 +1,178 @@
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Mvcc;
+using Concord.Protocol.V1;
+
+namespace Concord.Tests.Configs;
+
+/// <summary>A probable misreading is refused until it is confirmed, and stored releases keep their values.</summary>
+public sealed class DocumentHarmTests
+{
+    private const string Defaults = "server: {port: 80}\nhttp: {tries: 3}\ndb: {host: a}\nlist: [a, b]\non: true\n";
+    private const string Before =
+        """{"Http":{"tries":4},"db":null,"list":{"0":"c"},"on":true,"q":{"a":{"b":1}},"r":"true","server":{"port":80},"server.port":8443}""";
+    private const string After =
+        """{"db":{"host":"a"},"http":{"tries":4},"list":["c","b"],"on":true,"q":{"a:b":1},"r":true,"server":{"port":8443}}""";
+    private const string Overrides =
+        "server.port: 8443\nHttp: {tries: 4}\ndb:\nlist: {0: c}\nq: {'a:b': 1}\nr: ${on}\n";
+
+    [Fact]
+    public async Task A_misreading_is_confirmed_once()
+    {
+        await using var centre = new ConfigCentre();
+        var draft = await centre.PutAsync("shop/prod", ConfigFormat.Env, "URL=$SITE/help\n");
+        Assert.Contains(draft.Notes, static note => note.Contains("--confirm as-written", StringComparison.Ordinal));
+
+        await AssertRefusedAsync(centre, "shop/prod", Harms.AsWritten, "'URL' has a $NAME");
+        await PublishAsync(centre, "shop/prod", Harms.AsWritten);
+
+        await centre.PutAsync("shop/prod", ConfigFormat.Env, "A=1\nURL=$SITE/faq\n");
+        await PublishAsync(centre, "shop/prod");
+        await centre.PutAsync("shop/prod", ConfigFormat.Env, "A=$B\nURL=$SITE/faq\n");
+        await AssertRefusedAsync(centre, "shop/prod", Harms.AsWritten, "'A' has a $NAME");
+    }
+
+    [Theory]
+    [InlineData("level.org=WARN", "level.org.shop=DEBUG", "'level:org' of shop/default")]
+    [InlineData("level.org.shop=DEBUG", "Level.Org=WARN", "'level:org:shop' of shop/default")]
+    public async Task A_document_does_not_drop_a_lower_key_unasked(string lower, string upper, string message)
+    {
+        await using var centre = new ConfigCentre();
+        await centre.ReleaseAsync("shop/default", lower);
+        await centre.PutAsync("shop/prod", upper);
+
+        await AssertRefusedAsync(centre, "shop/prod", Harms.AsWritten, message);
+
+        await centre.ReleaseAsync("shop/prod", $"{lower}\n{upper}");
+        Assert.Equal(2, centre.View("shop", "prod").Settings.Count);
+    }
+
+    [Theory]
+    [InlineData("pages: [home]", true)]
+    [InlineData("pages: none", true)]
+    [InlineData("pages: null", false)]
+    [InlineData("pages: []", false)]
+    public async Task Only_an_empty_value_removes_a_group_unasked(string upper, bool isRefused)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "shop/default", "pages: {404: missing}");
+
+        var error = await Record.ExceptionAsync(() => ReleaseAsync(centre, "shop/prod", upper));
+
+        Assert.Equal(isRefused ? [Harms.AsWritten] : null, (error as ConfigException)?.Error.Confirm);
+        Assert.Equal(isRefused, centre.Settings("shop", "prod") == "pages:404=missing");
+    }
+
+    [Theory]
+    [InlineData("a: 1", "a: 1\nHttp: {proxy: p}", "'http:timeout'")]
+    [InlineData("a: 1", "a: 1\nhttp.timeout: 1", "'http:timeout'")]
+    [InlineData("a: 1\nHTTP: {proxy: p}", "a: 1", "'HTTP:timeout'")]
+    public async Task A_lower_layer_does_not_rename_a_key_unasked(string before, string after, string key)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "shop/default", before);
+        await ReleaseAsync(centre, "shop/prod", "http: {timeout: 9}");
+        await centre.PutAsync("shop/default", ConfigFormat.Yaml, after);
+
+        await AssertRefusedAsync(centre, "shop/default", Harms.Reread, $"spelling of {key} for shop/prod");
+
+        await ReleaseAsync(centre, "shop/default", before + "\nother: 1");
+    }
+
+    [Fact]
+    public async Task A_stored_release_keeps_its_values_until_a_change_is_confirmed()
+    {
+        await using var centre = await UpgradedAsync();
+        Assert.Equal(Before, Json(centre));
+        Assert.StartsWith(
+            "shop/prod/application: The rules of 0.6 change",
+            Assert.Single(await ListAsync(centre)),
+            StringComparison.Ordinal
+        );
+
+        await ReleaseAsync(centre, "shop/default", Defaults + "# a comment\n");
+        Assert.Equal(Before, Json(centre));
+
+        await centre.PutAsync("shop/prod", ConfigFormat.Yaml, Overrides + "# a comment\n");
+        await AssertRefusedAsync(centre, "shop/prod", Harms.Reread, "The rules of 0.6 change");
+        await PublishAsync(centre, "shop/prod", Harms.Reread);
+        Assert.Equal(After, Json(centre));
+        Assert.Empty(await ListAsync(centre));
+
+        await centre.Releases.RollbackAsync(
+            2,
+            [ConfigCentre.Target("shop/prod")],
+            new("ann", ""),
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal(Before, Json(centre));
+    }
+
+    [Fact]
+    public async Task A_corrected_document_needs_no_confirmation()
+    {
+        await using var centre = await UpgradedAsync("server.port: 8443\ndb:\n");
+
+        await ReleaseAsync(centre, "shop/prod", "server: {port: 8443}\nHTTP: {Tries: 5}\n");
+
+        Assert.Contains("db:host=a http:tries=5", centre.Settings("shop", "prod"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_stored_misreading_is_listed()
+    {
+        await using var centre = await UpgradedAsync("dsn: '{cipher}AQB3'\n");
+
+        Assert.Contains("'dsn' is still encrypted", Assert.Single(await ListAsync(centre)), StringComparison.Ordinal);
+    }
+
+    private static async Task<ConfigCentre> UpgradedAsync(string overrides = Overrides)
+    {
+        var centre = new ConfigCentre();
+        centre.Bare.Level = FeatureLevel.Fifth;
+        await ReleaseAsync(centre, "shop/default", Defaults);
+        await centre.PutAsync("shop/prod", ConfigFormat.Yaml, overrides);
+        await PublishAsync(centre, "shop/prod", Harms.AsWritten);
+        centre.Bare.Level = FeatureLevel.Sixth;
+        return centre;
+    }
+
+    private static Task<List<string>> ListAsync(ConfigCentre centre) =>
+        DocumentHarms.ListStoredAsync(centre.Store, 9, default);
+
+    private static string Json(ConfigCentre centre) =>
+        System
+            .Text.Json.Nodes.JsonNode.Parse(ViewRenderer.Render(centre.View("shop", "prod"), ConfigFormat.Json))!
+            .ToJsonString();
+
+    private static async Task ReleaseAsync(ConfigCentre centre, string path, string yaml)
+    {
+        await centre.PutAsync(path, ConfigFormat.Yaml, yaml);
+        await PublishAsync(centre, path);
+    }
+
+    private static Task<ReleaseOutcome> PublishAsync(ConfigCentre centre, string target, params string[] words) =>
+        centre.Releases.PublishAsync(
+            [ConfigCentre.Target(target)],
+            new("ann", "") { Confirmed = Confirmations.Of(words) },
+            default
+        );
+
+    private static async Task AssertRefusedAsync(ConfigCentre centre, string target, string word, string message)
+    {
+        var preview = await centre.Releases.PublishAsync(
+            [ConfigCentre.Target(target)],
+            new("ann", "", DryRun: true),
+            default
+        );
+        var refused = await Assert.ThrowsAsync<ConfigException>(() => PublishAsync(centre, target));
+
+        Assert.Equal([word], refused.Error.Confirm);
+        Assert.Contains(message, refused.Error.Message, StringComparison.Ordinal);
+        Assert.Equal([word], preview.Plan.Impact.Unconfirmed);
+        Assert.Contains(preview.Plan.Impact.Lines, line => line.Text.Contains(message, StringComparison.Ordinal));
+    }
+}
