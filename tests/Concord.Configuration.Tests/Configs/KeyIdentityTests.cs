@@ -1,9 +1,7 @@
 using System.Text.Json.Nodes;
-using Concord.Configuration.Drafts;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
-using Concord.Documents.Model;
 using Concord.Mvcc;
 
 namespace Concord.Tests.Configs;

@@ -1,7 +1,6 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
-using Concord.Documents.Editing;
 using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
@@ -100,7 +99,6 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             );
         }
 
-        List<string> keys = [];
         return WriteAsync(
             path,
             author,
@@ -120,8 +118,6 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 }
 
                 var edit = new KeyEdit(set, remove, types).SpelledAs(state.PresentDocument(path), path);
-                keys.Clear();
-                keys.AddRange(edit.Keys.Select(static key => KeyText.Normalise(key.Trim())));
                 return writer.Edit(start => Apply(edit, start), edit.Keys, match);
 
                 ConfigDocument Apply(KeyEdit asked, ConfigDocument? start)
@@ -132,8 +128,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                     return document;
                 }
             },
-            cancellation,
-            keys: keys
+            cancellation
         );
     }
 
@@ -167,8 +162,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                     match
                 );
             },
-            cancellation,
-            keys: []
+            cancellation
         );
 
     /// <summary>False if there was no draft.</summary>
@@ -204,8 +198,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 return writer.Edit(start => rewrite(state, start), [], match: null);
             },
             cancellation,
-            isTried,
-            keys: []
+            isTried
         );
 
     private static Update<bool> Discard(ConfigState state, ConfigPath path, string? match)
@@ -343,7 +336,6 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
     /// made again.
     /// </summary>
     /// <param name="wasAsked">As in <see cref="DraftReferences.Notes"/>.</param>
-    /// <param name="keys">The keys that are set one by one. Null for a whole document.</param>
     private async Task<StoredDraft> WriteAsync(
         ConfigPath path,
         string author,
@@ -351,12 +343,11 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
         SecretMarks? marks,
         Func<ConfigState, DraftWriter, DraftSecrets, DraftRecord> make,
         CancellationToken cancellation,
-        bool isTried = false,
-        IReadOnlyList<string>? keys = null
+        bool isTried = false
     )
     {
         var actor = store.ActorOf(author);
-        var ((before, draft), revision) = await store.UpdateAsync(
+        var ((before, draft, keys), revision) = await store.UpdateAsync(
             UpdateOptions.Draft(path, isTried),
             Attempt,
             cancellation
@@ -371,7 +362,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             Notes = [.. draft.Notes, .. notes],
         };
 
-        Update<(ConfigState Before, StoredDraft Draft)> Attempt(ConfigState state)
+        Update<(ConfigState Before, StoredDraft Draft, IReadOnlyList<string>? Keys)> Attempt(ConfigState state)
         {
             var spelled = state.Spelled(path);
             state.Rights.RequireEdit(spelled);
@@ -384,7 +375,8 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             var writer = new DraftWriter(state, spelled, actor.Author);
             var secrets = new DraftSecrets(state, spelled, marks ?? SecretMarks.None);
             var record = make(state, writer, secrets) with { TimeUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
-            record = DraftParts.AfterEdit(state, spelled, record, keys ?? writer.KeysOfFile);
+            var set = writer.KeysOfEdit;
+            record = DraftParts.AfterEdit(state, spelled, record, set ?? writer.KeysOfFile);
             var ciphertexts = secrets.WritesFor(record);
             if (ciphertexts is not null)
             {
@@ -407,7 +399,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 Mark = ConfigETag.Of(head, null),
                 Notes = [.. writer.Notes, .. secrets.NotesFor(record)],
             };
-            return new((state, planned), transaction, ConfigRights.ToEdit(spelled))
+            return new((state, planned, set), transaction, ConfigRights.ToEdit(spelled))
             {
                 Quota = record.Removes ? QuotaRule.Overdraft : QuotaRule.Enforced,
                 Audit = new("draft.edit", spelled.Text)
@@ -416,9 +408,9 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                     Detail =
                         record.Document is null ? "deletion"
                         : ciphertexts is not null ? "new secret values"
-                        : keys is null ? "whole document"
-                        : keys.Count == 0 ? "part of the document"
-                        : $"{keys.Count} {(keys.Count == 1 ? "key" : "keys")} set",
+                        : set is null ? "whole document"
+                        : set.Count == 0 ? "part of the document"
+                        : $"{set.Count} {(set.Count == 1 ? "key" : "keys")} set",
                 },
             };
         }

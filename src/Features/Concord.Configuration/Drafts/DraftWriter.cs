@@ -50,6 +50,9 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     /// <summary>The keys that a file without a base changes. Its writer has not taken them from the draft.</summary>
     public IEnumerable<string> KeysOfFile { get; private set; } = [];
 
+    /// <summary>The keys that were set one by one, in ':' form. Null for a whole document.</summary>
+    public IReadOnlyList<string>? KeysOfEdit { get; private set; }
+
     private ConfigDocument? Published => _head is null ? null : state.Document(_head);
 
     /// <summary>The base of the draft.</summary>
@@ -139,6 +142,7 @@ public sealed class DraftWriter(ConfigState state, ConfigPath path, string autho
     public DraftRecord Edit(Func<ConfigDocument?, ConfigDocument> edit, IEnumerable<string> typed, string? match)
     {
         var keys = typed.Select(static key => key.Trim()).ToList();
+        KeysOfEdit = keys.ConvertAll(KeyText.Normalise);
         DraftWarnings.Announce(state, path, _notes);
         DraftWarnings.CheckKeys(keys, _notes);
         if (match == Nothing && Present is not null)

@@ -2,7 +2,6 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;
-using Concord.Documents.Merging;
 using Concord.Documents.Model;
 
 namespace Concord.Configuration.Drafts;
