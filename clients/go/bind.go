@@ -95,6 +95,9 @@ func pointee(pointer reflect.Value) reflect.Value {
 }
 
 func bindAny(node any, target reflect.Value, key string) error {
+	if spelled, ok := node.(spelledBool); ok {
+		node = spelled.value()
+	}
 	value := reflect.ValueOf(node)
 	if !value.Type().AssignableTo(target.Type()) {
 		return &bindError{key, "cannot be bound to " + target.Type().String()}
@@ -183,6 +186,8 @@ func textOf(node any) (string, bool) {
 	switch node := node.(type) {
 	case string:
 		return node, true
+	case spelledBool:
+		return string(node), true
 	case json.Number:
 		return node.String(), true
 	case bool:

@@ -15,6 +15,8 @@ type snapshot struct {
 	Release  int64          `json:"release"`
 	Revision int64          `json:"revision"`
 	Settings map[string]any `json:"settings"`
+	// The texts of booleans that are written otherwise, such as True, by their keys.
+	Spellings map[string]string `json:"spellings,omitempty"`
 }
 
 func (s *snapshot) position() string { return fmt.Sprintf("%d-%s", s.Revision, s.Version) }

@@ -12,7 +12,7 @@ func TestCacheFileIsReadWholeOrNotAtAll(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 3))
 	file := &cacheFile{path: filepath.Join(t.TempDir(), "new", "shop.json"), view: "shop/prod/@"}
 	for i := range 50 {
-		want := &snapshot{fmt.Sprint("v", i), random.Int64(), random.Int64(), randomGroup(random, 3)}
+		want := &snapshot{fmt.Sprint("v", i), random.Int64(), random.Int64(), randomGroup(random, 3), nil}
 		equal(t, file.save(want), nil)
 		got, err := file.load()
 		equal(t, err, nil)

@@ -327,3 +327,30 @@ func BenchmarkValue(b *testing.B) {
 		}
 	})
 }
+
+func TestAStringKeepsTheSpellingOfABoolean(t *testing.T) {
+	type settings struct {
+		Text, Plain string
+		On          bool
+		Group       struct{ List []string }
+		Any         any
+	}
+	want := settings{Text: "True", Plain: "true", On: true, Any: false}
+	want.Group.List = []string{"FALSE"}
+	const answer = `{"id": "1-v", "version": "v",
+		"settings": {"TEXT": true, "plain": true, "on": true, "group": {"list": [false]}, "any": false},
+		"spellings": {"TEXT": "True", "on": "True", "group:list:0": "FALSE", "any": "False"}}`
+	client := connect(t, newMember(t, answer, answer).url)
+	file := WithCacheFile(filepath.Join(t.TempDir(), "shop.json"))
+
+	got, err := Get[settings](ctx, client, "shop/prod")
+	equal(t, err, nil)
+	equal(t, got, want)
+
+	broken := serve(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
+	for _, from := range []*Client{client, connect(t, broken)} {
+		subscription, err := Subscribe[settings](ctx, from, "shop/prod", file)
+		equal(t, err, nil)
+		equal(t, subscription.Value(), want)
+	}
+}

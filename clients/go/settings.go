@@ -99,7 +99,7 @@ func Get[T any](ctx context.Context, client *Client, scope string, options ...Se
 	if err := client.transport.do(ctx, v.poll().waiting(0), &a); err != nil {
 		return zero, err
 	}
-	value, err := build[T](a.Settings, nil)
+	value, err := build[T](a.spelled(), nil)
 	if err != nil {
 		return zero, &rejection{scope, a.Release, err}
 	}

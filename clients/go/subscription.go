@@ -220,16 +220,17 @@ func (s *Subscription[T]) follow(ctx context.Context, wait time.Duration) error 
 }
 
 func (s *Subscription[T]) apply(next *snapshot) error {
-	value, err := build(next.Settings, s.onChange)
+	settings := next.spelled()
+	value, err := build(settings, s.onChange)
 	if err != nil {
 		return &rejection{s.scope, next.Release, err}
 	}
 	s.current.Store(&value)
 	s.release.Store(next.Release)
 	if s.applied == nil {
-		s.first = next.Settings
+		s.first = settings
 	}
 	// The schema may say that some of them are read only at start.
-	s.applied, s.changed = next, changedKeys(s.first, next.Settings)
+	s.applied, s.changed = next, changedKeys(s.first, settings)
 	return nil
 }

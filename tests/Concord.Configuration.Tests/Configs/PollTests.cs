@@ -55,17 +55,17 @@ public sealed class PollTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_typed_poller_gets_booleans_from_a_format_without_types()
+    public async Task A_typed_poller_gets_booleans_and_their_spellings_from_a_format_without_types()
     {
         await _centre.PutAsync("shop/default", ConfigFormat.Json, """{"on":true,"text":"false"}""");
         await _centre.PublishAsync("shop/default");
-        await _centre.PutAsync("shop/prod", ConfigFormat.Properties, "on=False\nversion=1.10");
+        await _centre.PutAsync("shop/prod", ConfigFormat.Properties, "on=False\nversion=1.10\nz[0]=true\nz[1]=TRUE");
         await _centre.PublishAsync("shop/prod");
 
         var answer = await _centre.Reader.PollEventAsync(Query with { IsTyped = true }, First, default);
 
         Assert.Contains(
-            """{"on":false,"text":"false","version":"1.10"}""",
+            """{"on":false,"text":"false","version":"1.10","z":[true,true]},"spellings":{"on":"False","z:1":"TRUE"},""",
             Encoding.UTF8.GetString(answer.Typed.Span),
             StringComparison.Ordinal
         );

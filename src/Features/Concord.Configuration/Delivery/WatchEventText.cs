@@ -119,7 +119,31 @@ public static class WatchEventText
         json.WriteStartObject("settings");
         ViewRenderer.WriteMembers(json, view);
         json.WriteEndObject();
+        Spellings(json, view);
         Texts(json, "problems", view.ProblemTexts());
+    }
+
+    /// <summary>
+    /// In a format without types, <c>True</c> may be meant as a string. Clients that know the type of a field give it
+    /// this text instead of the boolean.
+    /// </summary>
+    private static void Spellings(Utf8JsonWriter json, ResolvedView view)
+    {
+        var spelled = view
+            .Settings.Where(one => view.TypeOf(one) == ScalarKind.Boolean && one.Value is not ("true" or "false"))
+            .ToList();
+        if (spelled.Count == 0)
+        {
+            return;
+        }
+
+        json.WriteStartObject("spellings");
+        foreach (var setting in spelled)
+        {
+            json.WriteString(setting.Key, setting.Value);
+        }
+
+        json.WriteEndObject();
     }
 
     private static void Delta(Utf8JsonWriter json, WatchEvent.Delta delta)

@@ -77,6 +77,10 @@ internal sealed record PollBody(
         bool? Staged = null,
     [property: Description("Absent if they have not changed.")] JsonElement? Settings = null,
     [property: Description("With text values: the keys that are null.")] IReadOnlyList<string>? Nulls = null,
+    [property: Description(
+        "With typed values: the texts of booleans that are written otherwise, such as True, by key."
+    )]
+        IReadOnlyDictionary<string, string>? Spellings = null,
     IReadOnlyList<string>? Problems = null,
     [property: Description("If you reject these settings, pass it as 'retry' in your polls. Absent means 0.")]
         long? Retry = null

@@ -51,7 +51,7 @@ final class Binder {
             return type.cast(Keys.properties(settings));
         }
         try {
-            return MAPPER.readValue(MAPPER.treeAsTokens(settings), type);
+            return MAPPER.readValue(Spellings.parser(settings, MAPPER), type);
         } catch (JsonMappingException e) {
             throw rejection(e, subject);
         } catch (IOException e) {

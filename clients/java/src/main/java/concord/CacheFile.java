@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +33,7 @@ final class CacheFile {
             if (stored.path("format").intValue() == FORMAT && view.equals(stored.path("view").textValue())
                     && stored.path("version").isTextual() && stored.path("settings").isObject()
                     && stored.path("release").canConvertToLong() && stored.path("revision").canConvertToLong()) {
-                return Optional.of(Snapshot.of(stored, stored.get("settings")));
+                return Optional.of(Snapshot.of(stored));
             }
             Worker.LOG.log(WARNING, "Ignoring {0}: it is damaged, or of another view or format", path);
         } catch (NoSuchFileException e) {
@@ -49,13 +50,14 @@ final class CacheFile {
             return;
         }
         try {
-            replace(Json.object()
+            ObjectNode content = Json.object()
                     .put("format", FORMAT)
                     .put("view", view)
                     .put("version", snapshot.version())
                     .put("release", snapshot.release())
                     .put("revision", snapshot.revision())
-                    .set("settings", snapshot.settings()));
+                    .set("settings", snapshot.settings());
+            replace(snapshot.spellings().isEmpty() ? content : content.set("spellings", snapshot.spellings()));
             saved = snapshot;
         } catch (IOException e) {
             Worker.LOG.log(WARNING, "Cannot write {0}: {1}", path, e.toString());

@@ -78,7 +78,8 @@ public final class ConcordClient implements AutoCloseable {
     public <T> T get(String scope, Class<T> type, Consumer<SettingsOptions<T>> configure) {
         SettingsOptions<T> options = configured(new SettingsOptions<>(scope), configure);
         JsonNode answer = transport.poll("POST", options.target().child("poll"), null, Duration.ZERO);
-        return options.accept(Snapshot.of(answer, answer.required("settings")), type, false);
+        answer.required("settings");
+        return options.accept(Snapshot.of(answer), type, false);
     }
 
     /**

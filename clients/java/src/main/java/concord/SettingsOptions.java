@@ -106,7 +106,7 @@ public final class SettingsOptions<T> {
     T accept(Snapshot snapshot, Class<T> type, boolean isChange) {
         String subject = "Release " + snapshot.release() + " of " + scope;
         try {
-            T value = Binder.bind(snapshot.settings(), type, subject);
+            T value = Binder.bind(snapshot.spelled(), type, subject);
             validator.accept(value);
             if (isChange) {
                 listener.accept(value);

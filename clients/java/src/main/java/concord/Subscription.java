@@ -137,9 +137,9 @@ public final class Subscription<T> implements AutoCloseable {
 
     private void take(JsonNode answer) {
         position = answer.required("id").asText();
-        var offered = Snapshot.of(answer, answer.get("settings"));
+        var offered = Snapshot.of(answer);
         if (applied != null && applied.version().equals(offered.version())) {
-            applied = Snapshot.of(answer, applied.settings());
+            applied = applied.movedTo(offered);
         } else if (offered.settings() == null) {
             return;
         } else {
@@ -169,6 +169,6 @@ public final class Subscription<T> implements AutoCloseable {
         if (first == null) {
             first = snapshot;
         }
-        changed = Keys.changed(first.settings(), snapshot.settings()); // The schema may say that they need a restart.
+        changed = Keys.changed(first.spelled(), snapshot.spelled()); // The schema may say that they need a restart.
     }
 }

@@ -75,6 +75,20 @@ class BinderTest {
     }
 
     @Test
+    void aStringKeepsTheSpellingOfABoolean() {
+        record Spelled(String text, String plain, boolean on, Map<String, List<String>> group, Object any) { }
+
+        var settings = Snapshot.of(json("""
+                {"settings": {"TEXT": true, "plain": true, "on": true, "group": {"list": [true, false]}, "any": false},
+                 "spellings": {"TEXT": "True", "on": "True", "group:list:1": "FALSE", "any": "False"}}""")).spelled();
+
+        assertEquals(
+                new Spelled("True", "true", true, Map.of("list", List.of("true", "FALSE")), false),
+                Binder.bind(settings, Spelled.class, ""));
+        assertEquals("FALSE", Binder.bind(settings, Properties.class, "").getProperty("group.list[1]"));
+    }
+
+    @Test
     void typedValuesAndTheirStringsBindAlikeInAnyLetterCase() {
         var random = new Random(1);
         for (int i = 0; i < 500; i++) {

@@ -40,7 +40,9 @@ class CacheFileTest {
             String text = new String(random.ints(8, 0, i % 2 == 0 ? 128 : 0xd800).toArray(), 0, 8) + "😀";
             var settings = Json.object().put(text, text).put("n", random.nextInt()).putNull("none");
             settings.set("list", BinderTest.json("[1.10, 123456789012345678901234567890, {}]"));
-            var snapshot = new Snapshot("v" + i, random.nextInt(1000), random.nextLong(Long.MAX_VALUE), settings);
+            var spellings = i % 3 == 0 ? Json.object().put("on", "True") : Json.object();
+            long revision = random.nextLong(Long.MAX_VALUE);
+            var snapshot = new Snapshot("v" + i, random.nextInt(1000), revision, settings, spellings);
 
             new CacheFile(path, "a/b/@").save(snapshot);
             assertEquals(Optional.of(snapshot), new CacheFile(path, "a/b/@").load());
@@ -56,7 +58,7 @@ class CacheFileTest {
     @Test
     void fileOfAnotherViewOrFormatIsIgnored(@TempDir Path folder) throws IOException {
         Path path = folder.resolve("shop.json");
-        new CacheFile(path, "a/b/@").save(new Snapshot("v", 1, 2, Json.object()));
+        new CacheFile(path, "a/b/@").save(new Snapshot("v", 1, 2, Json.object(), Json.object()));
         assertTrue(new CacheFile(path, "a/c/@").load().isEmpty());
 
         Files.writeString(path, Files.readString(path).replace("\"format\":1", "\"format\":2"));
