@@ -280,7 +280,7 @@ internal sealed class AccessReader
 
         List<string> Texts(string field) => [.. Items(fields, field).Select(Filled)];
 
-        bool IsTrue(string field) => fields.GetValueOrDefault(field)?.OneOf("a boolean", "true", "false") == "true";
+        bool IsTrue(string field) => fields.GetValueOrDefault(field)?.IsTrue is true;
 
         int? Number(string field) =>
             !fields.TryGetValue(field, out var one) ? null

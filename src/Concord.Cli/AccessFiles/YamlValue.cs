@@ -29,6 +29,8 @@ internal sealed class YamlValue(Place place)
     public string Text =>
         _text ?? throw place.Error("A text is expected here.", "Write one value, in quotes if it has ':' or '*'.");
 
+    public bool IsTrue => Choose(Text.ToLowerInvariant(), "a boolean", ["true", "false"]) == "true";
+
     public IReadOnlyList<YamlValue> Items =>
         _items ?? (IsEmpty ? [] : throw place.Error("A list is expected here.", "Write [a, b], or a '- ' per line."));
 
@@ -39,7 +41,7 @@ internal sealed class YamlValue(Place place)
 
     public static YamlValue Parse(string file, string text)
     {
-        var scanner = new Scanner(YamlInput.Of(text), skipComments: true);
+        var scanner = OwnYaml.ScannerOf(text);
         var parser = new Parser(scanner);
         try
         {

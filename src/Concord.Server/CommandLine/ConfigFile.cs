@@ -79,7 +79,7 @@ internal static class ConfigFile
     private static void Parse(string path, string text, Dictionary<string, string> values, List<OptionProblem> problems)
     {
         var yaml = new YamlStream();
-        var scanner = new Scanner(YamlInput.Of(text));
+        var scanner = OwnYaml.ScannerOf(text);
         try
         {
             yaml.Load(new Parser(scanner));

@@ -216,7 +216,7 @@ internal static class EtcdFlags
             static _ => "",
             (ref options, text) =>
             {
-                if (text != value)
+                if (!text.Equals(value, StringComparison.OrdinalIgnoreCase))
                 {
                     options = options with
                     {

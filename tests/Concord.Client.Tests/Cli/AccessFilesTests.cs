@@ -145,6 +145,22 @@ public sealed class AccessFilesTests : TeamTest
         string Text() => string.Concat(random.GetItems(parts, random.Next(1, 6)));
     }
 
+    [Theory]
+    [InlineData("True", true)]
+    [InlineData("TRUE", true)]
+    [InlineData("False", false)]
+    public async Task A_file_from_a_web_page_is_read_as_it_looks(string boolean, bool isOn)
+    {
+        var text =
+            $"version: 1\npolicies:\n  shop/prod: \n    approvals: 1 # two people\n    refuse-lock-outs: {boolean}\n";
+        Write(AccessFile, text.Replace(' ', '\u00a0'));
+
+        var plan = await RunAsync("plan DIR");
+
+        Assert.Contains("approvals: 1", plan, StringComparison.Ordinal);
+        Assert.Equal(isOn, plan.Contains("refuse-lock-outs: true", StringComparison.Ordinal));
+    }
+
     /// <summary>A field that the files do not know would be lost by an export.</summary>
     [Fact]
     public void The_files_know_every_field_of_a_policy()
@@ -165,6 +181,7 @@ public sealed class AccessFilesTests : TeamTest
     [InlineData("version: 1\nroles:\n  a:\n    keys: [{access: read, from: b, to: a}]", 4, "greater")]
     [InlineData("version: 1\npolicies:\n  */prod:\n    approvals: 1", 3, "quotes")]
     [InlineData("version: 1\npolicies:\n  a/b:\n    approvals: 11", 4, "0 to 10")]
+    [InlineData("version: 1\npolicies:\n  a/b:\n    refuse-lock-outs: yes", 4, "true, false")]
     [InlineData("version: 1\npolicies:\n  a/b:\n    freezes: [soon]", 4, "START..END")]
     public void A_mistake_gets_its_line_and_a_remedy(string text, int line, string remedy)
     {

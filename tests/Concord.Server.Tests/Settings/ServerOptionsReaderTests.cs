@@ -57,6 +57,19 @@ public sealed class ServerOptionsReaderTests
     }
 
     [Fact]
+    public void No_break_spaces_in_the_file_are_spaces_except_inside_a_value()
+    {
+        _flags["config-file"] = WriteFile(
+            "# 😀\nname:_one_\ndata-dir:_'/a:_b'\npre-vote:_True\naudit-to-log: _TRUE\n".Replace('_', '\u00a0')
+        );
+
+        var options = ReadValid();
+
+        Assert.Equal(("one", "/a:\u00a0b", true), (options.Name, options.DataDir, options.LogsAudit));
+        Assert.Empty(options.WithoutEffect);
+    }
+
+    [Fact]
     public void Etcds_configuration_file_is_taken_with_its_sections_and_empty_keys()
     {
         _flags["config-file"] = WriteFile(
