@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Unicode;
-using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Routing;
 
@@ -13,6 +12,9 @@ internal sealed record DocumentReadOptions(DocumentFormat Format, string? Encodi
 {
     /// <summary>True if the encoding was named for several files. It may be meant for another one of them.</summary>
     public bool IsOneOfSeveral { get; init; }
+
+    /// <summary>False if the command cannot be told an encoding. An error then must not suggest it.</summary>
+    public bool HasEncodingOption { get; init; } = true;
 
     public bool? KeepsReferences => References is null ? null : References == "keep";
 }
@@ -51,7 +53,8 @@ internal static class DocumentFiles
         new("--encoding")
         {
             HelpName = "NAME",
-            Description = "The file's encoding, such as windows-1252. Only needed if the file does not declare it",
+            Description =
+                "The file's encoding, such as iso-8859-1 or gbk. Default: UTF-8, unless the file declares another",
         };
 
     public static Option<string?> ReferencesOption()
@@ -106,14 +109,6 @@ internal static class DocumentFiles
                 );
             }
 
-            if (reading.Encoding is null && DocumentBytes.FallsBackToLatin1(bytes.Span, DocumentFormats.NameOf(format)))
-            {
-                call.ErrorScreen.Line(
-                    new Ink("note: ", Palette.Warning),
-                    $"{Visible.Of(file)}: {DocumentBytes.Latin1Note} --encoding gbk"
-                );
-            }
-
             return new(format, text)
             {
                 KeepsReferences = reading.KeepsReferences ?? await ExportMark.KeepsReferencesAsync(file, stop),
@@ -121,11 +116,10 @@ internal static class DocumentFiles
         }
         catch (DocumentEncodingException e)
         {
-            var place = e.Line > 0 ? $"Line {e.Line}, column {e.Column}. " : "";
             throw new CommandException(
                 ExitCode.Usage,
                 $"'{file}' {e.Message}",
-                $"{place}{e.Remedy}: --encoding {e.Example}"
+                e.Place + (reading.HasEncodingOption ? $"{e.Remedy}: --encoding {e.Example}" : "Save it as UTF-8.")
             );
         }
     }
@@ -149,10 +143,9 @@ internal static class DocumentFiles
     {
         try
         {
-            // For .properties, ISO 8859-1 is only a custom, which a named encoding replaces.
-            return format == DocumentFormat.Properties && !Utf8.IsValid(bytes)
-                ? null
-                : DocumentBytes.Decode(bytes, DocumentFormats.NameOf(format));
+            // XML that is UTF-8 stays so, whatever it declares.
+            var isUtf8 = Utf8.IsValid(bytes);
+            return DocumentBytes.Decode(bytes, DocumentFormats.NameOf(format), isUtf8 ? "utf-8" : null);
         }
         catch (DocumentEncodingException)
         {

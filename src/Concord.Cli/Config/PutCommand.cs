@@ -212,7 +212,8 @@ internal sealed class PutCommand : CliCommand
                 call.ErrorScreen.Line($"Type the value of {Visible.Of(key)}, then Enter and Ctrl-D.");
             }
 
-            var input = await DocumentFiles.ReadAsync(call, set[key], new(DocumentFormat.Text, null, "keep"), stop);
+            var reading = new DocumentReadOptions(DocumentFormat.Text, null, "keep") { HasEncodingOption = false };
+            var input = await DocumentFiles.ReadAsync(call, set[key], reading, stop);
 
             // The line break of 'echo' is no part of a password, but that of a PEM file belongs to it.
             var line = input.Content.TrimEnd('\r', '\n');

@@ -176,15 +176,12 @@ internal sealed class ConfigDirectory
         {
             var bytes =
                 new FileInfo(file).Length <= DocumentBytes.EncodedMax ? File.ReadAllBytes(file) : throw TooLarge();
-            var text =
-                Utf8.IsValid(bytes) && !bytes.Contains((byte)0)
-                    ? Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF')
-                    : DocumentBytes.Decode(bytes, DocumentFormats.NameOf(format));
+            var text = DocumentBytes.Decode(bytes, Utf8.IsValid(bytes) ? "text" : DocumentFormats.NameOf(format));
             return Encoding.UTF8.GetByteCount(text) <= DocumentBytes.TextMax ? text : throw TooLarge();
         }
         catch (DocumentEncodingException e)
         {
-            throw new CommandException(ExitCode.Usage, $"'{file}' {e.Message}", "Save it as UTF-8.");
+            throw new CommandException(ExitCode.Usage, $"'{file}' {e.Message}", $"{e.Place}Save it as UTF-8.");
         }
 
         CommandException TooLarge() =>

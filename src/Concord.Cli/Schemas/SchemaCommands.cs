@@ -30,7 +30,8 @@ internal static class SchemaCommands
 
     private static async Task<string> ReadAsync(Invocation call, string file, CancellationToken stop)
     {
-        var document = await DocumentFiles.ReadAsync(call, file, new(DocumentFormat.Json, null, null), stop);
+        var reading = new DocumentReadOptions(DocumentFormat.Json, null, null) { HasEncodingOption = false };
+        var document = await DocumentFiles.ReadAsync(call, file, reading, stop);
         call.Source = new(file, document.Content);
         return document.Content;
     }

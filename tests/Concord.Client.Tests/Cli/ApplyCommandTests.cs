@@ -17,7 +17,12 @@ public sealed class ApplyCommandTests : TeamTest
         await ReleaseFileAsync("shop/prod/y", "yaml", "y: ${HOST:db}\n", "--references keep");
         await ReleaseFileAsync("shop/prod/p", "properties", "p=größe ${a}");
         await ReleaseFileAsync("shop/prod/t", "toml", "t = 1\n\n");
-        await ReleaseFileAsync("shop/prod/x", "xml", """<?xml version="1.0" encoding="ISO-8859-1"?><c x="ä${d}"/>""");
+        await ReleaseFileAsync(
+            "shop/prod/x",
+            "xml",
+            """<?xml version="1.0" encoding="ISO-8859-1"?><c x="ä${d}"/>""",
+            "--encoding utf-8"
+        );
         await ReleaseFileAsync("shop/prod/i", "ini", "[s]\ni=1\n");
         await ReleaseFileAsync("shop/prod/e@zone=eu.1,v=2", "env", "E=1\n");
         await ReleaseFileAsync("shop/prod/text", "txt", " two\nlines ");

@@ -467,6 +467,18 @@ public sealed class ImportExportTests : CliTests
         );
     }
 
+    [Fact]
+    public async Task A_command_without_an_option_for_the_encoding_does_not_suggest_one()
+    {
+        using var directory = new TemporaryDirectory();
+        var file = Path.Combine(directory.Path, "schema.json");
+        await File.WriteAllBytesAsync(file, [0xFC], TestContext.Current.CancellationToken);
+
+        var run = await RunAsync("schema", "put", "orders", "--file", file);
+
+        Assert.Contains("Line 1, column 1. Save it as UTF-8.", run.Error, StringComparison.Ordinal);
+    }
+
     /// <summary>If a request is too large for gRPC, the error looks like that of a busy server.</summary>
     [Fact]
     public async Task A_file_that_is_far_too_large_is_refused_with_the_limit()

@@ -171,7 +171,7 @@ public sealed class ImportLayersTests : CliTests
     }
 
     [Fact]
-    public async Task Files_of_build_tools_are_skipped_and_a_guessed_encoding_gets_a_note()
+    public async Task Files_of_build_tools_are_skipped_and_an_encoding_is_not_guessed()
     {
         using var directory = Folder(("appsettings.json", "{}"), ("bundleconfig.json", "[]"), ("package.json", "{}"));
         await File.WriteAllBytesAsync(
@@ -182,8 +182,8 @@ public sealed class ImportLayersTests : CliTests
 
         var run = await RunAsync("config", "import", directory.Path, "orders/default");
 
-        Assert.Equal([Id("orders/default"), Id("orders/default/texts")], Puts.Select(static put => put.Id));
-        Assert.Contains("read as ISO 8859-1", run.Error, StringComparison.Ordinal);
+        Assert.Equal([Id("orders/default")], Puts.Select(static put => put.Id));
+        Assert.Contains("--encoding", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -24,6 +25,28 @@ public sealed class CompareWithTests : IDisposable
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     public void Dispose() => _files.Dispose();
+
+    [Fact]
+    public async Task An_answer_is_read_in_its_charset_or_not_at_all()
+    {
+        const string Answer = """{"propertySources":[{"name":"file:/r/orders.yml","source":{"title":"订单"}}]}""";
+        Write("orders.yml", "title: 订单\n");
+        var type = "application/json;charset=GBK";
+        await using var old = await ReplayServer.StartAsync(request =>
+        {
+            var body = request.Path == "/orders/default" ? Answer : """{"propertySources":[]}""";
+            request.HttpContext.Response.ContentType = type;
+            request.HttpContext.Response.BodyWriter.Write(
+                CodePagesEncodingProvider.Instance.GetEncoding("gbk")!.GetBytes(body)
+            );
+            return Task.FromResult((200, ""));
+        });
+        await using var host = await AdapterHost.StartAsync();
+
+        Has(await MigrateAsync(host, "spring", old.Url, 0, "--dry-run"), "no differences");
+        type = "application/json";
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run"), "not text in its charset");
+    }
 
     [Fact]
     public async Task A_config_server_gives_its_cipher_values_and_shows_what_differs()

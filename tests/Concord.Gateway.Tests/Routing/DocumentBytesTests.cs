@@ -11,67 +11,75 @@ public sealed class DocumentBytesTests
     [InlineData("utf-16BE")]
     [InlineData("utf-32")]
     [InlineData("utf-32BE")]
-    public void Unicode_is_detected_with_and_without_a_byte_order_mark(string name)
+    public void A_byte_order_mark_decides_and_invalid_bytes_after_it_are_refused(string name)
     {
-        var encoding = Encoding.GetEncoding(name);
-        foreach (var format in (string[])["json", "yaml", "properties", "toml", "xml", "text", "ini", "env"])
-        {
-            var text = format == "xml" ? "<?xml version=\"1.0\" encoding=\"utf-8\"?><a>Zürich</a>" : "a=Zürich";
-            Assert.Equal(text, DocumentBytes.Decode(encoding.GetBytes(text), format));
-            Assert.Equal(text, DocumentBytes.Decode([.. encoding.GetPreamble(), .. encoding.GetBytes(text)], format));
-            Assert.Equal(
-                text,
-                DocumentBytes.Decode([.. encoding.GetPreamble(), .. encoding.GetBytes(text)], format, "windows-1252")
-            );
-        }
+        byte[] bytes = [.. Named(name).Preamble, .. Named(name).GetBytes("a=Zürich")];
+
+        Assert.Equal("a=Zürich", DocumentBytes.Decode(bytes, "ini"));
+        Assert.Equal("a=Zürich", DocumentBytes.Decode(bytes, "ini", "windows-1252"));
+        Refused([.. bytes, 0xD8, 0xD8, 0xD8, 0xD8], "ini");
+    }
+
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    [InlineData("utf-32BE")]
+    public void Wide_letters_without_a_mark_need_the_name_of_their_encoding(string name)
+    {
+        var bytes = Named(name).GetBytes("a=Bern");
+
+        Refused(bytes, "text");
+        Refused(bytes, "text", "windows-1252");
+        Assert.Equal("a=Bern", DocumentBytes.Decode(bytes, "text", name));
     }
 
     [Theory]
     [InlineData("ISO-8859-1", "Zürich")]
+    [InlineData("ISO-8859-1", "Bern")]
     [InlineData("windows-1252", "5 €")]
     [InlineData("Shift_JIS", "設定")]
-    [InlineData("utf-16", "Zürich")]
-    public void Xml_declares_its_encoding_and_becomes_utf8(string name, string value)
-    {
-        var declared = $"<?xml version='1.0' encoding='{name}'?><a>{value}</a>";
-        var encoding = CodePagesEncodingProvider.Instance.GetEncoding(name) ?? Encoding.GetEncoding(name);
-        var expected = $"<?xml version='1.0' encoding='utf-8'?><a>{value}</a>";
-        Assert.Equal(expected, DocumentBytes.Decode(encoding.GetBytes(declared), "xml"));
+    public void Xml_declares_its_encoding_and_becomes_utf8(string name, string value) =>
+        Assert.Equal(Xml("utf-8", value), DocumentBytes.Decode(Named(name).GetBytes(Xml(name, value)), "xml"));
 
-        // An editor saved it as UTF-8, and nobody changed the declaration.
-        Assert.Equal(expected, DocumentBytes.Decode(Encoding.UTF8.GetBytes(declared), "xml"));
+    [Theory]
+    [InlineData("ISO-8859-1", "utf-8", "Zürich")]
+    [InlineData("utf-16", "utf-8", "Bern")]
+    [InlineData("utf-16", "utf-8", "Basel")]
+    [InlineData("GBK", "utf-8", "日志")]
+    [InlineData("GBK", "GBK", "目录")]
+    public void Xml_with_two_readings_needs_the_name_of_its_encoding(string declared, string actual, string value)
+    {
+        var bytes = Named(actual).GetBytes(Xml(declared, value));
+
+        Refused(bytes, "xml");
+        Assert.Equal(Xml("utf-8", value), DocumentBytes.Decode(bytes, "xml", actual));
     }
 
     [Theory]
-    [InlineData("GB2312", "系统")]
-    [InlineData("GBK", "目录")]
-    [InlineData("EUC-KR", "치")]
-    public void Xml_that_is_valid_utf8_by_chance_is_not_guessed(string name, string value)
-    {
-        var encoding = CodePagesEncodingProvider.Instance.GetEncoding(name)!;
-        var bytes = encoding.GetBytes($"<?xml version='1.0' encoding='{name}'?>\n<a>{value}</a>");
+    [InlineData("utf-7")]
+    [InlineData("klingon")]
+    public void An_unknown_or_disabled_encoding_is_refused(string name) => Refused([.. "a"u8], "ini", name);
 
-        var fault = Assert.Throws<DocumentEncodingException>(() => DocumentBytes.Decode(bytes, "xml"));
-
-        Assert.Equal((2, 4), (fault.Line, fault.Column));
-        Assert.EndsWith($"<a>{value}</a>", DocumentBytes.Decode(bytes, "xml", fault.Example), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void An_encoding_that_the_runtime_has_disabled_is_refused() =>
-        Assert.Throws<DocumentEncodingException>(() => DocumentBytes.Decode("a"u8, "ini", "utf-7"));
-
-    [Fact]
-    public void Properties_are_latin_1_by_javas_custom_and_others_are_not_guessed()
+    [Theory]
+    [InlineData("properties")]
+    [InlineData("xml")]
+    public void Other_bytes_are_refused_with_their_place(string format)
     {
         var bytes = Encoding.Latin1.GetBytes("a=1\ntitle=Café\n");
-        Assert.Equal("a=1\ntitle=Café\n", DocumentBytes.Decode(bytes, "properties"));
-        Assert.Equal("a=1\ntitle=Café\n", DocumentBytes.Decode(bytes, "ini", "windows-1252"));
-        var fault = Assert.Throws<DocumentEncodingException>(() => DocumentBytes.Decode(bytes, "ini"));
-        Assert.Equal((2, 10), (fault.Line, fault.Column));
 
-        // A euro sign of Windows is a control character in ISO 8859-1.
-        Assert.Throws<DocumentEncodingException>(() => DocumentBytes.Decode([.. "a="u8, 0x80], "properties"));
-        Assert.Throws<DocumentEncodingException>(() => DocumentBytes.Decode("a"u8, "ini", "klingon"));
+        var fault = Refused(bytes, format);
+
+        Assert.Equal((2, 10), (fault.Line, fault.Column));
+        Assert.Equal("a=1\ntitle=Café\n", DocumentBytes.Decode(bytes, format, "iso-8859-1"));
     }
+
+    private static Encoding Named(string name) =>
+        CodePagesEncodingProvider.Instance.GetEncoding(name) ?? Encoding.GetEncoding(name);
+
+    private static string Xml(string encoding, string value) =>
+        $"<?xml version='1.0' encoding='{encoding}'?><a>{value}</a>";
+
+    private static DocumentEncodingException Refused(byte[] bytes, string format, string? declared = null) =>
+        Assert.Throws<DocumentEncodingException>(() => DocumentBytes.Decode(bytes, format, declared));
 }

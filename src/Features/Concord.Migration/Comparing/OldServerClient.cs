@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
+using Concord.Routing;
 
 namespace Concord.Migration.Comparing;
 
@@ -127,11 +128,15 @@ public sealed class OldServerClient(Uri address, TimeSpan timeout) : IDisposable
     /// <summary>A byte order mark stays, because clients get it too.</summary>
     private static string Decode(byte[] bytes, HttpContent content)
     {
-        var charset = content.Headers.ContentType?.CharSet ?? "";
-        var encoding = charset.Equals("ISO-8859-1", StringComparison.OrdinalIgnoreCase)
-            ? Encoding.Latin1
-            : Encoding.UTF8;
-        return encoding.GetString(bytes);
+        try
+        {
+            var text = DocumentBytes.Decode(bytes, "text", content.Headers.ContentType?.CharSet?.Trim('"'));
+            return bytes.StartsWith(Encoding.UTF8.Preamble) ? $"\uFEFF{text}" : text;
+        }
+        catch (DocumentEncodingException)
+        {
+            throw new NoAnswerException("The answer is not text in its charset, or in UTF-8 if it names none.");
+        }
     }
 
     /// <summary>A server may close a connection just as it is used again. A read can be repeated safely.</summary>

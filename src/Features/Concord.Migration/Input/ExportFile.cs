@@ -9,7 +9,7 @@ namespace Concord.Migration.Input;
 /// <param name="Path">Relative to the export, with '/' between its parts.</param>
 public sealed record ExportFile(string Path, Func<byte[]> Read)
 {
-    /// <summary>The encoding to use if the file is not UTF-8.</summary>
+    /// <summary>The encoding to use if the file is not UTF-8 and does not name its own.</summary>
     public string? Encoding { get; init; }
 
     internal string Name => Path[(Path.LastIndexOf('/') + 1)..];
@@ -31,15 +31,9 @@ public sealed record ExportFile(string Path, Func<byte[]> Read)
 
     internal string Text(SourceSet set)
     {
-        var bytes = Read();
-        if (Encoding is null && DocumentBytes.FallsBackToLatin1(bytes, Extension))
-        {
-            set.Note(Path, $"{DocumentBytes.Latin1Note} --encoding gbk");
-        }
-
         try
         {
-            var text = DocumentBytes.Decode(bytes, Extension, Utf8.IsValid(bytes) ? null : Encoding);
+            var text = Decode(Read());
             if (ConflictMarkers.Hint(text) is { } conflict)
             {
                 set.Note(Path, conflict);
@@ -49,7 +43,20 @@ public sealed record ExportFile(string Path, Func<byte[]> Read)
         }
         catch (DocumentEncodingException e)
         {
-            throw new MigrationException($"{Path} {e.Message}", $"{e.Remedy}: --encoding {e.Example}", e);
+            throw new MigrationException($"{Path} {e.Message}", $"{e.Place}{e.Remedy}: --encoding {e.Example}", e);
+        }
+    }
+
+    /// <summary>One encoding is named for a whole export, so it must not change the files that are clear.</summary>
+    private string Decode(byte[] bytes)
+    {
+        try
+        {
+            return DocumentBytes.Decode(bytes, Extension);
+        }
+        catch (DocumentEncodingException) when (Encoding is not null)
+        {
+            return DocumentBytes.Decode(bytes, Extension, IsUtf8Text(bytes) ? "utf-8" : Encoding);
         }
     }
 }

@@ -49,8 +49,7 @@ internal static class ConfigRequests
         HttpRequest request,
         string? format,
         string? references,
-        CancellationToken cancellation,
-        ICollection<string>? notes = null
+        CancellationToken cancellation
     )
     {
         var kind = format is { Length: > 0 }
@@ -81,14 +80,6 @@ internal static class ConfigRequests
             var charset = Microsoft.Net.Http.Headers.MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
                 ? type.Charset.Value?.Trim('"')
                 : null;
-            if (
-                string.IsNullOrEmpty(charset)
-                && Concord.Routing.DocumentBytes.FallsBackToLatin1(bytes.Span, kind.Word())
-            )
-            {
-                notes?.Add($"{Concord.Routing.DocumentBytes.Latin1Note} Content-Type: …; charset=gbk.");
-            }
-
             return ConfigDocument.From(
                 kind,
                 Concord.Routing.DocumentBytes.Decode(bytes.Span, kind.Word(), charset)

@@ -160,8 +160,7 @@ internal static class ConfigurationEndpoints
     )
     {
         var path = ConfigRequests.Path(app, env, name, selector);
-        var notes = new List<string>();
-        var document = await ConfigRequests.DocumentAsync(request, format, references, cancellation, notes);
+        var document = await ConfigRequests.DocumentAsync(request, format, references, cancellation);
         var draft = await access
             .Drafts(request.HttpContext)
             .PutAsync(
@@ -172,7 +171,7 @@ internal static class ConfigurationEndpoints
                 ConfigRequests.Match(request),
                 marks: new(secret ?? [], [])
             );
-        return Answer(request, draft with { Notes = [.. notes, .. draft.Notes] });
+        return Answer(request, draft);
     }
 
     private static async Task<Ok<DraftBody>> EditAsync(
