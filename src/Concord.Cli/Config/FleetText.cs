@@ -21,7 +21,8 @@ internal static class FleetText
         {
             call.Screen.Line(
                 new Ink($"{Visible.Of(one.Host)} stopped {one.Seconds} s after its start", Palette.Changed),
-                $", with release {one.Release} of {one.Application}/{one.Environment}, {Moment.Ago(one.Time, call.Host.Time)}."
+                $", with release {one.Release} of {one.Application}/{one.Environment}, "
+                    + $"{Moment.Ago(one.Time, call.Host.Time)}."
             );
         }
     }

@@ -10,7 +10,7 @@ namespace Concord.Tests.Compatible;
 /// <param name="find">The data of a Secret or a ConfigMap. Null if it does not exist.</param>
 internal sealed partial class Kubelet(Func<string, IReadOnlyDictionary<string, string>?> find)
 {
-    /// <returns>By <c>CONTAINER NAME</c> and <c>CONTAINER PATH</c>. Null if a required source or key is missing.</returns>
+    /// <returns>By <c>CONTAINER NAME</c> and <c>CONTAINER PATH</c>. Null without a required source or key.</returns>
     public SortedDictionary<string, string>? Start(JsonNode spec)
     {
         var result = new SortedDictionary<string, string>(StringComparer.Ordinal);

@@ -78,7 +78,7 @@ internal sealed class ModelNamespace
         Changed();
     }
 
-    /// <summary>Each running pod must have what its plain manifest gets if the fixed Secret has these settings.</summary>
+    /// <summary>Each running pod must have what its plain manifest gets with these in the fixed Secret.</summary>
     public void AssertPodsHave(Dictionary<string, string> settings)
     {
         var kubelet = new Kubelet(name => name == RandomManifest.Fixed ? settings : OtherData);

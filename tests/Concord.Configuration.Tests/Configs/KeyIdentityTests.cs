@@ -218,7 +218,9 @@ public sealed class KeyIdentityTests
         static string Nested(List<(string[] Names, string Value)> group) =>
             group is [([], var value)]
                 ? $"\"{value}\""
-                : $"{{{string.Join(", ", Members(group).Select(static one => $"\"{one.Name}\": {Nested(one.Inner)}"))}}}";
+                : "{"
+                    + string.Join(", ", Members(group).Select(static one => $"\"{one.Name}\": {Nested(one.Inner)}"))
+                    + "}";
 
         static string Elements(List<(string[] Names, string Value)> group) =>
             group is [([], var value)]

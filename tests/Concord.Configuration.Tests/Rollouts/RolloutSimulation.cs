@@ -44,7 +44,8 @@ internal sealed class RolloutViolationException(string message) : Exception(mess
 /// Raft is one ordered store: members lag behind it, and proposals arrive late or never.
 /// </summary>
 /// <param name="restarts">
-/// The key is read only at start, and some good releases are aborted by a person. Half of the plans begin without restarts.
+/// The key is read only at start, and some good releases are aborted by a person. Half of the plans begin without
+/// restarts.
 /// </param>
 /// <param name="pods">
 /// Each instance is a workload of three slow pods, under the default timeout. A release that crashes makes them flap.

@@ -43,7 +43,7 @@ public sealed record AuthState
 
     public AuthUser? User(string name) => Users.GetValueOrDefault(name);
 
-    /// <summary>The stored user that a caller acts as. For a <see cref="WorkloadName"/>, it is that of its rule.</summary>
+    /// <summary>The stored user that a caller acts as. A <see cref="WorkloadName"/> has that of its rule.</summary>
     public AuthUser? AccountOf(string caller) =>
         User(caller)
         ?? (

@@ -17,7 +17,7 @@ internal sealed record TrustedIssuer(
     /// <summary>Enough for a hundred keys, or for all authorities of an operating system.</summary>
     public const int BytesMax = 256 << 10;
 
-    /// <summary>Its claims have <see cref="WorkloadClaims">placeholders</see>. In older rules, those are plain text.</summary>
+    /// <summary>Its claims have <see cref="WorkloadClaims">placeholders</see>. Older rules have none.</summary>
     public bool MapsWorkloads { get; init; }
 
     /// <exception cref="IdentityException">The rule is incomplete or malformed.</exception>

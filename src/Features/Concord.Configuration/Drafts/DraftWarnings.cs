@@ -94,7 +94,7 @@ internal static class DraftWarnings
         }
     }
 
-    /// <summary>In environment variables two underscores mean ':'. In a key that is set, they belong to the name.</summary>
+    /// <summary>In environment variables two underscores mean ':'. In a key, they belong to the name.</summary>
     public static void CheckKeys(IEnumerable<string> keys, List<string> notes)
     {
         foreach (var key in keys.Where(static key => key.Trim('_').Contains("__", StringComparison.Ordinal)).Take(3))

@@ -60,7 +60,7 @@ internal static class InheritedLists
         return document;
     }
 
-    /// <summary>The groups above a key that may be lists, outermost first, and the key if its value is a list.</summary>
+    /// <summary>The groups above a key that may be lists, outermost first, and the key if it gets a list.</summary>
     private static IEnumerable<string> ListKeys(KeyValuePair<string, string> setting)
     {
         // The editors refuse a longer key.

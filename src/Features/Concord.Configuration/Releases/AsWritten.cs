@@ -75,7 +75,7 @@ internal static class AsWritten
             let below = state.Tree(head)
             from key in Replaced(KeySpelling.Follow(tree, below), below, null)
             select new Misreading(
-                $"'{ConfigNames.Shorten(key)}' of {lower} would be lost, because values, groups and lists replace each other.",
+                $"'{ConfigNames.Shorten(key)}' of {lower} would be lost: a value, a group and a list do not merge.",
                 "To keep it, write it here too."
             );
     }

@@ -7,7 +7,7 @@ using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Releases;
 
-/// <summary>The harm <see cref="Harms.Reread"/>: services get a key in another way, although nobody has written it.</summary>
+/// <summary>The harm <see cref="Harms.Reread"/>: services get a key differently that nobody has written.</summary>
 internal static class Rereading
 {
     /// <summary>A document from before 0.6 gets the new rules with its next change, for all its keys.</summary>

@@ -10,7 +10,7 @@ namespace Concord.Documents.Formats;
 /// <param name="Line">0 if it is unknown.</param>
 public sealed record Misreading(string Problem, string Remedy, int Line = 0);
 
-/// <summary>Finds texts in a valid document that another program would have acted on, and that Concord delivers.</summary>
+/// <summary>Finds texts in a valid document that were meant for another program, not for services.</summary>
 public static partial class Misreadings
 {
     private const string Decrypt = "Decrypt the file, and mark its values as secret.";

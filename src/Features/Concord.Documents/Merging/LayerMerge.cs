@@ -7,9 +7,9 @@ namespace Concord.Documents.Merging;
 /// Merges one document into the lower layers. Objects merge by name, at any depth. Values and lists replace everything
 /// below them. A list that mixes two layers would be a list that nobody wrote, and an upper layer could not make it
 /// shorter. If the kinds differ (a value over an object, an object over a value or a list), the upper one replaces the
-/// lower one too. An empty object changes nothing, and nor does a blank YAML key over a group. An empty list empties the
-/// list below. An object whose names are all indexes changes these elements of a list. The lowest layer decides how a
-/// key is spelt.
+/// lower one too. An empty object changes nothing, and nor does a blank YAML key over a group. An empty list empties
+/// the list below. An object whose names are all indexes changes these elements of a list. The lowest layer decides how
+/// a key is spelt.
 /// </summary>
 public static class LayerMerge
 {

@@ -7,7 +7,7 @@ namespace Concord.Registry.Checks;
 /// <summary>Checks for instances whose clients ask for none, but expect one from their own system.</summary>
 public sealed class ImplicitChecks(CheckTargets targets)
 {
-    /// <exception cref="RegistryException">The servers may not connect there, so nothing would notice a crash.</exception>
+    /// <exception cref="RegistryException">The servers may not connect there, so a crash is not noticed.</exception>
     public HealthCheck TcpOf(InstanceEndpoint endpoint)
     {
         // The address of a host name is judged at each check.
