@@ -62,6 +62,8 @@ internal sealed partial class ServerProcess : IAsyncDisposable
             dataDirectory,
             "--listen-client-urls",
             $"http://{site.Host}:{port}",
+            // Other addresses are in network namespaces of the test.
+            .. site.Host == MemberSite.Loopback.Host ? [] : (string[])["--allow-anonymous"],
             .. more,
         ];
         return TestProcess.Start(command[0], command[1..]);
