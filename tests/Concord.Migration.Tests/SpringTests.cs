@@ -68,6 +68,20 @@ public sealed class SpringTests
         Assert.Equal("orders-prod.properties (document 2)", migrated.LeftOut);
     }
 
+    [Theory]
+    [InlineData("orders.properties", "%prod.db.host=live\n%dev,test.db.host=lab\ndb.host=local\n")]
+    [InlineData("orders.yml", "db: {host: local}\n'%prod': {db: {host: live}}\n'%dev,test.db.host': lab\n")]
+    public void The_profiles_of_quarkus_reach_their_environments_and_old_clients_keep_the_file(string name, string text)
+    {
+        var migrated = new Migrated("spring", (name, text));
+
+        Assert.Equal(
+            ("db:host=local", "db:host=live", "db:host=lab", ""),
+            (migrated["orders/default"], migrated["orders/prod"], migrated["orders/test"], migrated.Differences)
+        );
+        Assert.Equal(text, new ClientCheck(migrated.State).Text(Assert.Single(migrated.Plan.Names)));
+    }
+
     [Fact]
     public void The_profile_default_reaches_no_other_environment()
     {

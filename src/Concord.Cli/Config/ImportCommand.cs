@@ -1,9 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Errors;
 using Concord.Cli.Output;
-using Concord.Client;
 using Concord.Client.Configs;
-using Concord.Migration.Model;
 
 namespace Concord.Cli.Config;
 
@@ -20,9 +18,6 @@ internal sealed record FailedFile(string File, ErrorJson Error);
 
 internal sealed class ImportCommand : CliCommand, IStoreCommand
 {
-    /// <summary>A note with more keys would be hard to read.</summary>
-    private const int KeysShown = 5;
-
     private readonly Argument<string> _source = new("DIR|FILE|URL")
     {
         Description =
@@ -62,6 +57,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
 
     private readonly Option<string?> _encoding = DocumentFiles.EncodingOption();
     private readonly Option<string?> _references = DocumentFiles.ReferencesOption();
+    private readonly ConfirmOption _confirm = new(ImportJob.Differences);
     private readonly StoreImport _store = new();
 
     public ImportCommand()
@@ -76,6 +72,7 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
         Add(_encoding);
         Add(_references);
         Add(_springCloud);
+        Add(_confirm);
         Add(SecretKeysOption.Create());
         Add(_store.Key);
         Add(_store.Separator);
@@ -129,100 +126,34 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
             );
         }
 
-        var reading = new DocumentReadOptions(call.Get(_format), call.Get(_encoding), call.Get(_references));
-        var failed = new List<FailedFile>();
-        var exitCode = ExitCode.Ok;
-        var (parts, left) = isSpringCloud
-            ? await SpringCloudFolder.ReadAsync(call, source, reading, scope, call.Get(_store.Force), TryAsync, stop)
-            : await ReadAsync(await ImportFiles.FindAsync(call, source, reading.Format, scope, stop));
+        var job = new ImportJob(call, source, scope, new(call.Get(_format), call.Get(_encoding), call.Get(_references)))
+        {
+            AcceptsDifferences = _confirm.Words(call).Contains(ImportJob.Differences),
+        };
+        var parts = isSpringCloud
+            ? await SpringCloudFolder.ReadAsync(job, call.Get(_store.Force), stop)
+            : await ImportReader.ReadAsync(job, stop);
         parts = await SecretKeysOption.MarkAsync(call, parts, stop);
         var imported = new List<ImportedFile>();
-        var taken = new Dictionary<string, string>(StringComparer.Ordinal);
 
-        // The defaults come first, so that the notes of an environment can say what it loses of them.
-        foreach (var part in parts.OrderBy(static part => !part.Target.IsForAllEnvironments))
+        // The defaults come first, because the server checks the draft of an environment against them.
+        foreach (
+            var part in parts.OrderBy(static part => part.Path.Environment != ConfigurationPath.DefaultEnvironment)
+        )
         {
-            await TryAsync(part.Source, async () =>
-            {
-                Take(taken, part);
-                call.Source = new(part.File, part.Document.Content);
-                imported.Add(await PutAsync(call, part, stop));
-            });
+            await job.TryAsync(part.File, async () => imported.Add(await PutAsync(call, part, stop)));
         }
 
-        Finish(call, new(imported, failed, [.. left.Select(skipped => skipped.File)]), left);
-        return exitCode;
-
-        async Task<(List<ImportPart>, IReadOnlyList<SkippedFile>)> ReadAsync(ImportFiles files)
-        {
-            var read = new List<ImportPart>();
-            foreach (var file in files.Found)
-            {
-                var ofFile = reading with { Format = file.Format, IsOneOfSeveral = files.Found.Count > 1 };
-                await TryAsync(file.File, async () =>
-                    read.AddRange(
-                        YamlParts.Of(file, await DocumentFiles.ReadAsync(call, file.File, ofFile, stop), scope)
-                    )
-                );
-            }
-
-            read = await SpringCloudFolder.RecogniseAsync(call, source, scope, YamlParts.JoinVariables(read), stop);
-            return (
-                read.ConvertAll(part => part.WithNotes(SpringDocument.RelaxedSpellings(part, read))),
-                files.Skipped
-            );
-        }
-
-        // The import continues after a bad file, so people learn about all bad files at once.
-        async Task TryAsync(string file, Func<Task> step)
-        {
-            call.Source = null;
-            try
-            {
-                await step();
-            }
-            catch (Exception exception)
-                when (exception
-                        is CommandException
-                            or MigrationException
-                            or ConcordServerException { IsTransient: false }
-                )
-            {
-                var report = ErrorReport.Of(exception, call)!;
-                failed.Add(new(file, ErrorJson.Of(report)));
-                exitCode = exitCode == ExitCode.Ok ? report.ExitCode : exitCode;
-                if (!call.WantsJson)
-                {
-                    report.WriteText(call.ErrorScreen, call.Source);
-                }
-            }
-        }
-    }
-
-    /// <summary>
-    /// Refuses a part that would replace a part of another file. The names of the files do not show this if they hold
-    /// several documents or are ConfigMaps.
-    /// </summary>
-    private static void Take(Dictionary<string, string> taken, ImportPart part)
-    {
-        if (!taken.TryAdd(part.Target.Identity, part.File))
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                $"{taken[part.Target.Identity]} and {part.File} would both become {part.Target.Path}.",
-                "Put them together into one document, or use 'concord migrate', which knows their order."
-            );
-        }
+        Finish(call, new(imported, job.Failed, [.. job.Skipped.Select(skipped => skipped.File)]), job.Skipped);
+        return job.ExitCode;
     }
 
     private async Task<ImportedFile> PutAsync(Invocation call, ImportPart part, CancellationToken stop)
     {
-        // The entries of a ConfigMap were not known yet when the files got their targets.
-        var path = (part.IsOfConfigMap ? await part.Target.OrExistingAsync(call, stop) : part.Target).Path;
-        await ReplacedDocument.ConfirmAsync(call, path, part.Document.Format, stop);
-        var lost = await LostOfListsAsync(call, part, stop);
-        var draft = await call.Client.Configs.PutDraftAsync(path, part.Document, _store.ConditionOf(call), stop);
-        List<string> notes = [.. draft.Notes ?? [], .. part.Notes, .. lost];
+        call.Source = new(part.File, part.Document.Content);
+        await ReplacedDocument.ConfirmAsync(call, part.Path, part.Document.Format, stop);
+        var draft = await call.Client.Configs.PutDraftAsync(part.Path, part.Document, _store.ConditionOf(call), stop);
+        List<string> notes = [.. draft.Notes ?? [], .. part.Notes];
         if (!call.WantsJson)
         {
             call.Screen.Line("Draft of ", Ink.Strong(draft.Path.ToString()), Ink.Dim($"  from {part.File}"));
@@ -233,48 +164,6 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
         }
 
         return new(part.File, draft.Path, notes.Count > 0 ? notes : null);
-    }
-
-    /// <summary>
-    /// .NET merges a list of appsettings.Production.json with that of appsettings.json, element by element. In Concord
-    /// it replaces the whole list. The server does not warn of this, because a whole list is usually meant so.
-    /// </summary>
-    private static async Task<List<string>> LostOfListsAsync(Invocation call, ImportPart part, CancellationToken stop)
-    {
-        if (part is not { Document.Format: DocumentFormat.Json, Target.IsOfEnvironment: true })
-        {
-            return [];
-        }
-
-        var own = FileSettings.Of(part.Document);
-        var keys = own.Select(static one => one.Key).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var lists = own.Where(IsElement).Select(static one => one.ListOrKey).ToHashSet(keys.Comparer);
-        var defaults = new ConfigurationPath(part.Target.Path.Application, ConfigurationPath.DefaultEnvironment);
-        if (
-            lists.Count == 0
-            || part.Target.IsForAllEnvironments
-            || await ReplacedDocument.PresentAsync(call, defaults, stop) is not { } lower
-        )
-        {
-            return [];
-        }
-
-        return
-        [
-            .. FileSettings
-                .Of(lower)
-                .Where(one => IsElement(one) && !one.Key.EndsWith("[]", StringComparison.Ordinal))
-                .Where(one => lists.Contains(one.ListOrKey) && !keys.Contains(one.Key))
-                .GroupBy(static one => one.ListOrKey, static one => $"'{one.Key}'")
-                .Select(list =>
-                    $"The list '{list.Key}' replaces the whole list of {defaults}, while .NET merges the two files "
-                    + $"element by element. Services will lose {string.Join(", ", list.Take(KeysShown))}"
-                    + (list.Count() > KeysShown ? $" and {list.Count() - KeysShown} more" : "")
-                    + ". To keep that, write the whole list here."
-                ),
-        ];
-
-        static bool IsElement(FileSetting setting) => setting.Key.Contains('[', StringComparison.Ordinal);
     }
 
     private static void Finish(Invocation call, ImportResult result, IReadOnlyList<SkippedFile> left)

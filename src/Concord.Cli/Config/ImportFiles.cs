@@ -26,14 +26,7 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
         {
             var known = format != DocumentFormat.Unspecified ? format : DocumentFiles.FormatByName(source);
             var target = await ImportTarget.FindAsync(call, source, scope, stop);
-            return target.IsInScope(scope)
-                ? new([new(source, target, known)], [])
-                : throw new CommandException(
-                    ExitCode.Usage,
-                    $"'{source}' is for the environment {target.Path.Environment}, not {scope.Environment}.",
-                    $"Import it to {scope.Application}/default: it goes to the environment in its file name. Or put it "
-                        + $"where you want it: concord config put {scope.Application}/{scope.Environment} --file FILE"
-                );
+            return new([new(source, target.Within(scope, source), known)], []);
         }
 
         if (!Directory.Exists(source))
@@ -129,7 +122,6 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
             }
         }
 
-        RefuseTwice(found, scope);
         return found.Count > 0
             ? new(found, skipped)
             : throw new CommandException(
@@ -189,27 +181,4 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
         Path.GetFileName(file) is var name && name.Equals("global.json", StringComparison.OrdinalIgnoreCase)
             ? SdkSettings().IsMatch(await File.ReadAllTextAsync(file, stop))
             : ToolFile().IsMatch(name);
-
-    private static void RefuseTwice(List<ImportFile> found, Scope scope)
-    {
-        // A file of Spring's default profile is refused later, with a remedy that fits it.
-        var twice = found
-            .Where(static file =>
-                !file.Target.IsOfDefaultProfile || file.Format is not (DocumentFormat.Yaml or DocumentFormat.Properties)
-            )
-            .GroupBy(static file => file.Target.Identity)
-            .FirstOrDefault(static group => group.Count() > 1);
-        if (twice is not null)
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                $"{string.Join(" and ", twice.Select(file => file.File))} "
-                    + $"would both become {twice.First().Target.Path}.",
-                twice.Any(file => file.Target.IsOfEnvironment)
-                && ImportTarget.EnvironmentOf(scope.Environment!) != "default"
-                    ? $"Import to {scope.Application}/default: then each file goes to the environment in its file name."
-                    : "Put them together into one file, keep one of them, or give them different names."
-            );
-        }
-    }
 }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Concord.Client.Configs;
+using Concord.Migration.Model;
 
 namespace Concord.Cli.Config;
 
@@ -11,8 +12,8 @@ namespace Concord.Cli.Config;
 /// </summary>
 /// <param name="Literal">The configuration by the name of the file alone. It is used if such a configuration exists
 /// already.</param>
-/// <param name="IsOfEnvironment">The environment comes from the file's name.</param>
-internal sealed partial record ImportTarget(ConfigurationPath Path, ConfigurationPath Literal, bool IsOfEnvironment)
+/// <param name="Profile">The environment as the file's name spells it. Null if it names none.</param>
+internal sealed partial record ImportTarget(ConfigurationPath Path, ConfigurationPath Literal, string? Profile)
 {
     private const string ServiceName = "application";
     private const string Defaults = "default";
@@ -25,7 +26,7 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
     {
         var target = Of(file, scope);
         return ExportMark.Exists(file)
-            ? new(target.Literal, target.Literal, false) { IsExported = true }
+            ? new(target.Literal, target.Literal, null) { IsExported = true }
             : await target.OrExistingAsync(call, stop);
     }
 
@@ -40,18 +41,16 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
             : ProfileOf(file, ServiceName);
         if (environment is null)
         {
-            return new(literal, literal, false);
+            return new(literal, literal, null);
         }
 
-        var isOfEnvironment = environment.Length > 0;
-        var path = PathOf(
-            file,
-            scope.Application!,
-            isOfEnvironment ? EnvironmentOf(environment) : scope.Environment!,
-            ServiceName
-        );
+        // Spring uses its profile 'default' only if no other one is active, so it cannot become the defaults.
+        var isNoProfile = Defaults.Equals(ProfileOf(file, ServiceName), StringComparison.OrdinalIgnoreCase);
+        var own = isNoProfile ? Names.NoProfile : EnvironmentOf(environment);
+        var path = PathOf(file, scope.Application!, environment.Length > 0 ? own : scope.Environment!, ServiceName);
+
         // No configuration has the name of a .env file.
-        return new(path, isEnv ? path : literal, isOfEnvironment);
+        return new(path, isEnv ? path : literal, own == Defaults ? null : environment);
     }
 
     /// <summary>
@@ -59,7 +58,7 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
     /// </summary>
     public async Task<ImportTarget> OrExistingAsync(Invocation call, CancellationToken stop) =>
         !Path.Equals(Literal) && await ReplacedDocument.ExistsAsync(call, Literal, stop)
-            ? new(Literal, Literal, false)
+            ? new(Literal, Literal, null)
             : this;
 
     /// <summary>The same text for all spellings of one configuration.</summary>
@@ -67,16 +66,20 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
         $"{Path.Application.ToLowerInvariant()}/{EnvironmentOf(Path.Environment)}/{Path.Name.ToLowerInvariant()}"
         + Path.LocalName[Path.Name.Length..];
 
-    public bool IsForAllEnvironments => EnvironmentOf(Path.Environment) == Defaults;
-
-    /// <summary>True for a file such as application-default.yml.</summary>
-    public bool IsOfDefaultProfile => IsOfEnvironment && IsForAllEnvironments;
-
     /// <summary>An import to the defaults also takes the files of single environments.</summary>
     public bool IsInScope(Scope scope) =>
-        !IsOfEnvironment
-        || EnvironmentOf(scope.Environment!) == Defaults
-        || scope.Includes(Path.Application, Path.Environment);
+        EnvironmentOf(scope.Environment!) == Defaults || scope.Includes(Path.Application, Path.Environment);
+
+    /// <exception cref="CommandException">The file is for another environment.</exception>
+    public ImportTarget Within(Scope scope, string file) =>
+        IsInScope(scope)
+            ? this
+            : throw new CommandException(
+                ExitCode.Usage,
+                $"'{file}' is for the environment {Path.Environment}, not {scope.Environment}.",
+                $"Import it to {scope.Application}/default: it goes to the environment in its file name. Or put it "
+                    + $"where you want it: concord config put {scope.Application}/{scope.Environment} --file FILE"
+            );
 
     /// <summary>The name on the server for the environment of a framework.</summary>
     public static string EnvironmentOf(string name) =>
@@ -109,7 +112,7 @@ internal sealed partial record ImportTarget(ConfigurationPath Path, Configuratio
             : null;
     }
 
-    public static ConfigurationPath PathOf(string file, string application, string environment, string name) =>
+    private static ConfigurationPath PathOf(string file, string application, string environment, string name) =>
         ConfigurationPath.TryParse($"{application}/{environment}/{name}", out var path, out var problem)
             ? path
             : throw new CommandException(

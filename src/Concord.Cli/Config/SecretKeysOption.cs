@@ -31,9 +31,7 @@ internal static class SecretKeysOption
         foreach (var part in parts)
         {
             var keys =
-                part.Target.Path.Name == "imports"
-                    ? []
-                    : await FoundInAsync(call, part.Target.Path, part.Document, Of(call), stop);
+                part.Path.Name == "imports" ? [] : await FoundInAsync(call, part.Path, part.Document, Of(call), stop);
             marked.Add(keys.Count == 0 ? part : part with { Document = part.Document with { SecretKeys = keys } });
         }
 

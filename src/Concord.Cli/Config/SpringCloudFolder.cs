@@ -17,122 +17,111 @@ namespace Concord.Cli.Config;
 internal static partial class SpringCloudFolder
 {
     /// <summary>Migrates one application of the folder.</summary>
-    /// <param name="tryFile">Runs a step for one file, and reports its failure. The other files are imported.</param>
-    public static async Task<(List<ImportPart> Parts, IReadOnlyList<SkippedFile> Skipped)> ReadAsync(
-        Invocation call,
-        string directory,
-        DocumentReadOptions reading,
-        Scope scope,
-        bool force,
-        Func<string, Func<Task>, Task> tryFile,
-        CancellationToken stop
-    )
+    public static async Task<List<ImportPart>> ReadAsync(ImportJob job, bool force, CancellationToken stop)
     {
-        var skipped = new List<SkippedFile>();
+        var (call, application) = (job.Call, job.Scope.Application!);
         var files = new List<ExportFile>();
-        foreach (var path in Find(directory, reading, scope, skipped))
+        foreach (var path in Find(job))
         {
-            await tryFile(path, () =>
+            await job.TryAsync(path, () =>
             {
-                var file = Export.OfFile(path) with { Encoding = reading.Encoding };
+                var file = Export.OfFile(path) with { Encoding = job.Reading.Encoding };
                 SpringReader.Validate(file);
                 files.Add(file);
                 return Task.CompletedTask;
             });
         }
 
-        var source = SpringReader.ReadApplication(files, scope.Application!);
-        var plan = Planner.Plan(source, new());
-        var notes = plan
-            .Notes.Concat(plan.Differences.Select(static one => new Remark(one.Path, $"'{one.Key}': {one.Reason}")))
-            .ToLookup(static one => one.Source, static one => one.Text);
+        var source = SpringReader.ReadApplication(files, application);
+        var isDifference = source.LeftOut.ToLookup(static one => one.IsDifference);
+        job.Skipped.AddRange(isDifference[false].Select(static one => new SkippedFile(one.Source, one.Text)));
+
+        // The lists of imports, and the environments without a file, keep what they have in Concord.
+        var lists = source
+            .Views.Where(static view => view.Imports.Count > 0)
+            .Select(static view => view.Path with { Name = ConfigNames.ImportsName });
+        var (state, present) = (new TargetState(), new Dictionary<ConfigPath, ConfigDocument>());
+        foreach (
+            var path in source
+                .Views.Where(static view => view.Own.Count == 0)
+                .Select(static view => view.Path)
+                .Concat(lists)
+        )
+        {
+            if (await ReplacedDocument.PresentAsync(call, PathOf(path), stop) is { } document)
+            {
+                state.Put(path, present[path] = document.ToModel());
+            }
+        }
+
+        var plan = Planner.Plan(source, state);
+        var replacing = plan.Documents.FirstOrDefault(one =>
+            !one.Path.IsImports && present.TryGetValue(one.Path, out var old) && old.Content != one.Document.Content
+        );
+        if (replacing is not null && !force)
+        {
+            throw new CommandException(
+                ExitCode.Conflict,
+                $"{PathOf(replacing.Path)} has no file, but must repeat shared values that win in Spring. It has other content.",
+                "Write its settings into a file for that profile, or replace it with --force."
+            );
+        }
+
         var keys = source
             .Views.SelectMany(static view => view.Own)
             .SelectMany(static one => one.Settings)
             .Select(static one => one.Key)
             .ToHashSet(KeyText.Identity);
-        var parts = new List<ImportPart>();
-        foreach (var (planned, document, sources) in plan.Documents)
+        return job.PartsOf(
+            plan with
+            {
+                Documents = [.. plan.Documents.Select(one => one with { Document = Stored(one) })],
+                Differences =
+                [
+                    .. plan.Differences.Where(one =>
+                        one.Before is not null || present.Keys.All(path => path.Text != one.Path)
+                    ),
+                ],
+                Notes = [.. plan.Notes, .. isDifference[true]],
+            },
+            PathOf
+        );
+
+        ConfigDocument Stored(PlannedDocument planned)
         {
-            var path = PathOf(planned);
+            var (path, document, _) = planned;
+            if (
+                path.IsImports
+                && present.TryGetValue(path, out var list)
+                && Imports.Parse(list, path.Application).SequenceEqual(Imports.Parse(document, path.Application))
+            )
+            {
+                return list;
+            }
 
             // Concord can fill in a key, but only Spring knows variables and defaults.
             var needsSpring = Placeholder()
                 .Matches(document.Content)
                 .Any(one => !keys.Contains(KeyText.Normalise(one.Groups[1].Value)));
-            var stored = document.ToClient() with
-            {
-                KeepsReferences = reading.KeepsReferences ?? (needsSpring ? true : null),
-            };
-            var file = sources.Count > 0 ? string.Join(" and ", sources) : directory;
-            var part = new ImportPart(file, file, new(path, path, false), stored).WithNotes(
-                sources.Append(planned.Text).SelectMany(name => notes[name])
-            );
-            parts.Add(planned.IsImports ? await WithPresentImportsAsync(call, part, stop) : part);
+            return document with { KeepsReferences = needsSpring ? true : null };
         }
-
-        foreach (var path in source.Views.Where(static view => view.Own.Count == 0).Select(view => PathOf(view.Path)))
-        {
-            var copy = parts.Find(part => part.Target.Path.Equals(path))?.Document;
-            if (await ReplacedDocument.PresentAsync(call, path, stop) is not { } present)
-            {
-                continue;
-            }
-
-            if (copy is null)
-            {
-                parts[0] = parts[0].WithNotes([$"{path} has no file, and its settings override the imported ones."]);
-            }
-            else if (!force && copy.Content != present.Content)
-            {
-                throw new CommandException(
-                    ExitCode.Conflict,
-                    $"{path} has no file, but must repeat shared values that win in Spring. It has other content.",
-                    "Write its settings into a file for that profile, or replace it with --force."
-                );
-            }
-        }
-
-        return (parts, [.. skipped, .. source.LeftOut.Select(static one => new SkippedFile(one.Source, one.Text))]);
 
         // The user has chosen the name, so a reserved one stays.
         ConfigurationPath PathOf(ConfigPath path) =>
             new(
-                path.Application == Names.Application(scope.Application!) ? scope.Application! : path.Application,
+                path.Application == Names.Application(application) ? application : path.Application,
                 path.Environment,
                 path.Name
             );
     }
 
-    private static async Task<ImportPart> WithPresentImportsAsync(
-        Invocation call,
-        ImportPart part,
-        CancellationToken stop
-    )
+    private static List<string> Find(ImportJob job)
     {
-        var path = part.Target.Path;
-        var present = await ReplacedDocument.PresentAsync(call, path, stop)
-            ?? await ReplacedDocument.PresentAsync(
-                call,
-                new(path.Application, ConfigurationPath.DefaultEnvironment, path.Name),
-                stop
-            );
-        return present is null || present.Content == part.Document.Content
-            ? part
-            : (part with { Document = present }).WithNotes([$"{path} keeps its list. It must have '{Names.Shared}'."]);
-    }
-
-    private static List<string> Find(
-        string directory,
-        DocumentReadOptions reading,
-        Scope scope,
-        List<SkippedFile> skipped
-    )
-    {
+        var (directory, scope, skipped) = (job.Source, job.Scope, job.Skipped);
         if (
             !Directory.Exists(directory)
-            || reading.Format != DocumentFormat.Unspecified
-            || ImportTarget.EnvironmentOf(scope.Environment!) != "default"
+            || job.Reading.Format != DocumentFormat.Unspecified
+            || !job.IsForAllEnvironments
         )
         {
             throw new CommandException(
@@ -176,31 +165,29 @@ internal static partial class SpringCloudFolder
     /// Without --spring-cloud, orders-prod.yml becomes a configuration with this name in all environments. That is
     /// right if services ask for that name, so the name alone does not decide.
     /// </summary>
-    /// <returns>The parts, with a note for each that may be such a file.</returns>
+    /// <returns>A note for each file that may be such a file.</returns>
     /// <exception cref="CommandException">The source has shared files and profiles, as such a folder has.</exception>
-    public static async Task<List<ImportPart>> RecogniseAsync(
-        Invocation call,
-        string source,
-        Scope scope,
-        List<ImportPart> parts,
+    public static async Task<Dictionary<string, string>> RecogniseAsync(
+        ImportJob job,
+        List<ImportFile> files,
         CancellationToken stop
     )
     {
+        var (source, application) = (job.Source, job.Scope.Application!);
         var isSpringCloud =
-            parts.Exists(static part => IsNamedAfter(part, ConfigurationPath.DefaultName))
-            && parts.Exists(part =>
-                IsOfUsualProfile(part, ConfigurationPath.DefaultName) || IsOfUsualProfile(part, scope.Application!)
+            files.Exists(static one => ImportTarget.ProfileOf(one.File, ConfigurationPath.DefaultName) is not null)
+            && files.Exists(one =>
+                IsOfUsualProfile(one.File, ConfigurationPath.DefaultName) || IsOfUsualProfile(one.File, application)
             );
-        var noted = new List<ImportPart>();
-        foreach (var part in parts)
+        var notes = new Dictionary<string, string>();
+        foreach (var (file, target, _) in files)
         {
             if (
-                part.Target.Path.Name == ConfigurationPath.DefaultName
-                || !IsNamedAfter(part, scope.Application!)
-                || await ReplacedDocument.ExistsAsync(call, part.Target.Path, stop)
+                target.Path.Name == ConfigurationPath.DefaultName
+                || ImportTarget.ProfileOf(file, application) is null
+                || await ReplacedDocument.ExistsAsync(job.Call, target.Path, stop)
             )
             {
-                noted.Add(part);
                 continue;
             }
 
@@ -209,38 +196,29 @@ internal static partial class SpringCloudFolder
                 throw new CommandException(
                     ExitCode.Usage,
                     $"'{source}' looks like a folder of Spring Cloud Config: "
-                        + $"{Path.GetFileName(part.Source)} is named after the application.",
-                    $"If it is one: {Command(source, scope)}, "
+                        + $"{Path.GetFileName(file)} is named after the application.",
+                    $"If it is one: {Command(source, job.Scope)}, "
                         + $"or for all its applications: concord migrate --from spring {source}. "
                         + "If each file is a configuration with its own name, "
                         + "import the files one by one."
                 );
             }
 
-            noted.Add(
-                part.WithNotes([
-                    $"It becomes the configuration '{part.Target.Path.Name}', which services must ask for by name. "
-                        + "For a folder of Spring Cloud Config: "
-                        + Command(Directory.Exists(source) ? source : "DIR", scope),
-                ])
-            );
+            notes[file] =
+                $"It becomes the configuration '{target.Path.Name}', which services must ask for by name. "
+                + $"For a folder of Spring Cloud Config: {Command(Directory.Exists(source) ? source : "DIR", job.Scope)}";
         }
 
-        return noted;
+        return notes;
     }
-
-    /// <summary>A ConfigMap is often named after its application too, but its parts have other names.</summary>
-    private static bool IsNamedAfter(ImportPart part, string name) =>
-        !part.IsOfConfigMap && !part.Target.IsExported && ImportTarget.ProfileOf(part.Source, name) is not null;
 
     /// <summary>
     /// True for a file such as orders-prod.yml. A name such as orders-db.yml may be that of a configuration, and an
     /// export writes .yaml, never .yml.
     /// </summary>
-    private static bool IsOfUsualProfile(ImportPart part, string name) =>
-        !part.IsOfConfigMap
-        && Path.GetExtension(part.Source).Equals(".yml", StringComparison.OrdinalIgnoreCase)
-        && ImportTarget.ProfileOf(part.Source, name) is { } profile
+    private static bool IsOfUsualProfile(string file, string name) =>
+        Path.GetExtension(file).Equals(".yml", StringComparison.OrdinalIgnoreCase)
+        && ImportTarget.ProfileOf(file, name) is { } profile
         && ImportTarget.EnvironmentOf(profile) is "dev" or "test" or "staging" or "prod";
 
     private static string Command(string directory, Scope scope) =>

@@ -89,6 +89,7 @@ public sealed class ImportExportTests : CliTests
     [InlineData("appsettings.Staging.json", "orders/Staging", "orders/staging")]
     [InlineData("appsettings.Staging.json", "orders/default", "orders/staging")]
     [InlineData("application-prod.yml", "orders/default", "orders/prod")]
+    [InlineData("application-default.yml", "orders/default", "orders/no-profile")]
     [InlineData("application-rules.json", "orders/default", "orders/default/application-rules")]
     [InlineData(".env", "orders/dev", "orders/dev")]
     [InlineData(".env.production", "orders/default", "orders/prod")]
@@ -169,14 +170,14 @@ public sealed class ImportExportTests : CliTests
     {
         Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
         using var directory = new TemporaryDirectory();
-        directory.Write("db.yaml", "apiVersion: v1\nkind: ConfigMap\ndata:\n  DB: x\n");
+        directory.Write("application.yaml", "db: x\n");
         directory.Write("mail.yaml", "apiVersion: v1\nkind: ConfigMap\ndata:\n  application.json: '{}'\n");
 
         var run = await RunAsync("config", "import", directory.Path, "orders/prod");
 
         Assert.Equal(2, run.ExitCode);
         Assert.Contains("would both become orders/prod/application", run.Error, StringComparison.Ordinal);
-        Assert.Equal("DB='x'\n", Server.Configs.Last<PutDraftRequest>().Document.Content);
+        Assert.Empty(Server.Configs.Requests.OfType<PutDraftRequest>());
     }
 
     [Fact]
@@ -248,15 +249,13 @@ public sealed class ImportExportTests : CliTests
             puts.Select(request => request.Id)
         );
         Assert.Equal("# all\nmode: slow\n", puts[0].Document.Content);
-        Assert.Contains("Import it to orders/default", one.Error, StringComparison.Ordinal);
+        Assert.Contains("(document 2): No environment", one.Error, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("a: 1\n---\nb: 2\n", "would both become orders/default/application")]
-    [InlineData("a: 1\n---\nspring.config.activate.on-profile: '!prod'\n", "do not name environments")]
-    [InlineData("apiVersion: v1\nkind: Secret\ndata: {}\n", "is a Secret of Kubernetes")]
-    [InlineData("apiVersion: v1\nkind: List\nitems: []\n", "is a List of Kubernetes")]
-    [InlineData("apiVersion: v1\nkind: Pod\n---\napiVersion: v1\nkind: Service\n", "is a Pod of")]
+    [InlineData("apiVersion: v1\nkind: Secret\ndata: {}\n", "has a Secret of Kubernetes")]
+    [InlineData("apiVersion: v1\nkind: List\nitems: [{kind: Secret}]\n", "has a Secret of Kubernetes")]
+    [InlineData("apiVersion: v1\nkind: Pod\n---\napiVersion: v1\nkind: Service\n", "has a Pod of")]
     public async Task Documents_that_belong_nowhere_are_refused_with_the_way(string yaml, string expected)
     {
         Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());
@@ -289,7 +288,7 @@ public sealed class ImportExportTests : CliTests
     }
 
     [Theory]
-    [InlineData("application.properties", "a=1\r\n#---\r\nspring.config.activate.on-profile=prod\r\n", "Divide it")]
+    [InlineData("application.properties", "a=1\r\n#---\r\nspring.config.activate.on-profile=prod\r\n", "(document 2)")]
     [InlineData(
         "map.yaml",
         "apiVersion: v1\nkind: ConfigMap\ndata:\n  appsettings.Production.json: '{}'\n",
@@ -342,16 +341,17 @@ public sealed class ImportExportTests : CliTests
     }
 
     [Theory]
-    [InlineData("application-prod.yml", "a: 1\n---\nspring.config.activate.on-profile: eu\n", "prod by its name")]
-    [InlineData("map.yaml", "apiVersion: v1\nkind: ConfigMap\n", "without entries")]
+    [InlineData(
+        "application-prod.yml",
+        "a: 1\n---\nspring.config.activate.on-profile: eu\n",
+        "(document 2): No environment"
+    )]
+    [InlineData("map.yaml", "apiVersion: v1\nkind: ConfigMap\n", "no entries")]
     [InlineData("map.yaml", "apiVersion: v1\nkind: ConfigMap\ndata: {A: b}\nbinaryData: {a.jks: AA==}\n", "a.jks")]
     [InlineData("map.yaml", "apiVersion: v1\nkind: ConfigMap\ndata: {A: {b: c}}\n", "A is not a text")]
     [InlineData("map@zone=eu.yaml", "apiVersion: v1\nkind: ConfigMap\ndata: {A: b}\n", "cannot take the labels")]
     [InlineData("application.yml", "spring.config.activate.on-cloud-platform: kubernetes\n", "on-cloud-platform'")]
     [InlineData("application.properties", "spring.config.activate.on-cloud-platform=heroku", "on-cloud-platform'")]
-    [InlineData("application.properties", "a=1\n#---\nspring.profiles=prod\nb=2\n", "Divide it")]
-    [InlineData("application.yml", "spring.config.activate.on-profile: default\n", "no other profile is active")]
-    [InlineData("application-default.yml", "a: 1\n", "no other profile is active")]
     public async Task Parts_that_would_be_lost_or_misplaced_are_refused(string name, string text, string expected)
     {
         Server.Configs.On<GetConfigurationRequest>(_ => new GetConfigurationResponse());
@@ -362,26 +362,6 @@ public sealed class ImportExportTests : CliTests
         Assert.Empty(Server.Configs.Requests.OfType<PutDraftRequest>());
         Assert.Equal(2, run.ExitCode);
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("application.yml", "spring.profiles.group.prod: [db, mq]\n", "'spring.profiles.group.prod'.")]
-    [InlineData("application.properties", "spring.profiles.include=common\n", "'spring:profiles:include'.")]
-    public async Task A_document_that_activates_further_profiles_is_imported_with_a_note(
-        string name,
-        string text,
-        string key
-    )
-    {
-        Server.Configs.On<PutDraftRequest>(request => DraftOf(request.Id, request.Document));
-        using var directory = new TemporaryDirectory();
-
-        var run = await RunAsync("config", "import", directory.Write(name, text), "orders/default");
-
-        Assert.Equal(0, run.ExitCode);
-        var put = Assert.Single(Server.Configs.Requests.OfType<PutDraftRequest>());
-        Assert.Equal((Id("orders/default"), text), (put.Id, put.Document.Content));
-        Assert.Contains($"does not activate the further profiles in {key}", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -400,7 +380,7 @@ public sealed class ImportExportTests : CliTests
         Assert.Equal(
             [
                 (Id("orders/prod/motd"), "hello"),
-                (Id("orders/prod"), "app.env='production'\nlogging.config='classpath:log.xml'\n"),
+                (Id("orders/prod"), "app.env: production\nlogging.config: \"classpath:log.xml\"\n"),
             ],
             Server.Configs.Requests.OfType<PutDraftRequest>().Select(put => (put.Id, put.Document.Content))
         );
@@ -415,16 +395,15 @@ public sealed class ImportExportTests : CliTests
         var file = directory.Write(
             "map.yaml",
             "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: shop\ndata:\n  SHOP__CITY: Bern\n"
-                + "  MOTD: it's\n  application.yaml: |\n    mail:\n      host: mx\n  limits.json: '{}'\n"
+                + "  DEBUG: 'false'\n  application.yaml: |\n    mail:\n      host: mx\n  limits.json: '{}'\n"
         );
 
         await RunAsync("config", "import", file, "orders/prod");
 
         Assert.Equal(
             [
-                (Id("orders/prod"), Format.Yaml, "mail:\n  host: mx\n"),
+                (Id("orders/prod"), Format.Yaml, "mail:\n  host: mx\nSHOP:\n  CITY: Bern\nDEBUG: false\n"),
                 (Id("orders/prod/limits"), Format.Json, "{}"),
-                (Id("orders/prod/shop"), Format.Env, "SHOP__CITY='Bern'\nMOTD=\"it's\"\n"),
             ],
             Server
                 .Configs.Requests.OfType<PutDraftRequest>()

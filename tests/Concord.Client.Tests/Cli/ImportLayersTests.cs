@@ -1,3 +1,6 @@
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
+using Concord.Migration.Planning;
 using Concord.Protocol.V1;
 using static Concord.Tests.Cli.Messages;
 
@@ -6,6 +9,9 @@ namespace Concord.Tests.Cli;
 /// <summary>Imports of several files that override each other in their framework.</summary>
 public sealed class ImportLayersTests : CliTests
 {
+    private const string On = "spring.config.activate.on-profile";
+    private const string Map = "apiVersion: v1\nkind: ConfigMap\ndata: ";
+
     private IEnumerable<PutDraftRequest> Puts => Server.Configs.Requests.OfType<PutDraftRequest>();
 
     [Theory]
@@ -201,7 +207,6 @@ public sealed class ImportLayersTests : CliTests
     [Fact]
     public async Task Config_maps_beside_other_manifests_give_one_document()
     {
-        const string Map = "apiVersion: v1\nkind: ConfigMap\ndata: ";
         using var directory = Folder(
             ("a.yaml", Map + "{A: 1}\n---\napiVersion: v1\nkind: Service\n"),
             ("b.yaml", Map + "{B: 2}")
@@ -209,59 +214,159 @@ public sealed class ImportLayersTests : CliTests
 
         var run = await RunAsync("config", "import", directory.Path, "orders/prod");
 
-        Assert.Equal("A='1'\n\nB='2'\n", Assert.Single(Puts).Document.Content);
-        Assert.Contains("The Service in document 2 is left out.", run.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_key_of_a_profile_that_later_defaults_replace_in_spring_is_named()
-    {
-        using var directory = Folder(
-            (
-                "application.yml",
-                "spring.config.activate.on-profile: prod\na: 1\nsame: 1\nown: 1\n---\na: 2\nsame: 1\n---\n"
-                    + "spring.config.activate.on-profile: dev\na: 3\n"
-            )
-        );
-
-        var run = await RunAsync("config", "import", directory.Path, "orders/default");
-
-        Assert.Equal(0, run.ExitCode);
-        var note = Assert.Single(run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains("(document 1): Services will get 'a' of this document", note, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task What_an_environment_loses_of_a_list_in_appsettings_is_named()
-    {
-        using var directory = Folder(
-            ("appsettings.json", """{"To": [{"Name": "File", "Path": "a"}], "Same": [1], "Own": [1], "No": []}"""),
-            ("appsettings.Production.json", """{"to": [{"path": "b"}], "Same": [2, 3], "No": [1]}""")
-        );
-
-        var run = await RunAsync("config", "import", directory.Path, "orders/default");
-        var json = await RunAsync("config", "import", directory.Path, "orders/default", "-o", "json");
-
-        var note = Assert.Single(run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains("will lose 'To[0]:Name'. ", note, StringComparison.Ordinal);
-        Assert.Contains("will lose 'To[0]:Name'. ", json.Out, StringComparison.Ordinal);
+        Assert.Equal((Format.Env, "A=1 B=2"), (Assert.Single(Puts).Document.Format, Served("orders/prod")));
+        Assert.Contains("Service a: it is not a ConfigMap.", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("db: {password: '{cipher}0a1b'}\n", "encrypted text of 'db:password'")]
-    [InlineData("spring.config.import: [classpath:db.yml]\n", "does not follow 'spring.config.import'")]
+    [InlineData("application.yml", "a: 1\n---\nb: 2\n", "a=1 b=2")]
+    [InlineData("application.yml", On + ": prod\na: 1\nown: 1\n---\na: 2\n", "a=2 own=1")]
+    [InlineData("application.yml", "a: 1\n---\n" + On + ": default\na: 2\n", "a=1")]
     [InlineData(
-        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop}\ndata: {DB: x, application.json: '{}'}\n",
-        "Concord:Names=application,shop"
+        "application.yml",
+        "spring.profiles.group.prod: db\n---\n" + On + ": db\na: 2\n",
+        "a=2 spring.profiles.group.prod=db"
     )]
-    public async Task Settings_that_services_would_miss_get_a_note(string yaml, string expected)
+    [InlineData("application.yml", "a: 1\n'%prod':\n  a: 2\n'%dev':\n  b: 2\n", "a=2")]
+    [InlineData("application.properties", "a=1\n#---\n" + On + "=prod\nb=2\n#---\n" + On + "=dev\na=3\n", "a=1 b=2")]
+    [InlineData("application.properties", "%prod.a=3\n%dev,prod.a=2\n%dev,prod.b=2\n%dev.c=2\na=1\n", "a=3 b=2")]
+    [InlineData("map.yaml", Map + "{DB_HOST: live, application.yml: 'db: {host: local}'}", "db:host=live DB_HOST=live")]
+    [InlineData("map.yaml", "apiVersion: v1\nkind: List\nitems: [{kind: ConfigMap, data: {A: b}}]", "A=b")]
+    public async Task An_environment_gets_what_the_parts_of_a_file_gave_it(string name, string text, string expected)
     {
-        using var directory = Folder(("application.yml", yaml));
+        using var directory = Folder((name, text));
 
         var run = await RunAsync("config", "import", directory.Path, "orders/default");
 
-        Assert.Equal(0, run.ExitCode);
-        Assert.Contains(expected, run.Error, StringComparison.Ordinal);
+        Assert.Equal((0, expected), (run.ExitCode, Served("orders/prod")));
+    }
+
+    [Fact]
+    public async Task A_file_of_quarkus_keeps_its_format_and_its_comments()
+    {
+        using var directory = Folder(("application.properties", "# why\nmail.mock=true\n%prod.mail.mock=false\n"));
+
+        await RunAsync("config", "import", directory.Path, "orders/default");
+
+        Assert.Equal(["# why\nmail.mock=true\n", "mail.mock=false\n"], Puts.Select(static put => put.Document.Content));
+    }
+
+    [Theory]
+    [InlineData("orders/default", true)]
+    [InlineData("orders/default", false)]
+    [InlineData("orders/prod", false)]
+    public async Task The_lists_of_appsettings_merge_by_element(string scope, bool isTogether)
+    {
+        using var directory = Folder(
+            ("appsettings.json", """{"To": [{"Name": "File", "Path": "a"}, {"Name": "Audit"}], "Other": [1]}"""),
+            ("appsettings.Production.json", """{"To": [{"Path": "b"}]}""")
+        );
+        if (!isTogether)
+        {
+            await RunAsync("config", "import", Path.Combine(directory.Path, "appsettings.json"), "orders/default");
+        }
+
+        await RunAsync(
+            "config",
+            "import",
+            Path.Combine(directory.Path, isTogether ? "" : "appsettings.Production.json"),
+            scope
+        );
+
+        Assert.Equal([Id("orders/default"), Id("orders/prod")], Puts.Select(static put => put.Id));
+        Assert.Equal("Other:0=1 To:0:Name=File To:0:Path=b To:1:Name=Audit", Served("orders/prod"));
+    }
+
+    [Fact]
+    public async Task Files_that_need_no_change_stay_as_they_are_written()
+    {
+        (string, string Text)[] files =
+        [
+            ("application.yml", "country: no\nserver.port:   80\nurl: ${country}\n"),
+            ("application-prod.yml", "server.port: 443\n"),
+        ];
+        using var directory = Folder(files);
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default");
+
+        Assert.Equal("", run.Error);
+        Assert.Equal(
+            files.Select(static file => (file.Text, References.Unspecified)),
+            Puts.Select(static put => (put.Document.Content, put.Document.References))
+        );
+    }
+
+    [Theory]
+    [InlineData("spring.config.import: [classpath:db.yml]\n", "'spring.config.import'")]
+    [InlineData("spring.profiles.include: common\n", "'spring.profiles.include' adds the profile 'common'")]
+    [InlineData("spring.profiles.group.prod: [db]\n", "'spring.profiles.group.prod' adds the profile 'db'")]
+    [InlineData("quarkus.config.profile.parent: common\n", "'quarkus:config:profile:parent'")]
+    [InlineData("a: 1\n---\n" + On + ": '!prod'\nb: 1\n", "(document 2): Its condition '!prod'")]
+    [InlineData("a: 1\n---\nspring.config.activate.on-cloud-platform: heroku\n", "(document 2): It depends on")]
+    [InlineData(Map + "{A: 1}\n---\n" + Map + "{A: 2}\n", "'A' has another value")]
+    public async Task What_services_would_miss_is_refused_unless_it_is_confirmed(string yaml, string expected)
+    {
+        using var directory = Folder(("application.yml", yaml));
+        string[] import = ["config", "import", Path.Combine(directory.Path, "application.yml"), "orders/default"];
+
+        var refused = await RunAsync(import);
+        Assert.Empty(Puts);
+        var confirmed = await RunAsync([.. import, "--confirm", "differences"]);
+
+        Assert.Equal((2, 0), (refused.ExitCode, confirmed.ExitCode));
+        Assert.Contains("application.yml", refused.Error, StringComparison.Ordinal);
+        Assert.Contains(expected, refused.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);
+        Assert.NotEmpty(Puts);
+    }
+
+    [Fact]
+    public async Task The_file_of_a_profile_does_not_drop_the_members_of_its_group()
+    {
+        using var directory = Folder(
+            ("application.yml", "spring.profiles.group.prod: db\n"),
+            ("application-db.yml", "host: h\n"),
+            ("application-prod.yml", "a: 1\n")
+        );
+
+        await RunAsync("config", "import", directory.Path, "orders/default");
+        var alone = await RunAsync(
+            "config",
+            "import",
+            Path.Combine(directory.Path, "application-prod.yml"),
+            "orders/prod"
+        );
+
+        Assert.Equal((2, "a=1 host=h spring.profiles.group.prod=db"), (alone.ExitCode, Served("orders/prod")));
+        Assert.Contains("adds the profile 'db'", alone.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Spring_cloud_adds_the_shared_application_to_a_present_list_of_imports()
+    {
+        using var directory = Folder(("imports.yaml", "- logging\n"), ("application.yml", "a: 1\n"));
+        await RunAsync("config", "import", Path.Combine(directory.Path, "imports.yaml"), "orders/default");
+
+        await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+
+        Assert.Equal("- logging\n- shared\n", Puts.Last(static put => put.Id.Name == "imports").Document.Content);
+    }
+
+    [Theory]
+    [InlineData("a: 2\n", 2)]
+    [InlineData("added: 2\n", 0)]
+    public async Task Spring_cloud_refuses_a_value_that_an_environment_without_a_file_would_hide(
+        string present,
+        int exitCode
+    )
+    {
+        using var earlier = Folder(("application.yml", present));
+        using var directory = Folder(("application-prod.yml", "a: 1\n"), ("orders.yml", "b: 1\n"));
+        await RunAsync("config", "import", earlier.Path, "orders/prod");
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/default", "--spring-cloud");
+
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Equal(exitCode != 0, run.Error.Contains("orders/prod/application, 'a'", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -275,21 +380,40 @@ public sealed class ImportLayersTests : CliTests
 
         Assert.Equal(0, run.ExitCode);
         Assert.Equal([(Id("orders/prod/rules"), text)], Puts.Select(static put => (put.Id, put.Document.Content)));
-        Assert.Contains("has the kind 'Rules'", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_profile_that_spells_a_key_of_the_defaults_in_another_way_gets_a_note()
+    public async Task A_profile_that_spells_a_key_of_the_defaults_in_another_way_overrides_it()
     {
         using var directory = Folder(
             ("application.yml", "pool: {max-size: 1, min-size: 1, hosts: [{host-name: a}]}\n"),
             ("application-prod.properties", "pool.maxSize=2\npool.min-size=2\npool.hosts[0].hostName=b\n")
         );
 
-        var run = await RunAsync("config", "import", directory.Path, "orders/default");
+        await RunAsync("config", "import", directory.Path, "orders/default");
 
-        var note = Assert.Single(run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains("'pool:maxSize' does not replace 'pool:max-size'", note, StringComparison.Ordinal);
+        Assert.Equal("pool:hosts:0:hostName=b pool:max-size=2 pool:maxSize=2 pool:min-size=2", Served("orders/prod"));
+    }
+
+    /// <summary>What the drafts give a service, as KEY=VALUE in the order of the keys.</summary>
+    private string Served(string environment)
+    {
+        var state = new TargetState();
+        foreach (var put in Puts)
+        {
+            state.Put(
+                ConfigPath.Parse($"{put.Id.Application}/{put.Id.Environment}/{put.Id.Name}"),
+                new((ConfigFormat)put.Document.Format, put.Document.Content)
+            );
+        }
+
+        var settings = state.Effective(ConfigPath.Parse($"{environment}/application"));
+        return string.Join(
+            ' ',
+            settings
+                .OrderBy(static one => one.Key, StringComparer.OrdinalIgnoreCase)
+                .Select(static one => $"{one.Key}={one.Value.Text}")
+        );
     }
 
     /// <summary>Writes the files, and lets the server remember its drafts.</summary>

@@ -13,12 +13,7 @@ public static partial class Contents
     /// <exception cref="MigrationException">The text is malformed, or does not consist of settings.</exception>
     public static IReadOnlyList<SourceDocument> Read(string origin, string text, ConfigFormat format, bool isJava)
     {
-        var texts = format switch
-        {
-            ConfigFormat.Yaml => ForeignYaml.Split(text),
-            ConfigFormat.Properties => JavaProperties.Split(text),
-            _ => [text],
-        };
+        var texts = Split(text, format);
         return
         [
             .. texts.Select(
@@ -27,6 +22,15 @@ public static partial class Contents
             ),
         ];
     }
+
+    /// <summary>The documents between the lines <c>---</c> or <c>#---</c>.</summary>
+    public static IReadOnlyList<string> Split(string text, ConfigFormat format) =>
+        format switch
+        {
+            ConfigFormat.Yaml => ForeignYaml.Split(text),
+            ConfigFormat.Properties => JavaProperties.Split(text),
+            _ => [text],
+        };
 
     /// <summary>For systems that deliver any content. What has no settings is kept as a text.</summary>
     internal static IReadOnlyList<SourceDocument> ReadOrKeep(

@@ -13,7 +13,7 @@ namespace Concord.Migration.Input;
 /// Reads YAML as other systems do, and gives it as JSON. Unlike in a Concord document, names keep their case, the last
 /// of two equal keys wins, and the top may be a list.
 /// </summary>
-public sealed partial class ForeignYaml
+internal sealed partial class ForeignYaml
 {
     private readonly Dictionary<AnchorName, string> _anchors = [];
     private readonly Parser _parser;

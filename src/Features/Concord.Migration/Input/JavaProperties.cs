@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Concord.Migration.Input;
 
 /// <summary>Reads .properties as Java does: a key is one text, and may be written twice.</summary>
-public static partial class JavaProperties
+internal static partial class JavaProperties
 {
     /// <summary>Spring begins a new document at a line <c>#---</c>.</summary>
     public static IReadOnlyList<string> Split(string text) => DocumentMark().Split(text);

@@ -19,7 +19,11 @@ public sealed record SourceView(
 }
 
 /// <summary>A message about a part of the export.</summary>
-public sealed record Remark(string Source, string Text);
+public sealed record Remark(string Source, string Text)
+{
+    /// <summary>It says that some services may get other settings than before.</summary>
+    public bool IsDifference { get; init; }
+}
 
 /// <summary>The model that every reader fills.</summary>
 public sealed class SourceSet
@@ -62,6 +66,8 @@ public sealed class SourceSet
 
     internal void Note(string source, string text) => _notes.Add(new(source, text));
 
+    internal void NoteDifference(string source, string text) => _notes.Add(new(source, text) { IsDifference = true });
+
     internal void Doubt(string source, string text) => _doubts.Add(new(source, text));
 
     /// <summary>Records that clients read a document as a part of this file.</summary>
@@ -77,7 +83,8 @@ public sealed class SourceSet
         return document with { Section = _sections[^1] };
     }
 
-    internal void LeaveOut(string source, string reason) => _leftOut.Add(new(source, reason));
+    internal void LeaveOut(string source, string reason, bool isDifference = false) =>
+        _leftOut.Add(new(source, reason) { IsDifference = isDifference });
 
     internal void Add(SourceView view)
     {

@@ -90,7 +90,8 @@ internal static partial class DocumentWriter
                 return original;
             }
 
-            if (!HasComments(original))
+            // In YAML, the values of a format without types would become strings, also 'true' and 'false'.
+            if (!HasComments(original) && original.Format.HasTypes())
             {
                 return null;
             }

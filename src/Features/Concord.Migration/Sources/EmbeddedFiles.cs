@@ -13,7 +13,9 @@ internal static partial class EmbeddedFiles
 
     /// <summary>False for a setting such as <c>app.env: production</c>.</summary>
     public static bool IsFile(string name, string content) =>
-        Contents.FormatOf(Path.GetExtension(name)) is not null && content.AsSpan().ContainsAny(FileSyntax);
+        Contents.FormatOf(Path.GetExtension(name)) is not null && HasFileSyntax(content);
+
+    public static bool HasFileSyntax(string content) => content.AsSpan().ContainsAny(FileSyntax);
 
     /// <summary>The files that frameworks load become 'application'. The others keep their names.</summary>
     /// <param name="siblings">The names of all files beside it, with its own.</param>

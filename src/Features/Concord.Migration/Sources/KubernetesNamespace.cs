@@ -277,27 +277,26 @@ internal sealed partial class KubernetesNamespace(SourceSet set, MigrationOption
             {
                 Document = layer.Document.Select(one => one with { IsSecret = file.IsSecret }),
             };
-        var variables = ForeignKeys.Normalise(
-            isFile[false]
-                .Select(static one => new Setting(
-                    ForeignKeys.DotNet(one.Name.Replace("__", ":", StringComparison.Ordinal)),
-                    one.Value
-                )
-                {
-                    IsSecret = one.IsSecret,
-                })
-        );
-        return variables.Count == 0
-            ? files
-            : files.Append(
-                new(application, null, new(origin, variables) { Rule = OverrideRule.Variables }) { Rank = 1 }
-            );
+        var variables = VariablesOf(origin, isFile[false]);
+        return variables.Settings.Count == 0 ? files : files.Append(new(application, null, variables) { Rank = 1 });
+    }
+
+    internal static SourceDocument VariablesOf(string origin, IEnumerable<Entry> entries)
+    {
+        var settings = entries.Select(static one => new Setting(
+            ForeignKeys.DotNet(one.Name.Replace("__", ":", StringComparison.Ordinal)),
+            one.Value
+        )
+        {
+            IsSecret = one.IsSecret,
+        });
+        return new(origin, ForeignKeys.Normalise(settings)) { Rule = OverrideRule.Variables };
     }
 
     [GeneratedRegex(@"\$\$|\$\(([\w.-]+)\)")]
     private static partial Regex Reference();
 
-    private sealed record Entry(string Name, string Value, bool IsSecret);
+    internal sealed record Entry(string Name, string Value, bool IsSecret);
 
     private sealed record Map(Manifest Manifest, List<Entry> Data)
     {

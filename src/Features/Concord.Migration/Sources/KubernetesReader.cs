@@ -108,7 +108,12 @@ internal static class KubernetesReader
             return [];
         }
 
-        return ForeignYaml
+        return Parse(file, text);
+    }
+
+    /// <summary>The items of a List count as manifests.</summary>
+    internal static IEnumerable<Manifest> Parse(ExportFile file, string text) =>
+        ForeignYaml
             .Split(text)
             .Select(
                 (one, i) =>
@@ -123,5 +128,4 @@ internal static class KubernetesReader
                         .Select(item => new Manifest(file, item) { Kind = item.Text("kind") ?? kind })
                     : [new(file, top)]
             );
-    }
 }

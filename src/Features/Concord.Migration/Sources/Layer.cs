@@ -29,6 +29,9 @@ internal sealed record Layer(string Application, string? Profile, SourceDocument
     /// <summary>It depends on something else than profiles.</summary>
     public bool IsInactive { get; init; }
 
+    /// <summary>It has no text of its own: its settings are taken from a larger one.</summary>
+    public bool IsExtract { get; init; }
+
     public bool IsUnconditional => Profile is null && Condition is null;
 
     /// <summary>Null unless it applies exactly when this one profile is active.</summary>
@@ -53,8 +56,5 @@ internal sealed record Layer(string Application, string? Profile, SourceDocument
         && Condition?.Matches(profiles) != false;
 
     public Layer Named(SourceSet set, SourceFile file) =>
-        this with
-        {
-            Document = set.Name(file, Document, Condition?.Text ?? ""),
-        };
+        IsExtract ? this : this with { Document = set.Name(file, Document, Condition?.Text ?? "") };
 }

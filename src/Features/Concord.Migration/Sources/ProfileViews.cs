@@ -147,7 +147,8 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
             {
                 set.LeaveOut(
                     layer.Document.Origin,
-                    "No environment of Concord activates its profiles. See --profile of 'concord migrate'."
+                    "No environment of Concord activates its profiles. See --profile of 'concord migrate'.",
+                    isDifference: true
                 );
             }
         }
@@ -227,9 +228,10 @@ internal sealed class ProfileViews(SourceSet set, MigrationOptions options)
         var named = layers.SelectMany(static one => one.NamedProfiles).Concat(options.Profiles);
         foreach (var negated in layers.Where(static one => one.Profile is null && one.Condition?.Matches([]) is true))
         {
-            set.Note(
+            set.NoteDifference(
                 negated.Document.Origin,
-                "It applies to the known profiles. Name others with --profile of 'concord migrate'."
+                $"Its condition '{negated.Condition!.Text}' applies only to the known profiles. "
+                    + "Name others with --profile of 'concord migrate'."
             );
             named = named.Append(DefaultProfile);
         }

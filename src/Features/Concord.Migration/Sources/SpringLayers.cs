@@ -23,7 +23,11 @@ internal static partial class SpringLayers
             var needsPlatform = byRole.Contains("oncloudplatform");
             if (needsPlatform)
             {
-                set.LeaveOut(document.Origin, "It depends on 'on-cloud-platform'. Give it a profile to migrate it.");
+                set.LeaveOut(
+                    document.Origin,
+                    "It depends on 'on-cloud-platform'. Give it a profile to migrate it.",
+                    isDifference: true
+                );
             }
 
             var imports = byRole["import"]
@@ -32,13 +36,16 @@ internal static partial class SpringLayers
                 .ToList();
             if (imports.Count > 0 && !followsImports)
             {
-                set.Note(document.Origin, "Concord does not follow 'spring.config.import'. Copy what it imports.");
+                set.NoteDifference(
+                    document.Origin,
+                    "Concord does not follow 'spring.config.import'. Copy what it imports."
+                );
             }
 
             var condition = byRole["onprofile"].Concat(byRole["profiles"]).ToList();
             var expression = SpringKeys.Condition(condition.Select(static one => one.Text));
             var settings = document.Settings.Except(condition).Select(WithCaveat);
-            yield return new(application, profile, document with { Settings = [.. settings] })
+            var layer = new Layer(application, profile, document with { Settings = [.. settings] })
             {
                 IsInactive = needsPlatform,
                 Imports = followsImports ? imports : [],
@@ -49,6 +56,10 @@ internal static partial class SpringLayers
                     .. byRole["group"].SelectMany(Elements, static (one, name) => (one.Parts[3].Name, name)),
                 ],
             };
+            foreach (var part in QuarkusProfiles.Split(set, layer))
+            {
+                yield return part;
+            }
         }
     }
 
