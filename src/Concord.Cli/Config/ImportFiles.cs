@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Documents.Formats;
 
@@ -11,22 +10,17 @@ internal readonly record struct ImportFile(string File, ImportTarget Target, Doc
 /// <summary>A file that is not imported, and why.</summary>
 internal readonly record struct SkippedFile(string File, string Reason);
 
-/// <summary>The files to import, in order of their names, and those that are left out.</summary>
-internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyList<SkippedFile> Skipped)
+/// <summary>Finds the files to import, in order of their names.</summary>
+internal static partial class ImportFiles
 {
-    public static async Task<ImportFiles> FindAsync(
-        Invocation call,
-        string source,
-        DocumentFormat format,
-        Scope scope,
-        CancellationToken stop
-    )
+    public static async Task<List<ImportFile>> FindAsync(ImportJob job, CancellationToken stop)
     {
+        var (call, source, scope, (format, _, _)) = job;
         if (File.Exists(source))
         {
             var known = format != DocumentFormat.Unspecified ? format : DocumentFiles.FormatByName(source);
             var target = await ImportTarget.FindAsync(call, source, scope, stop);
-            return new([new(source, target.Within(scope, source), known)], []);
+            return [new(source, target.Within(scope, source), known)];
         }
 
         if (!Directory.Exists(source))
@@ -43,28 +37,24 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
             );
         }
 
-        return await FindInAsync(call, source, scope, stop);
+        return await FindInAsync(job, stop);
     }
 
     /// <summary>
     /// Finds the files of a directory, without its subdirectories. Names with a dot at the start belong to editors and
     /// version control.
     /// </summary>
-    private static async Task<ImportFiles> FindInAsync(
-        Invocation call,
-        string directory,
-        Scope scope,
-        CancellationToken stop
-    )
+    private static async Task<List<ImportFile>> FindInAsync(ImportJob job, CancellationToken stop)
     {
-        var found = new List<ImportFile>();
-        var skipped = SkippedFolders(directory, scope);
+        var (call, directory, scope, _) = job;
+        var (found, skipped) = (new List<ImportFile>(), job.Skipped);
+        skipped.AddRange(SkippedFolders(directory, scope));
         var isProject =
             Directory.EnumerateFiles(directory, "*.??proj").Any()
             || File.Exists(Path.Join(directory, "appsettings.json"));
         if (ExportIn(directory) is { } advice)
         {
-            call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), advice);
+            job.RefuseUnlessConfirmed([$"{directory}: {advice}"]);
         }
 
         foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
@@ -123,7 +113,7 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
         }
 
         return found.Count > 0
-            ? new(found, skipped)
+            ? found
             : throw new CommandException(
                 ExitCode.Usage,
                 $"'{directory}' holds no file to import.",

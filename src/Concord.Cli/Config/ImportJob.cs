@@ -57,25 +57,9 @@ internal sealed record ImportJob(Invocation Call, string Source, Scope Scope, Do
         }
     }
 
-    /// <summary>Layers depend on each other, so a difference refuses all documents of the plan.</summary>
-    /// <exception cref="CommandException">Services would get other settings than the files gave them.</exception>
-    public List<ImportPart> PartsOf(MigrationPlan plan, Func<ConfigPath, ConfigurationPath> pathOf)
+    /// <exception cref="CommandException">There are differences, and the user has not accepted them.</exception>
+    public void RefuseUnlessConfirmed(List<string> differences)
     {
-        var files = plan.Documents.ToDictionary(
-            static one => one.Path.Text,
-            one => one.Sources.Count > 0 ? string.Join(" and ", one.Sources) : Source
-        );
-
-        // Encrypted values are differences for a migration. Here the server refuses them at the publish.
-        List<string> differences =
-        [
-            .. plan.Notes.Where(static one => one.IsDifference).Select(static one => $"{one.Source}: {one.Text}"),
-            .. plan
-                .Differences.Where(static one => one.OnlyOwnClients || one.Key.Length == 0)
-                .Select(one =>
-                    $"{files.GetValueOrDefault(one.Path, one.Path)}{(one.Key.Length > 0 ? $", '{one.Key}'" : "")}: {one.Reason}"
-                ),
-        ];
         if (differences.Count > 0 && !AcceptsDifferences)
         {
             throw new CommandException(
@@ -93,7 +77,30 @@ internal sealed record ImportJob(Invocation Call, string Source, Scope Scope, Do
                 Code = Differences,
             };
         }
+    }
 
+    /// <summary>Layers depend on each other, so a difference refuses all documents of the plan.</summary>
+    /// <exception cref="CommandException">Services would get other settings than the files gave them.</exception>
+    public List<ImportPart> PartsOf(MigrationPlan plan, Func<ConfigPath, ConfigurationPath> pathOf)
+    {
+        var files = plan.Documents.ToDictionary(
+            static one => one.Path.Text,
+            one => one.Sources.Count > 0 ? string.Join(" and ", one.Sources) : Source
+        );
+
+        // Encrypted values are differences for a migration. Here the server refuses them at the publish.
+        List<string> differences =
+        [
+            .. plan.Notes.Where(static one => one.IsDifference).Select(static one => $"{one.Source}: {one.Text}"),
+            .. plan
+                .Differences.Where(static one => one.OnlyOwnClients || one.Key.Length == 0)
+                .Select(one =>
+                    files.GetValueOrDefault(one.Path, one.Path)
+                    + (one.Key.Length > 0 ? $", '{one.Key}': " : ": ")
+                    + one.Reason
+                ),
+        ];
+        RefuseUnlessConfirmed(differences);
         var notes = plan
             .Notes.Where(static one => !one.IsDifference)
             .ToLookup(static one => one.Source, static one => one.Text);

@@ -6,48 +6,33 @@ using Concord.Migration.Sources;
 
 namespace Concord.Cli.Config;
 
-/// <summary>Reads files and ConfigMaps, and lets <see cref="ServiceFiles"/> plan those of each configuration.</summary>
+/// <summary>Reads files and ConfigMaps. <see cref="ServiceFiles"/> plans those of each configuration.</summary>
 internal static class ImportReader
 {
     public static async Task<List<ImportPart>> ReadAsync(ImportJob job, CancellationToken stop)
     {
-        var files = await ImportFiles.FindAsync(job.Call, job.Source, job.Reading.Format, job.Scope, stop);
-        job.Skipped.AddRange(files.Skipped);
+        var files = await ImportFiles.FindAsync(job, stop);
         var inputs = new List<Input>();
-        foreach (var file in files.Found)
+        foreach (var file in files)
         {
-            var reading = job.Reading with { Format = file.Format, IsOneOfSeveral = files.Found.Count > 1 };
             await job.TryAsync(file.File, async () =>
-                inputs.AddRange(
-                    await InputsOfAsync(
-                        job,
-                        file,
-                        await DocumentFiles.ReadAsync(job.Call, file.File, reading, stop),
-                        stop
-                    )
-                )
-            );
+            {
+                var reading = job.Reading with { Format = file.Format, IsOneOfSeveral = files.Count > 1 };
+                var document = await DocumentFiles.ReadAsync(job.Call, file.File, reading, stop);
+                inputs.AddRange(await InputsOfAsync(job, file, document, stop));
+            });
         }
 
         RefuseTwice(job, inputs);
-        var plainFiles = files.Found.Where(file =>
-            !file.Target.IsExported && inputs.Exists(one => one.Origin == file.File)
-        );
-        var notes = await SpringCloudFolder.RecogniseAsync(job, [.. plainFiles], stop);
+        var plain = files.FindAll(file => !file.Target.IsExported && inputs.Exists(one => one.Origin == file.File));
+        await SpringCloudFolder.RefuseWithoutOptionAsync(job, plain, stop);
         var parts = new List<ImportPart>();
-        foreach (
-            var configuration in inputs.GroupBy(
-                static one => one.Target.Path.LocalName,
-                StringComparer.OrdinalIgnoreCase
-            )
-        )
+        foreach (var same in inputs.GroupBy(static one => one.Target.Path.LocalName, StringComparer.OrdinalIgnoreCase))
         {
-            await AddPartsAsync(job, [.. configuration], parts, stop);
+            await AddPartsAsync(job, [.. same], parts, stop);
         }
 
-        return parts.ConvertAll(part =>
-            notes.TryGetValue(part.File, out var note) ? part with { Notes = [.. part.Notes, note] } : part
-        );
+        return parts;
     }
 
     private static async Task<List<Input>> InputsOfAsync(
@@ -146,7 +131,12 @@ internal static class ImportReader
         await job.TryAsync(string.Join(" and ", inputs.Select(static one => one.Origin)), async () =>
         {
             var defaults = files.NeedsDefaults
-                ? await ReplacedDocument.PresentAsync(job.Call, In(ConfigurationPath.DefaultEnvironment), stop)
+                ? await ReplacedDocument.PresentAsync(
+                    job.Call,
+                    In(ConfigurationPath.DefaultEnvironment),
+                    stop,
+                    files.NoteUnknownDefaults
+                )
                 : null;
             parts.AddRange(job.PartsOf(files.Plan(defaults?.ToModel()), planned => In(planned.Environment)));
         });
@@ -177,9 +167,10 @@ internal static class ImportReader
         {
             throw new CommandException(
                 ExitCode.Usage,
-                $"{string.Join(" and ", twice.Select(static one => one.Origin))} would both become {twice.First().Target.Path}.",
+                $"{string.Join(" and ", twice.Select(static one => one.Origin))} "
+                    + $"would both become {twice.First().Target.Path}.",
                 twice.Any(static one => one.Target.Profile is not null) && !job.IsForAllEnvironments
-                    ? $"Import to {job.Scope.Application}/default: then each file goes to the environment in its file name."
+                    ? $"Import to {job.Scope.Application}/default: then each file goes to its environment."
                     : "Put them together into one file, keep one of them, or give them different names."
             );
         }

@@ -51,14 +51,19 @@ internal static class ReplacedDocument
     public static async Task<ConfigurationDocument?> PresentAsync(
         Invocation call,
         ConfigurationPath path,
-        CancellationToken stop
-    ) => await FindAsync(call, path, stop) is { } state ? state.Draft?.Document ?? state.Published?.Document : null;
+        CancellationToken stop,
+        Action? ifForbidden = null
+    ) =>
+        await FindAsync(call, path, stop, ifForbidden) is { } state
+            ? state.Draft?.Document ?? state.Published?.Document
+            : null;
 
     /// <summary>Null if the configuration does not exist, or if the user may not read it.</summary>
     public static async Task<ConfigurationState?> FindAsync(
         Invocation call,
         ConfigurationPath path,
-        CancellationToken stop
+        CancellationToken stop,
+        Action? ifForbidden = null
     )
     {
         try
@@ -69,6 +74,11 @@ internal static class ReplacedDocument
             when (ServerErrors.ExitCodeOf(exception) is ExitCode.NotFound or ExitCode.NotPermitted)
         {
             // The application does not exist yet, or the user may write the configuration but not read it.
+            if (ServerErrors.ExitCodeOf(exception) == ExitCode.NotPermitted)
+            {
+                ifForbidden?.Invoke();
+            }
+
             return null;
         }
     }

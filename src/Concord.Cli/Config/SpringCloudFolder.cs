@@ -62,7 +62,8 @@ internal static partial class SpringCloudFolder
         {
             throw new CommandException(
                 ExitCode.Conflict,
-                $"{PathOf(replacing.Path)} has no file, but must repeat shared values that win in Spring. It has other content.",
+                $"{PathOf(replacing.Path)} has no file, but must repeat shared values that win in Spring. "
+                    + "It has other content.",
                 "Write its settings into a file for that profile, or replace it with --force."
             );
         }
@@ -72,6 +73,8 @@ internal static partial class SpringCloudFolder
             .SelectMany(static one => one.Settings)
             .Select(static one => one.Key)
             .ToHashSet(KeyText.Identity);
+
+        // An environment without a file may have further keys. They hide no value of the files.
         return job.PartsOf(
             plan with
             {
@@ -165,33 +168,22 @@ internal static partial class SpringCloudFolder
     /// Without --spring-cloud, orders-prod.yml becomes a configuration with this name in all environments. That is
     /// right if services ask for that name, so the name alone does not decide.
     /// </summary>
-    /// <returns>A note for each file that may be such a file.</returns>
-    /// <exception cref="CommandException">The source has shared files and profiles, as such a folder has.</exception>
-    public static async Task<Dictionary<string, string>> RecogniseAsync(
-        ImportJob job,
-        List<ImportFile> files,
-        CancellationToken stop
-    )
+    /// <exception cref="CommandException">The folder has profiles, and a new file named after the service.</exception>
+    public static async Task RefuseWithoutOptionAsync(ImportJob job, List<ImportFile> files, CancellationToken stop)
     {
         var (source, application) = (job.Source, job.Scope.Application!);
-        var isSpringCloud =
-            files.Exists(static one => ImportTarget.ProfileOf(one.File, ConfigurationPath.DefaultName) is not null)
-            && files.Exists(one =>
-                IsOfUsualProfile(one.File, ConfigurationPath.DefaultName) || IsOfUsualProfile(one.File, application)
-            );
-        var notes = new Dictionary<string, string>();
-        foreach (var (file, target, _) in files)
+        string[] owners = [ConfigurationPath.DefaultName, application];
+        if (!Directory.Exists(source) || !files.Exists(one => owners.Any(owner => IsOfUsualProfile(one.File, owner))))
+        {
+            return;
+        }
+
+        foreach (var (file, target, _) in files.Where(one => ImportTarget.ProfileOf(one.File, application) is not null))
         {
             if (
-                target.Path.Name == ConfigurationPath.DefaultName
-                || ImportTarget.ProfileOf(file, application) is null
-                || await ReplacedDocument.ExistsAsync(job.Call, target.Path, stop)
+                target.Path.Name != ConfigurationPath.DefaultName
+                && !await ReplacedDocument.ExistsAsync(job.Call, target.Path, stop)
             )
-            {
-                continue;
-            }
-
-            if (isSpringCloud)
             {
                 throw new CommandException(
                     ExitCode.Usage,
@@ -199,17 +191,10 @@ internal static partial class SpringCloudFolder
                         + $"{Path.GetFileName(file)} is named after the application.",
                     $"If it is one: {Command(source, job.Scope)}, "
                         + $"or for all its applications: concord migrate --from spring {source}. "
-                        + "If each file is a configuration with its own name, "
-                        + "import the files one by one."
+                        + "If each file is a configuration with its own name, import the files one by one."
                 );
             }
-
-            notes[file] =
-                $"It becomes the configuration '{target.Path.Name}', which services must ask for by name. "
-                + $"For a folder of Spring Cloud Config: {Command(Directory.Exists(source) ? source : "DIR", job.Scope)}";
         }
-
-        return notes;
     }
 
     /// <summary>

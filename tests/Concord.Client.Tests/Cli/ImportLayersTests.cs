@@ -16,6 +16,7 @@ public sealed class ImportLayersTests : CliTests
 
     [Theory]
     [InlineData("orders/prod", "application-prod.yml", "orders.yml")]
+    [InlineData("orders/default", "orders-prod.yml", "orders.yml")]
     [InlineData("Orders/default", "application.yml", "orders.yml", "orders-prod.yml", "billing.yml")]
     public async Task A_folder_of_spring_cloud_config_is_refused_with_the_option_that_imports_it(
         string scope,
@@ -35,17 +36,15 @@ public sealed class ImportLayersTests : CliTests
     [Theory]
     [InlineData("orders/default", "orders.yaml")]
     [InlineData("orders/default", "orders-prod.properties")]
-    [InlineData("orders/default", "orders-prod.yml", "orders.yml")]
     [InlineData("orders/default", "application.yml", "orders-db.yml")]
     [InlineData("orders/prod", "application.yaml", "orders-test.yaml", "orders.yaml")]
-    public async Task A_folder_that_may_hold_configurations_is_taken_with_a_note(string scope, params string[] names)
+    public async Task A_folder_that_may_hold_configurations_is_taken(string scope, params string[] names)
     {
         using var directory = Folder([.. names.Select(static name => (name, "a: 1\n"))]);
 
         var run = await RunAsync("config", "import", directory.Path, scope);
 
         Assert.Equal(0, run.ExitCode);
-        Assert.Contains($"{directory.Path} orders/default --spring-cloud", run.Error, StringComparison.Ordinal);
         Assert.Equal(
             names.Select(name => Id($"{scope}/{Path.GetFileNameWithoutExtension(name)}")),
             Puts.Select(static put => put.Id)
@@ -93,14 +92,16 @@ public sealed class ImportLayersTests : CliTests
     [Fact]
     public async Task A_configuration_may_be_named_after_its_application()
     {
-        using var directory = Folder(("orders.yml", "a: 1\n"));
+        using var directory = Folder(("orders-test.yml", "a: 1\n"));
 
-        var alone = await RunAsync("config", "import", Path.Combine(directory.Path, "orders.yml"), "orders/default");
+        await RunAsync("config", "import", Path.Combine(directory.Path, "orders-test.yml"), "orders/default");
         var again = await RunAsync("config", "import", directory.Path, "orders/default");
 
-        Assert.Contains("--spring-cloud", alone.Error, StringComparison.Ordinal);
         Assert.Equal((0, ""), (again.ExitCode, again.Error));
-        Assert.Equal([Id("orders/default/orders"), Id("orders/default/orders")], Puts.Select(static put => put.Id));
+        Assert.Equal(
+            [Id("orders/default/orders-test"), Id("orders/default/orders-test")],
+            Puts.Select(static put => put.Id)
+        );
     }
 
     [Fact]
@@ -275,6 +276,37 @@ public sealed class ImportLayersTests : CliTests
 
         Assert.Equal([Id("orders/default"), Id("orders/prod")], Puts.Select(static put => put.Id));
         Assert.Equal("Other:0=1 To:0:Name=File To:0:Path=b To:1:Name=Audit", Served("orders/prod"));
+    }
+
+    [Theory]
+    [InlineData("""{"To": [1]}""", 2)]
+    [InlineData("""{"To": 1}""", 0)]
+    public async Task A_list_of_appsettings_is_refused_if_the_defaults_cannot_be_read(string json, int exitCode)
+    {
+        using var directory = Folder(("appsettings.Production.json", json));
+        Server.Configs.On<GetConfigurationRequest>(_ =>
+            throw FakeConcord.Refusal(
+                Grpc.Core.StatusCode.PermissionDenied,
+                new() { Code = "permission_denied", Message = "No." }
+            )
+        );
+
+        var run = await RunAsync("config", "import", directory.Path, "orders/prod");
+
+        Assert.Equal((exitCode, exitCode == 0), (run.ExitCode, Puts.Any()));
+        Assert.Equal(exitCode != 0, run.Error.Contains("The list 'To'", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_folder_of_another_systems_export_is_refused_unless_it_is_confirmed()
+    {
+        using var directory = Folder((".metadata.yml", "metadata: []"), ("limits.yaml", "a: 1"));
+
+        var refused = await RunAsync("config", "import", directory.Path, "orders/prod");
+        await RunAsync("config", "import", directory.Path, "orders/prod", "--confirm", "differences");
+
+        Assert.Contains("--from nacos", refused.Error, StringComparison.Ordinal);
+        Assert.Equal((2, Id("orders/prod/limits")), (refused.ExitCode, Assert.Single(Puts).Id));
     }
 
     [Fact]

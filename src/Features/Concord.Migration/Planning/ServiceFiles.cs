@@ -60,6 +60,21 @@ public sealed class ServiceFiles(string application, string name, string environ
         _layers.Add(new(application, profile, variables) { Rank = 1, IsExtract = true });
     }
 
+    /// <summary>For a user who may not read the defaults. Only the lists of .NET need them to be complete.</summary>
+    public void NoteUnknownDefaults()
+    {
+        var lists =
+            from layer in _layers
+            where layer.Document is { Rule: OverrideRule.ByKey, Original.Format: ConfigFormat.Json }
+            from setting in layer.Document.Settings
+            where setting.ListOrKey != setting.Key
+            select (layer.Document.Origin, setting.ListOrKey);
+        foreach (var (origin, list) in lists)
+        {
+            _set.NoteDifference(origin, $"The list '{list}' must be merged with the defaults, which you may not read.");
+        }
+    }
+
     /// <summary>Call it once. Of the planned paths, only the environments count.</summary>
     /// <param name="defaults">What Concord has, if <see cref="NeedsDefaults"/>.</param>
     /// <exception cref="MigrationException">A condition is malformed, or a document cannot be written.</exception>
@@ -93,7 +108,7 @@ public sealed class ServiceFiles(string application, string name, string environ
         return new([.. documents], 0, [], [.. _set.Notes]);
     }
 
-    /// <summary>The defaults matter for their values, and for the profiles that they add to those of the files.</summary>
+    /// <summary>The defaults matter for their values, and for the members of their groups of profiles.</summary>
     private Layer LayerOf(ConfigDocument defaults)
     {
         var origin = $"{application}/{ConfigNames.DefaultEnvironment}/{name}";
@@ -117,7 +132,8 @@ public sealed class ServiceFiles(string application, string name, string environ
                 _set.NoteDifference(
                     layer.Document.Origin,
                     $"'spring.profiles.{(group.Length == 0 ? "include" : $"group.{group}")}' adds the profile "
-                        + $"'{profile}', whose file is not in this import. Import the directory to {application}/default."
+                        + $"'{profile}', whose file is not in this import. "
+                        + $"Import the directory to {application}/default."
                 );
             }
         }
@@ -138,7 +154,7 @@ public sealed class ServiceFiles(string application, string name, string environ
         views.Add(application, layers.Select(one => one with { Name = name }));
     }
 
-    /// <summary>The planner keeps all placeholders. Here the caller decides, but variables have no references.</summary>
+    /// <summary>The planner keeps all placeholders. Here only those of variables must stay.</summary>
     private PlannedDocument Finished(PlannedDocument planned, IReadOnlyList<SourceDocument> own)
     {
         var hasLiterals = own.Where(static one => one.Rule == OverrideRule.Variables)

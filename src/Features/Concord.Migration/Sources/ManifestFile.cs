@@ -21,7 +21,7 @@ public sealed record ManifestFile(IReadOnlyList<ConfigMap> ConfigMaps, IReadOnly
     public const string UseMigrate = "'concord migrate --from kubernetes PATH' also reads Secrets and workloads.";
 
     /// <summary>Null for a document of settings. Many programs begin their own with apiVersion and kind.</summary>
-    /// <exception cref="MigrationException">The file is malformed, or has manifests but no usable ConfigMap.</exception>
+    /// <exception cref="MigrationException">It is malformed, or has manifests but no usable ConfigMap.</exception>
     public static ManifestFile? Read(string path, ConfigDocument document)
     {
         if (
