@@ -1,4 +1,5 @@
 using System.Text;
+using Concord.Documents.Formats;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
@@ -182,6 +183,20 @@ public sealed class SpringTests
         var migrated = new Migrated("spring", ("application.yml", "s: 1"), ("orders.yml", "o: 1"), (file, "a: 1"));
 
         Assert.Equal(("a=1 s=1", "o=1 s=1"), (migrated[path], migrated["orders/dev"]));
+    }
+
+    [Fact]
+    public void A_value_that_is_copied_into_a_file_with_comments_keeps_its_type()
+    {
+        var files = new ServiceFiles("orders", "application", "default");
+        files.AddFile("prod.json", "Production", new(ConfigFormat.Json, """{"To": [{"Path": "b"}]} // why"""));
+
+        var plan = files.Plan(new(ConfigFormat.Json, """{"To": [{"Path": "a", "Port": 1, "Tls": false}]}"""));
+
+        Assert.Equal(
+            """{"To": [{"Path": "b", "Port": 1, "Tls": false}]} // why""",
+            Assert.Single(plan.Documents).Document.Content
+        );
     }
 
     [Fact]

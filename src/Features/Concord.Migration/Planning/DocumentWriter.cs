@@ -97,17 +97,18 @@ internal static partial class DocumentWriter
             }
 
             var values = Contents.SettingsOf(present, []).ToDictionary(static one => one.Key, KeyText.Identity);
-            var set = Contents
-                .SettingsOf(wanted, [])
-                .Where(one => !ValueCheck.IsIn(one, values))
-                .Select(static one => KeyValuePair.Create(one.Key, one.Text));
-            var edited = DocumentEditor.EditUnchecked(
-                original,
-                name,
-                [.. set],
-                [.. Surplus(present, wanted, null)],
-                null
-            );
+            var changed = Contents.SettingsOf(wanted, []).Where(one => !ValueCheck.IsIn(one, values)).ToList();
+            var set = changed.ConvertAll(static one => KeyValuePair.Create(one.Key, one.Text));
+            List<string> remove = [.. Surplus(present, wanted, null)];
+
+            // Without its type, a new key would become a string.
+            var types = changed
+                .Where(one => one.Kind is ScalarKind.Number or ScalarKind.Boolean && !values.ContainsKey(one.Key))
+                .ToDictionary(static one => one.Key, static one => one.Kind);
+            var edited =
+                types.Count > 0 && original.Format.HasTypes()
+                    ? TypedEdit.Edit(original, name, set, types, remove)
+                    : DocumentEditor.EditUnchecked(original, name, set, remove, null);
             return edited.Parse(name, isNew: true).HasSettingsOf(wanted) ? edited : null;
         }
         catch (ConfigException)
