@@ -1,4 +1,5 @@
 using System.Text;
+using Concord.Documents.Formats;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
@@ -66,6 +67,20 @@ public sealed class SpringTests
         Assert.Equal("a=1 b=2 c=3 d=5", migrated["orders/prod"]);
         Assert.Equal("a=1 b=2 c=2 d=2", migrated["orders/dev"]);
         Assert.Equal("orders-prod.properties (document 2)", migrated.LeftOut);
+    }
+
+    [Theory]
+    [InlineData("orders.properties", "%prod.db.host=live\n%dev,test.db.host=lab\ndb.host=local\n")]
+    [InlineData("orders.yml", "db: {host: local}\n'%prod': {db: {host: live}}\n'%dev,test.db.host': lab\n")]
+    public void The_profiles_of_quarkus_reach_their_environments_and_old_clients_keep_the_file(string name, string text)
+    {
+        var migrated = new Migrated("spring", (name, text));
+
+        Assert.Equal(
+            ("db:host=local", "db:host=live", "db:host=lab", ""),
+            (migrated["orders/default"], migrated["orders/prod"], migrated["orders/test"], migrated.Differences)
+        );
+        Assert.Equal(text, new ClientCheck(migrated.State).Text(Assert.Single(migrated.Plan.Names)));
     }
 
     [Fact]
@@ -168,6 +183,20 @@ public sealed class SpringTests
         var migrated = new Migrated("spring", ("application.yml", "s: 1"), ("orders.yml", "o: 1"), (file, "a: 1"));
 
         Assert.Equal(("a=1 s=1", "o=1 s=1"), (migrated[path], migrated["orders/dev"]));
+    }
+
+    [Fact]
+    public void A_value_that_is_copied_into_a_file_with_comments_keeps_its_type()
+    {
+        var files = new ServiceFiles("orders", "application", "default");
+        files.AddFile("prod.json", "Production", new(ConfigFormat.Json, """{"To": [{"Path": "b"}]} // why"""));
+
+        var plan = files.Plan(new(ConfigFormat.Json, """{"To": [{"Path": "a", "Port": 1, "Tls": false}]}"""));
+
+        Assert.Equal(
+            """{"To": [{"Path": "b", "Port": 1, "Tls": false}]} // why""",
+            Assert.Single(plan.Documents).Document.Content
+        );
     }
 
     [Fact]
