@@ -16,7 +16,7 @@ public sealed class CheckedOutFilesTests : TeamTest
         Write($"shop/prod/a.{format}", $"<<<<<<< ours\r\n{line}\r\n=======\r\n>>>>>>> theirs\r\n");
 
         Assert.Matches("conflict markers", await RunAsync("validate DIR", code));
-        Assert.Matches("conflict markers", await RunAsync(Apply, code));
+        Assert.Matches("conflict markers", await RunAsync(Apply, Math.Max(code, 1)));
         Assert.Matches(
             "conflict markers",
             await RunAsync($"config put shop/dev/a --file DIR/shop/prod/a.{format}", code)

@@ -103,7 +103,7 @@ public sealed class EditSequenceTests
             else
             {
                 log.Add($"put {key.Own}={value}");
-                await drafts.EditAsync(path, [new(key.Own, value)], [], null, "ann", stop);
+                await drafts.EditAsync(path, [new(key.Own, value)], [], null, "ann", stop, keepsLists: false);
                 draft[key] = value;
             }
 

@@ -745,7 +745,7 @@ public sealed class ConfigHubTests
         await client.SubscribeAsync("orders", "prod");
         await client.ReachAsync("pricing:discount=0.10");
 
-        await centre.ReleaseAsync("orders/prod", "Pricing.Discount=0.25\n");
+        await centre.ReleaseAsync("orders/default", "Pricing.Discount=0.25\n");
         await client.ReachAsync("Pricing:Discount=0.25");
     }
 

@@ -62,7 +62,10 @@ internal sealed class RedisPortServer : IAsyncDisposable
         );
         await new ConfigReleases(Store, TimeProvider.System, NullLogger<ConfigReleases>.Instance).PublishAsync(
             [ReleaseTarget.From(parts[0], parts[1], configuration.Name, [], null)],
-            new("ann", ""),
+            new("ann", "")
+            {
+                Confirmed = Concord.Configuration.Model.Confirmations.Of(Concord.Protocol.V1.Harms.AsWritten),
+            },
             default
         );
         await WaitForNotificationsAsync(Server);

@@ -107,7 +107,14 @@ internal sealed class RedisFleet : IAsyncDisposable
     public async Task ReshardAsync(string key, int from, int to, Func<int, Task> afterKey)
     {
         var (slot, target) = (await AskAsync(from, $"CLUSTER KEYSLOT {key}"), await AskAsync(to, "CLUSTER MYID"));
-        await AskAsync(to, $"CLUSTER SETSLOT {slot} IMPORTING {await AskAsync(from, "CLUSTER MYID")}");
+        var source = await AskAsync(from, "CLUSTER MYID");
+
+        // After a failover, the target may not know yet that the source is a master.
+        await Wait.UntilAsync(
+            async () => (await AskAsync(to, "CLUSTER NODES")).ToString().Split(source.ToString()).Any(IsMaster),
+            $"node {to} knows node {from} as a master"
+        );
+        await AskAsync(to, $"CLUSTER SETSLOT {slot} IMPORTING {source}");
         await AskAsync(from, $"CLUSTER SETSLOT {slot} MIGRATING {target}");
         while ((await AskAsync(from, $"CLUSTER GETKEYSINSLOT {slot} 100")).Items is [var next, ..] left)
         {
@@ -117,6 +124,9 @@ internal sealed class RedisFleet : IAsyncDisposable
 
         await AskAsync(to, $"CLUSTER SETSLOT {slot} NODE {target}");
         await AskAsync(from, $"CLUSTER SETSLOT {slot} NODE {target}");
+
+        // A node's line has its id, its address and its role.
+        static bool IsMaster(string afterId) => afterId.Split(' ') is ["", _, "master", ..];
     }
 
     public async Task<RespValue> AskAsync(int node, string command)
