@@ -25,6 +25,7 @@ internal static class RestDescription
         ["name"] = "The configuration; the usual one is 'application'. Views may stack several, the last one wins.",
         ["selector"] =
             "The labels of an overlay, such as zone=eu-1,version=2. Default: the configuration for all instances.",
+        ["author"] = "The author of the draft. A publish takes the drafted keys of its own author.",
         ["label"] = "A label of the instance that asks, such as zone=eu-1. May be given several times.",
         ["values"] = "text (default) gives flat keys with strings. typed gives one nested JSON object.",
         ["instance"] = "A name that is unique to the process. It needs one to report, and to be a canary.",

@@ -38,6 +38,16 @@ public sealed class UnknownParameterTests(RestServer server) : IClassFixture<Res
     }
 
     [Fact]
+    public async Task A_document_names_its_author_in_the_query()
+    {
+        const string Draft = "/v1/apps/named/prod/configurations/application/draft?format=json&author=ann";
+
+        var draft = await server.OkAsync(HttpMethod.Put, Draft, """{"a": 1}""");
+
+        Assert.Equal("ann", draft.GetProperty("author").GetString());
+    }
+
+    [Fact]
     public async Task Every_write_refuses_an_unknown_parameter_and_an_unknown_field()
     {
         var document = await server.OkAsync(HttpMethod.Get, "/openapi/v1.json");

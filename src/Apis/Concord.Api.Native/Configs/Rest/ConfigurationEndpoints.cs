@@ -129,6 +129,7 @@ internal static class ConfigurationEndpoints
         string env,
         string name,
         string? selector,
+        string? author,
         ConfigAccess access,
         HttpRequest request,
         CancellationToken cancellation
@@ -140,7 +141,7 @@ internal static class ConfigurationEndpoints
                 .PutAsync(
                     ConfigRequests.Path(app, env, name, selector),
                     null,
-                    RestRequests.Author(request),
+                    RestRequests.Author(request, author),
                     cancellation,
                     ConfigRequests.Match(request)
                 )
@@ -154,6 +155,7 @@ internal static class ConfigurationEndpoints
         string? format,
         string? references,
         [FromQuery] string[]? secret,
+        string? author,
         ConfigAccess access,
         HttpRequest request,
         CancellationToken cancellation
@@ -166,7 +168,7 @@ internal static class ConfigurationEndpoints
             .PutAsync(
                 path,
                 document,
-                RestRequests.Author(request),
+                RestRequests.Author(request, author),
                 cancellation,
                 ConfigRequests.Match(request),
                 marks: new(secret ?? [], [])
