@@ -1,10 +1,13 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
+using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
+using Concord.Tests.Incidents;
+using RolloutState = Concord.Configuration.Model.RolloutState;
 
 namespace Concord.Tests.Configs;
 
@@ -112,6 +115,47 @@ public sealed class DocumentHarmTests
     }
 
     [Fact]
+    public async Task A_stored_release_keeps_its_values_when_its_history_is_rewritten()
+    {
+        await using var centre = await UpgradedAsync(Overrides + "# hunter-1\n");
+
+        var changed = await new HistoryRewriter(centre.Store).RewriteAsync(
+            ConfigCentre.Path("shop/prod"),
+            static document => new(document.Format, Overrides) { KeepsReferences = document.KeepsReferences },
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Equal((1, Before), (changed, Json(centre)));
+    }
+
+    [Fact]
+    public async Task A_stored_release_keeps_its_other_values_when_a_key_is_reverted()
+    {
+        await using var centre = await UpgradingAsync(Overrides);
+        var added = await ReleaseAsync(centre, "shop/prod", Overrides + "x: 1\n");
+        await ReleaseAsync(centre, "shop/prod", "# later\n" + Overrides + "x: 1\n");
+        centre.Bare.Level = FeatureLevel.Sixth;
+
+        await centre.RevertAsync(added.Plan.Number);
+
+        Assert.Equal(Before, Json(centre));
+    }
+
+    [Fact]
+    public async Task A_rollout_keeps_its_values_when_a_release_passes_it_during_the_upgrade()
+    {
+        await using var centre = await UpgradingAsync($"x: 1\n{Overrides}y: 1\n");
+        await centre.PutAsync("shop/prod", ConfigFormat.Yaml, $"{Overrides}y: 1\n");
+        var rollout = await centre.StartRolloutAsync("shop/prod");
+
+        await ReleaseAsync(centre, "shop/prod", $"x: 1\n{Overrides}");
+        centre.Bare.Level = FeatureLevel.Sixth;
+        await centre.MoveAsync(rollout, RolloutState.Completed);
+
+        Assert.Equal(Before, Json(centre));
+    }
+
+    [Fact]
     public async Task A_corrected_document_needs_no_confirmation()
     {
         await using var centre = await UpgradedAsync("server.port: 8443\ndb:\n");
@@ -131,12 +175,19 @@ public sealed class DocumentHarmTests
 
     private static async Task<ConfigCentre> UpgradedAsync(string overrides = Overrides)
     {
+        var centre = await UpgradingAsync(overrides);
+        centre.Bare.Level = FeatureLevel.Sixth;
+        return centre;
+    }
+
+    /// <summary>A member still runs 0.5.</summary>
+    private static async Task<ConfigCentre> UpgradingAsync(string overrides)
+    {
         var centre = new ConfigCentre();
         centre.Bare.Level = FeatureLevel.Fifth;
         await ReleaseAsync(centre, "shop/default", Defaults);
         await centre.PutAsync("shop/prod", ConfigFormat.Yaml, overrides);
         await PublishAsync(centre, "shop/prod", Harms.AsWritten);
-        centre.Bare.Level = FeatureLevel.Sixth;
         return centre;
     }
 
@@ -148,10 +199,10 @@ public sealed class DocumentHarmTests
             .Text.Json.Nodes.JsonNode.Parse(ViewRenderer.Render(centre.View("shop", "prod"), ConfigFormat.Json))!
             .ToJsonString();
 
-    private static async Task ReleaseAsync(ConfigCentre centre, string path, string yaml)
+    private static async Task<ReleaseOutcome> ReleaseAsync(ConfigCentre centre, string path, string yaml)
     {
         await centre.PutAsync(path, ConfigFormat.Yaml, yaml);
-        await PublishAsync(centre, path);
+        return await PublishAsync(centre, path);
     }
 
     private static Task<ReleaseOutcome> PublishAsync(ConfigCentre centre, string target, params string[] words) =>
