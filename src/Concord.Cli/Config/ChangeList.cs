@@ -22,7 +22,7 @@ internal static class ChangeList
         var textOnly = diff.TextOnly.Select(static path => new ChangedPlace(
             path.ToString(),
             [],
-            "only the text differs: comments, order or spacing"
+            "only the text differs: comments, order, spacing or letter case"
         ));
         DistinctDiffs.WriteConfigurations(screen, ByPath(diff.Changes).Concat(textOnly));
     }

@@ -112,7 +112,11 @@ public sealed record SharedDocument(
     string Format,
     string Content,
     bool? KeepsReferences
-);
+)
+{
+    /// <summary>The opposite of <c>HasOldRules</c>, because regions before 0.6 do not send it.</summary>
+    public bool HasNewRules { get; init; }
+}
 
 /// <param name="Region">Where it was published.</param>
 public sealed record SharedRelease(

@@ -447,7 +447,10 @@ public sealed class SharedReleases(
             document.Format.ToString(),
             document.Text,
             document.KeepsReferences
-        );
+        )
+        {
+            HasNewRules = !document.HasOldRules,
+        };
 
     internal static Dictionary<ConfigPath, ConfigDocument> Documents(ReleaseTarget target, SharedRelease release) =>
         release.Documents.ToDictionary(
@@ -460,6 +463,7 @@ public sealed class SharedReleases(
         new(Enum.Parse<ConfigFormat>(document.Format), document.Content)
         {
             KeepsReferences = document.KeepsReferences,
+            HasOldRules = !document.HasNewRules,
             IsReleased = true,
         };
 

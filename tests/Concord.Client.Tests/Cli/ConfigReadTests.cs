@@ -468,7 +468,7 @@ public sealed class ConfigReadTests : CliTests
 
             orders/prod/application
               ~ discount  10 → 15
-            orders/prod/notes  only the text differs: comments, order or spacing
+            orders/prod/notes  only the text differs: comments, order, spacing or letter case
             1 changed, 1 in text only
             """,
             await RunAsync("config", "show", "13")

@@ -141,7 +141,7 @@ public sealed class ConfigWriteTests : CliTests
         Printed(
             """
             Draft saved; publishing it will change:
-            orders/prod/application  only the text differs: comments, order or spacing
+            orders/prod/application  only the text differs: comments, order, spacing or letter case
             """,
             run
         );

@@ -232,6 +232,7 @@ public sealed class ImportLayersTests : CliTests
     [InlineData("application.properties", "a=1\n#---\n" + On + "=prod\nb=2\n#---\n" + On + "=dev\na=3\n", "a=1 b=2")]
     [InlineData("application.properties", "%prod.a=3\n%dev,prod.a=2\n%dev,prod.b=2\n%dev.c=2\na=1\n", "a=3 b=2")]
     [InlineData("map.yaml", Map + "{DB_HOST: live, application.yml: 'db: {host: local}'}", "db:host=live DB_HOST=live")]
+    [InlineData("map.yaml", Map + "{DB__HOST: live, application.yml: 'db: {host: local}'}", "db:host=live")]
     [InlineData("map.yaml", "apiVersion: v1\nkind: List\nitems: [{kind: ConfigMap, data: {A: b}}]", "A=b")]
     public async Task An_environment_gets_what_the_parts_of_a_file_gave_it(string name, string text, string expected)
     {

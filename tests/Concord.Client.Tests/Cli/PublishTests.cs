@@ -54,7 +54,7 @@ public sealed class PublishTests : CliTests
               ~ discount  10 → 15
             billing/prod/application
               + currency  EUR
-            billing/prod/notes  only the text differs: comments, order or spacing
+            billing/prod/notes  only the text differs: comments, order, spacing or letter case
             1 added, 1 changed, 1 in text only
             """,
             run

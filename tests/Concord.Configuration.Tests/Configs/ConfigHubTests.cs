@@ -733,7 +733,7 @@ public sealed class ConfigHubTests
 
     /// <summary>
     /// The defaults have <c>pricing.discount</c>, and an environment has <c>Pricing.Discount</c>. This is one key, with
-    /// the spelling of the highest layer.
+    /// the spelling of the lowest layer.
     /// </summary>
     [Fact]
     public async Task A_key_whose_spelling_changes_does_not_stay_beside_the_new_one()

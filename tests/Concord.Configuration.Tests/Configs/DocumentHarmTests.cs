@@ -1,3 +1,4 @@
+using Concord.Configuration.Environments;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Resolution;
@@ -6,6 +7,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
+using Concord.Regions;
 using Concord.Tests.Incidents;
 using RolloutState = Concord.Configuration.Model.RolloutState;
 
@@ -72,6 +74,7 @@ public sealed class DocumentHarmTests
     [Theory]
     [InlineData("a: 1", "a: 1\nHttp: {proxy: p}", "'http:timeout'")]
     [InlineData("a: 1", "a: 1\nhttp.timeout: 1", "'http:timeout'")]
+    [InlineData("http: {timeout: 1}", "Http: {timeout: 1}", "'http:timeout'")]
     [InlineData("a: 1\nHTTP: {proxy: p}", "a: 1", "'HTTP:timeout'")]
     public async Task A_lower_layer_does_not_rename_a_key_unasked(string before, string after, string key)
     {
@@ -80,7 +83,7 @@ public sealed class DocumentHarmTests
         await ReleaseAsync(centre, "shop/prod", "http: {timeout: 9}");
         await centre.PutAsync("shop/default", ConfigFormat.Yaml, after);
 
-        await AssertRefusedAsync(centre, "shop/default", Harms.Reread, $"spelling of {key} for shop/prod");
+        await AssertRefusedAsync(centre, "shop/default", Harms.Reread, $"renames {key} for shop/prod");
 
         await ReleaseAsync(centre, "shop/default", before + "\nother: 1");
     }
@@ -153,6 +156,120 @@ public sealed class DocumentHarmTests
         await centre.MoveAsync(rollout, RolloutState.Completed);
 
         Assert.Equal(Before, Json(centre));
+    }
+
+    [Fact]
+    public async Task A_new_import_does_not_rename_a_key_unasked()
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "shared/default", "LOG: {LEVEL: info}");
+        await ReleaseAsync(centre, "shop/default", "log: {file: x}");
+        await centre.PutAsync("shop/default/imports", ConfigFormat.Text, "shared");
+
+        await AssertRefusedAsync(centre, "shop/default", Harms.Reread, "renames 'log:file'");
+    }
+
+    [Theory]
+    [InlineData("hosts: {3: x}", "would become a group")]
+    [InlineData("hosts: {name: x}", "would become a group")]
+    [InlineData("hosts[0]: x", "has brackets in a name")]
+    public async Task A_missed_element_is_refused(string upper, string message)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "shop/default", "hosts: [a, b]");
+        await centre.PutAsync("shop/prod", ConfigFormat.Yaml, upper);
+
+        await AssertRefusedAsync(centre, "shop/prod", Harms.AsWritten, message);
+
+        await ReleaseAsync(centre, "shop/prod", "hosts: {0: x, 2: c}");
+        Assert.Equal("hosts:0=x hosts:1=b hosts:2=c", centre.Settings("shop", "prod"));
+    }
+
+    [Theory]
+    [InlineData(ConfigFormat.Env, "a=1")]
+    [InlineData(ConfigFormat.Properties, "hosts.0=p")]
+    public async Task A_list_in_brackets_never_becomes_a_text_in_place_of_elements(ConfigFormat format, string own)
+    {
+        await using var centre = new ConfigCentre();
+        await ReleaseAsync(centre, "shop/default", "hosts: [a, b]");
+        await centre.PutAsync("shop/prod", format, own);
+
+        var refused = await Assert.ThrowsAsync<ConfigException>(() =>
+            centre.Drafts.EditAsync(ConfigCentre.Path("shop/prod"), [new("hosts", "[x]")], [], null, "ann", default)
+        );
+
+        Assert.Equal(ConfigErrorCode.CannotEdit, refused.Error.Code);
+    }
+
+    [Fact]
+    public async Task A_ciphertext_does_not_become_a_secret_unless_its_key_is_named()
+    {
+        await using var centre = new ConfigCentre();
+        await centre.PutSecretAsync("shop/default", "db:password", "{cipher}meant");
+        await PublishAsync(centre, "shop/default");
+
+        var refused = await Assert.ThrowsAsync<ConfigException>(() =>
+            centre.PutAsync("shop/prod", "db.password={cipher}AQB3")
+        );
+
+        Assert.Contains("'db:password' is still encrypted", refused.Error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_value_alone_does_not_confirm_the_new_rules_for_its_key()
+    {
+        await using var centre = await UpgradedAsync("Http: {tries: 4}");
+
+        await centre.PutAsync("shop/prod", ConfigFormat.Yaml, "Http: {tries: 5}");
+
+        await AssertRefusedAsync(centre, "shop/prod", Harms.Reread, "'http:tries'");
+    }
+
+    [Fact]
+    public async Task A_rollback_restores_the_rules_of_an_equal_text()
+    {
+        await using var centre = await UpgradedAsync();
+        await centre.PutAsync("shop/prod", ConfigFormat.Yaml, Overrides + "# a comment\n");
+        await PublishAsync(centre, "shop/prod", Harms.Reread);
+        await ReleaseAsync(centre, "shop/prod", Overrides);
+
+        await centre.Releases.RollbackAsync(2, [ConfigCentre.Target("shop/prod")], new("ann", ""), default);
+
+        Assert.Equal(Before, Json(centre));
+    }
+
+    [Fact]
+    public async Task A_restored_environment_has_its_old_values()
+    {
+        await using var centre = await UpgradedAsync();
+        var (scopes, prod) = (new ConfigScopes(centre.Store), new ScopeName("shop", "prod"));
+        await scopes.DeleteAsync(prod, new("ann"), default);
+        await PublishAsync(centre, "shop/prod");
+
+        await scopes.RestoreAsync(prod, new("ann"), default);
+        await PublishAsync(centre, "shop/prod");
+
+        Assert.Equal(Before, Json(centre));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Another_region_gets_the_rules_of_a_document(bool areOld)
+    {
+        var document = new ConfigDocument(ConfigFormat.Yaml, "a: 1") { HasOldRules = areOld };
+        var sent = new SharedRelease(
+            "eu",
+            "ann",
+            "",
+            [SharedReleases.Shared(ConfigCentre.Path("shop/prod"), document)]
+        );
+
+        var received = SharedRelease.Decode(
+            System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(sent, RegionJson.Default.SharedRelease)
+        )!;
+
+        Assert.Equal(areOld, SharedReleases.Document(received.Documents[0]).HasOldRules);
     }
 
     [Fact]

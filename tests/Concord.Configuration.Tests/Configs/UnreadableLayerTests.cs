@@ -45,7 +45,7 @@ public sealed class UnreadableLayerTests
 
     [Theory]
     [InlineData("ann", "'http:inner' for shop/dev")]
-    [InlineData("bob", "a key that you may not read")]
+    [InlineData("bob", "a document that you may not read")]
     public async Task A_renamed_key_is_named_only_to_a_user_who_may_read_it(string user, string expected)
     {
         await using var centre = await StartAsync("a=1", "http.inner=9");
@@ -59,7 +59,7 @@ public sealed class UnreadableLayerTests
         );
 
         Assert.Equal([Harms.Reread], refused.Error.Confirm);
-        Assert.Contains($"spelling of {expected},", refused.Error.Message, StringComparison.Ordinal);
+        Assert.Contains($" {expected}.", refused.Error.Message, StringComparison.Ordinal);
     }
 
     private static ConfigStore StoreOf(ConfigCentre centre, string user) =>

@@ -62,7 +62,7 @@ public sealed class MasterKeyTests : SecretServers
 
         Files.Write("n2", $"{next}\n{Key}");
         await Wait.UntilAsync(async () => (await client.Secrets.GetStatusAsync()).DataKeys.Count == 1, "it is rotated");
-        await RunAsync(cluster.Server(0), "config rollback orders/prod --to 1 -m back");
+        await RunAsync(cluster.Server(0), "config rollback orders/prod --to 1 -m back --confirm secrets");
         await Wait.UntilAsync(() => instance.Current?.Settings["Db:Password"] == "one", "the history has the new key");
 
         await cluster.StopAsync(1);
@@ -105,7 +105,7 @@ public sealed class MasterKeyTests : SecretServers
 
         Assert.Contains(
             "1 connected instance of the user app",
-            await ReleaseAsync(server, "one"),
+            await ReleaseAsync(server, "one", " --confirm lock-out"),
             StringComparison.Ordinal
         );
         await Wait.UntilAsync(() => instance.State.Refusal is not null, "the instance is refused");

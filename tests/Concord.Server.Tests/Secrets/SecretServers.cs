@@ -65,9 +65,9 @@ public abstract class SecretServers : EngineServers, IDisposable
         return run.Out + run.Error;
     }
 
-    private protected async Task<string> ReleaseAsync(ConcordServer server, string secret)
+    private protected async Task<string> ReleaseAsync(ConcordServer server, string secret, string options = "")
     {
         await RunAsync(server, "config put orders/prod Db:Password=- --secret", input: secret + "\n");
-        return await RunAsync(server, "config publish orders/prod -m test");
+        return await RunAsync(server, "config publish orders/prod -m test" + options);
     }
 }

@@ -119,6 +119,7 @@ internal sealed class DraftBatch(ConfigStore store, ConfigState state, string au
         )
         {
             KeepsReferences = document?.KeepsReferences is true,
+            HasOldRules = document is { HasOldRules: true, IsReleased: true },
         };
 
     /// <param name="record">A draft that was checked. Null discards the present one.</param>

@@ -130,6 +130,7 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
                 return value;
             }
 
+            RefuseCiphertext(key, value);
             var isLiteral =
                 _marked.Includes(KeyText.Normalise(key)) && !SecretMask.IsIn(value) && !Referring.Contains(value);
             if (isLiteral && !keepsReferences && value.Contains("${", StringComparison.Ordinal))
@@ -163,6 +164,7 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
             FollowMoves(values.Select(static one => (one.Key, one.Value.Text)), static _ => true);
         }
 
+        values.FindAll(one => !isEdit && IsSecret(one.Key)).ForEach(one => RefuseCiphertext(one.Key, one.Value.Text));
         ReuseFor(values.Select(static one => (one.Key, one.Value.Text)));
         return _sealer.Seal(document, isEdit ? _marked.Includes : IsSecret, state.Checkpoint);
     }
@@ -229,6 +231,18 @@ internal sealed class DraftSecrets(ConfigState state, ConfigPath path, SecretMar
         return _notes;
 
         static IEnumerable<string> Masks(FlatSetting secret) => SecretMask.AllIn(secret.Value.Text);
+    }
+
+    /// <summary>A publish sees only the mask. A writer who names the key as a secret has chosen this text.</summary>
+    private void RefuseCiphertext(string key, string value)
+    {
+        if (Misreadings.EncryptedWith(value) is { } tool && !_marked.Names(key) && !_marked.Names(NameOf(key)))
+        {
+            throw Invalid(
+                $"The secret '{ConfigNames.Shorten(key)}' is still encrypted with {tool}.",
+                "Decrypt it. If services decrypt it themselves, name its key with --secret-key."
+            );
+        }
     }
 
     private static bool IsDamagedMask(string value) =>

@@ -21,22 +21,45 @@ internal static class InheritedLists
         KeyEdit edit
     )
     {
-        // These formats write elements as a group, which changes only those.
         var path = writer.Path;
-        if (path.IsImports || (document?.Format ?? format) is ConfigFormat.Env or ConfigFormat.Ini)
+        if (path.IsImports)
         {
             return document;
         }
 
         var inherited = new Lazy<ConfigNode>(() => Below(state, writer));
+
+        // These formats write elements as a group, which changes only those.
+        var hasOnlyGroups = (document?.Format ?? format) is ConfigFormat.Env or ConfigFormat.Ini;
+        var own = new Lazy<ConfigNode?>(() => document?.Parse(path.Name));
+        foreach (
+            var (key, _) in edit.Set.Where(one =>
+                !edit.Types.ByKey.ContainsKey(one.Key) && BracketList.IsOne(one.Value)
+            )
+        )
+        {
+            if (
+                ListAt(own.Value, key) is { IsList: false }
+                || (hasOnlyGroups && ListAt(inherited.Value, key) is not null)
+            )
+            {
+                throw CannotEdit(
+                    $"The elements of '{ConfigNames.Shorten(key)}' cannot be replaced as a whole in this document.",
+                    "Set single elements, or put a JSON or YAML file that has the list."
+                );
+            }
+        }
+
+        if (hasOnlyGroups)
+        {
+            return document;
+        }
+
         var lists = edit
             .Set.SelectMany(ListKeys)
             .Distinct(KeyText.Identity)
-            .Select(key => (Key: key, Found: KeySpelling.Find(inherited.Value, key)))
-            .Select(one => (one.Key, List: one.Found is null ? null : inherited.Value.At(Parts(one.Found))))
-            .Where(static one =>
-                one.List is { Value: null, Children.Count: > 0 } list && LayerMerge.HasAllIndexes(list)
-            );
+            .Select(key => (Key: key, List: ListAt(inherited.Value, key)))
+            .Where(static one => one.List is not null);
         var written = edit.Keys.Select(static key => KeyText.Undotted(key.Trim())).ToHashSet(KeyText.Identity);
         foreach (var (key, list) in lists)
         {
@@ -73,6 +96,18 @@ internal static class InheritedLists
             .Concat(BracketList.IsOne(setting.Value) ? [key] : []);
     }
 
+    /// <summary>The list at a key, or the group whose names are 0, 1, …. Null if there is neither.</summary>
+    private static ConfigNode? ListAt(ConfigNode? tree, string key) =>
+        tree is not null
+        && KeySpelling.Find(tree, key.Trim()) is { } found
+        && tree.At(Parts(found)) is { Value: null, Children.Count: > 0 } node
+        && LayerMerge.HasAllIndexes(node)
+            ? node
+            : null;
+
+    private static ConfigException CannotEdit(string message, string remedy) =>
+        new(new ConfigError(ConfigErrorCode.CannotEdit, message, "set", remedy));
+
     private static string[] Parts(string key) => key.Split(KeyText.Separator);
 
     /// <summary>A copy of a secret would have other readers, and would miss the rotation of its original.</summary>
@@ -80,13 +115,9 @@ internal static class InheritedLists
     {
         if (FlatSettings.Of(list).Exists(static one => SecretMask.IsIn(one.Value.Text)))
         {
-            throw new ConfigException(
-                new ConfigError(
-                    ConfigErrorCode.CannotEdit,
-                    $"The inherited list '{ConfigNames.Shorten(key)}' has secrets, so it is not copied.",
-                    "set",
-                    "Change it in the document that sets it, or write the whole list in this one."
-                )
+            throw CannotEdit(
+                $"The inherited list '{ConfigNames.Shorten(key)}' has secrets, so it is not copied.",
+                """Change it in the document that sets it, or put a file that names the element: {"list": {"1": …}}."""
             );
         }
     }

@@ -73,40 +73,66 @@ internal static class AsWritten
             let head = state.Head(lower)
             where head is { Removed: false }
             let below = state.Tree(head)
-            from key in Replaced(KeySpelling.Follow(tree, below), below, null)
-            select new Misreading(
-                $"'{ConfigNames.Shorten(key)}' of {lower} would be lost: a value, a group and a list do not merge.",
-                "To keep it, write it here too."
-            );
+            from found in Replaced(KeySpelling.Follow(tree, below), below, null, lower)
+            select found;
     }
 
     /// <summary>Null or an empty value removes a group on purpose, or only keeps a place for one.</summary>
-    private static IEnumerable<string> Replaced(ConfigNode upper, ConfigNode lower, string? key)
+    private static IEnumerable<Misreading> Replaced(ConfigNode upper, ConfigNode lower, string? key, ConfigPath path)
     {
         foreach (var child in upper.Children.Where(static child => !LayerMerge.SaysNothing(child)))
         {
-            if (!lower.TryGet(child.Name, out var below) || below.IsList)
+            if (!lower.TryGet(child.Name, out var below))
             {
                 continue;
             }
 
             var place = KeyText.Join(key, child.Name);
-            IEnumerable<string> lost = (child, below) switch
+            IEnumerable<Misreading> found = (child, below) switch
             {
-                ({ Value: null, IsList: false }, { Value.Text.Length: > 0, Children.Count: 0 }) => [place],
+                ({ Value: null, IsList: false }, { IsList: true }) when !IsListWith(below, child) =>
+                [
+                    new(
+                        $"'{ConfigNames.Shorten(place)}' is a list in {path}, and would become a group.",
+                        "Use the indexes of its elements, or the next free one."
+                    ),
+                ],
+                (_, { IsList: true }) => [],
+                ({ Value: null, IsList: false }, { Value.Text.Length: > 0, Children.Count: 0 }) => [Lose(place)],
                 ({ Value.Text.Length: > 0, Children.Count: 0 }, { Value: null, Children.Count: > 0 }) =>
                 [
-                    KeyText.Join(place, FlatSettings.Of(below)[0].Key),
+                    Lose(KeyText.Join(place, FlatSettings.Of(below)[0].Key)),
                 ],
                 ({ IsList: true, Children.Count: > 0 }, { Children.Count: > 0 })
-                    when !LayerMerge.HasAllIndexes(below) => [KeyText.Join(place, FlatSettings.Of(below)[^1].Key)],
-                ({ IsList: false }, _) => Replaced(child, below, place),
+                    when !LayerMerge.HasAllIndexes(below) =>
+                [
+                    Lose(KeyText.Join(place, FlatSettings.Of(below)[^1].Key)),
+                ],
+                ({ IsList: false }, _) => Replaced(child, below, place, path),
                 _ => [],
             };
-            foreach (var one in lost)
+            foreach (var one in found)
             {
                 yield return one;
             }
         }
+
+        Misreading Lose(string lost) =>
+            new(
+                $"'{ConfigNames.Shorten(lost)}' of {path} would be lost: a value, a group and a list do not merge.",
+                "To keep it, write it here too."
+            );
+    }
+
+    /// <summary>True if the group's names are indexes of the list, or continue it without a gap.</summary>
+    private static bool IsListWith(ConfigNode list, ConfigNode group)
+    {
+        var both = new ConfigNode("");
+        foreach (var element in list.Children.Concat(group.Children))
+        {
+            both.Child(element.Name);
+        }
+
+        return list.Children.Count == 0 || LayerMerge.HasAllIndexes(both);
     }
 }

@@ -46,7 +46,7 @@ public static class DocumentHarms
                 new(word, $"{path} {(word == Harms.AsWritten ? one.Problem : "")}"),
                 context.Visibility.MaySee(path)
                     ? new(word, true, AsWritten.Text(path, one), one.Remedy)
-                    : new(word, true, "Services would not get what a document that you may not read seems to mean.")
+                    : new(word, true, "This changes what services get from a document that you may not read.")
             );
     }
 

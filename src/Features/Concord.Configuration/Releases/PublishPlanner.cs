@@ -100,8 +100,11 @@ internal static class PublishPlanner
                 : one
             );
 
-        // A merge or a division may have begun with the published text.
-        return new(actor, ChangeKind.Publish, [.. documents.Select(static one => one.WithRules(areOld: false))])
+        // A merge or a division may have begun with the published text, but its result is a new one.
+        documents = documents.Select(static one =>
+            one.WithRules(areOld: one.Draft!.Record.Document is { HasOldRules: true } old && old == one.After)
+        );
+        return new(actor, ChangeKind.Publish, [.. documents])
         {
             UnchangedDrafts = unchanged,
             Selected = new(

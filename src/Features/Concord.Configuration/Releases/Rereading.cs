@@ -10,6 +10,8 @@ namespace Concord.Configuration.Releases;
 /// <summary>The harm <see cref="Harms.Reread"/>: services get a key differently that nobody has written.</summary>
 internal static class Rereading
 {
+    private const int KeysShown = 5;
+
     /// <summary>A document from before 0.6 gets the new rules with its next change, for all its keys.</summary>
     public static IEnumerable<Misreading> ByNewRules(ChangeContext context, DocumentChange change)
     {
@@ -18,8 +20,9 @@ internal static class Rereading
             return [];
         }
 
+        // Whoever adds or removes a key has spelt it. A new value alone says nothing about that.
         var written = context
-            .Differences.Where(one => one.Path == change.Path)
+            .Differences.Where(one => one.Path == change.Path && one.Kind != KeyChangeKind.Changed)
             .Select(static one => KeyText.Undotted(one.Key))
             .ToHashSet(KeyText.Identity);
         return ByNewRules(context.Baseline, change.Path, change.Before, key =>
@@ -27,7 +30,7 @@ internal static class Rereading
         );
     }
 
-    /// <summary>The first key that services would get in another way if a published text had the new rules.</summary>
+    /// <summary>The keys that the first such view would get differently if a text had the new rules.</summary>
     public static IEnumerable<Misreading> ByNewRules(
         ConfigState state,
         ConfigPath path,
@@ -40,74 +43,84 @@ internal static class Rereading
         var found =
             from view in path.IsImports ? [] : ReachedViews.Of(trial)
             let effect = trial.TryEffectOn(view)
-            from one in effect?.Changes ?? []
-            where counts(one.Key)
+            let keys = (effect?.Changes ?? []).Select(static one => one.Key).Where(counts).ToList()
+            where keys.Count > 0
             select new Misreading(
-                $"The rules of 0.6 change {Named(one.Key, effect, trial)}.",
+                $"The rules of 0.6 change {Named(keys, effect, trial)}.",
                 "See docs/reference/formats.md#documents-from-before-06."
             );
         return found.Take(1);
     }
 
     /// <summary>
-    /// The lowest layer decides how a key is spelt. So a key that it gains or loses can rename that of a higher layer,
-    /// and a Python service would not find it any more.
+    /// The lowest layer decides how a key is spelt. So a change of that layer, or a new import, can rename the key of a
+    /// higher one, and a Python service would not find it any more.
     /// </summary>
     public static IEnumerable<(ConfigPath Path, Misreading Found)> ByLowerLayers(ChangeContext context)
     {
-        var reshaped = context
-            .Differences.Where(static one => one.Kind != KeyChangeKind.Changed && !one.Path.IsImports)
-            .Select(static one => one.Path)
-            .ToHashSet();
+        var (before, after) = (context.Baseline, context.After);
+        var differs = new Dictionary<(PublishedHead, PublishedHead), bool>();
+        var isReshaped = context.Change.Paths.Any(path =>
+            path.IsImports || !KeysOf(before, path).SequenceEqual(KeysOf(after, path))
+        );
         var found =
-            from view in reshaped.Count == 0 ? [] : ReachedViews.Of(context)
-            let lower = Decisive(context.After, view) ?? Decisive(context.Baseline, view)
-            where lower is not null
+            from view in isReshaped ? ReachedViews.Of(context) : []
+            where HasTwoSpellings(after, view) || HasTwoSpellings(before, view)
             let effect = context.TryEffectOn(view)
-            from one in effect is null ? [] : Renamed(effect, ResolvedView.Of(context.Baseline, view))
+            let renamed = effect is null ? [] : Renamed(effect, ResolvedView.Of(before, view)).ToList()
+            where renamed.Count > 0
+            let keys = Named(renamed.ConvertAll(static one => one.Old), effect, context)
             select (
-                lower,
+                renamed[0].Path,
                 new Misreading(
-                    $"It changes the spelling of {Named(one, effect, context)}, which a higher layer sets.",
-                    "Spell the key in the same way in both layers."
+                    $"A change of a lower layer renames {keys}.",
+                    "Spell the key in the same way in all layers."
                 )
             );
         return found.Take(1);
 
-        // A cheap sign: a changed layer spells a key in another way than a higher one.
-        ConfigPath? Decisive(ConfigState state, ViewKey view)
+        // A cheap sign. Thousands of importers share most pairs of layers.
+        bool HasTwoSpellings(ConfigState state, ViewKey view)
         {
             var heads = ViewLayers.Of(state, view).Layers.Select(static layer => layer.Head).ToList();
-            return heads
-                .Where(
-                    (head, at) =>
-                        reshaped.Contains(head.Path)
-                        && heads
-                            .Skip(at + 1)
-                            .Select(state.Tree)
-                            .Any(upper => KeySpelling.Follow(upper, state.Tree(head)) != upper)
-                )
-                .FirstOrDefault()
-                ?.Path;
+            return heads.Index().Any(lower => heads.Skip(lower.Index + 1).Any(upper => Differ(lower.Item, upper)));
+
+            bool Differ(PublishedHead lower, PublishedHead upper)
+            {
+                if (!differs.TryGetValue((lower, upper), out var result))
+                {
+                    var tree = state.Tree(upper);
+                    result = differs[(lower, upper)] = KeySpelling.Follow(tree, state.Tree(lower)) != tree;
+                }
+
+                return result;
+            }
         }
 
-        IEnumerable<string> Renamed(ViewEffect effect, ResolvedView before)
+        IEnumerable<(ConfigPath Path, string Old)> Renamed(ViewEffect effect, ResolvedView view)
         {
-            var spellings = before.Settings.ToLookup(static one => KeyText.Undotted(one.Key), KeyText.Identity);
+            var spellings = view.Settings.ToLookup(static one => KeyText.Undotted(one.Key), KeyText.Identity);
             return from now in effect.Changes
                 where now.Kind != KeyChangeKind.Removed
                 let old = spellings[KeyText.Undotted(now.Key)].Select(static one => one.Key).ToList()
                 where old.Count > 0 && !old.Contains(now.Key)
-                where OwnSpelling(context.Baseline, now) == OwnSpelling(context.After, now)
-                select old[0];
+                where OwnSpelling(before, now) == OwnSpelling(after, now)
+                select (now.Path, old[0]);
         }
-
-        static string? OwnSpelling(ConfigState state, KeyDifference one) =>
-            state.Head(one.Path) is { Removed: false } head ? KeySpelling.Find(state.Tree(head), one.Key) : null;
     }
 
-    private static string Named(string key, ViewEffect effect, ChangeContext context) =>
+    private static IEnumerable<string> KeysOf(ConfigState state, ConfigPath path) =>
+        state.Head(path) is { Removed: false } head
+            ? FlatSettings.Of(state.Tree(head)).Select(static one => one.Key)
+            : [];
+
+    private static string? OwnSpelling(ConfigState state, KeyDifference one) =>
+        state.Head(one.Path) is { Removed: false } head ? KeySpelling.Find(state.Tree(head), one.Key) : null;
+
+    private static string Named(List<string> keys, ViewEffect effect, ChangeContext context) =>
         effect.IsVisibleTo(context.Visibility)
-            ? $"'{ConfigNames.Shorten(key)}' for {ReachedViews.NameOf(effect.Key)}"
+            ? string.Join(", ", keys.Take(KeysShown).Select(static key => $"'{ConfigNames.Shorten(key)}'"))
+                + (keys.Count > KeysShown ? $" and {keys.Count - KeysShown} more" : "")
+                + $" for {ReachedViews.NameOf(effect.Key)}"
             : "a key that you may not read";
 }

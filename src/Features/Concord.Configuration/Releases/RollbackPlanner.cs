@@ -116,7 +116,7 @@ internal static class RollbackPlanner
     {
         var before = state.Document(head);
         var (touched, after) = state.At(head.Path, toRelease);
-        if (before == after)
+        if (before == after && before?.HasOldRules == after?.HasOldRules)
         {
             return null;
         }

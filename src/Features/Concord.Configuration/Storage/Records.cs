@@ -22,6 +22,9 @@ public sealed record DraftRecord(
     /// <summary>As <see cref="ConfigDocument.KeepsReferences"/>.</summary>
     public bool KeepsReferences { get; init; }
 
+    /// <summary>It is an unedited text from before 0.6, which an undo or a clone brings back with its values.</summary>
+    public bool HasOldRules { get; init; }
+
     /// <summary>The other people with changes in it; null if there are none.</summary>
     public IReadOnlyList<string>? Others { get; init; }
 
@@ -39,7 +42,7 @@ public sealed record DraftRecord(
 
     [JsonIgnore]
     public ConfigDocument? Document =>
-        Removes ? null : new(Format, Content ?? "") { KeepsReferences = KeepsReferences };
+        Removes ? null : new(Format, Content ?? "") { KeepsReferences = KeepsReferences, HasOldRules = HasOldRules };
 
     public bool HasKeysOf(long review) => Parts?.Any(part => part.Review == review) is true;
 }

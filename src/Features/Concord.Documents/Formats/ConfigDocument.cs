@@ -18,7 +18,7 @@ public sealed record ConfigDocument(ConfigFormat Format, string Content)
     public bool IsReleased { get; init; }
 
     /// <summary>
-    /// True if it was published before 0.6, and keeps the values that it had then. A draft never has these rules. The
+    /// True if it was published before 0.6, and keeps the values that it had then. The
     /// differences are in docs/reference/formats.md.
     /// </summary>
     public bool HasOldRules { get; init; }

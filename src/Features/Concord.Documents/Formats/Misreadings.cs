@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Concord.Documents.Editing;
 using Concord.Documents.Model;
 using YamlDotNet.Core;
 
@@ -28,15 +29,20 @@ public static partial class Misreadings
                 .Concat(SpecialSpaces(document))
                 .Concat(BareReferences(document))
                 .Concat(TwoSpellings(settings))
+                .Concat(IndexesInNames(document, settings))
                 .Concat(ForeignExports.Misreadings(document, settings));
     }
+
+    /// <summary>The program that has encrypted a value. Null for a clear text.</summary>
+    public static string? EncryptedWith(string value) =>
+        Credentials.IsEncryptedBySops(value) ? "sops"
+        : value.StartsWith("{cipher}", StringComparison.Ordinal) ? "Spring Cloud Config"
+        : null;
 
     /// <summary>The key of sops' checksum also shows a file whose values have become secrets.</summary>
     private static IEnumerable<Misreading> Ciphertexts(List<FlatSetting> settings) =>
         from one in settings
-        let tool = Credentials.IsEncryptedBySops(one.Value.Text) || one.Key is "sops:mac" or "sops_mac" ? "sops"
-        : one.Value.Text.StartsWith("{cipher}", StringComparison.Ordinal) ? "Spring Cloud Config"
-        : null
+        let tool = one.Key is "sops:mac" or "sops_mac" ? "sops" : EncryptedWith(one.Value.Text)
         where tool is not null
         select new Misreading($"{Quoted(one.Key)} is still encrypted with {tool}.", Decrypt, one.Value.Line);
 
@@ -92,6 +98,15 @@ public static partial class Misreadings
                     "Remove one of the two.",
                     same.Max(static one => one.Value.Line)
                 ));
+
+    private static IEnumerable<Misreading> IndexesInNames(ConfigDocument document, List<FlatSetting> settings) =>
+        from one in settings
+        where document.Format != ConfigFormat.Properties && TypedKeys.WithIndexes(one.Key) != one.Key
+        select new Misreading(
+            $"{Quoted(one.Key)} has brackets in a name, and is no element of a list.",
+            "Write a list, or the index as a name in its group. 'concord config import' reads Spring's notation.",
+            one.Value.Line
+        );
 
     private static string Quoted(string key) => $"'{ConfigNames.Shorten(key)}'";
 

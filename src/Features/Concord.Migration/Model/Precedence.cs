@@ -23,7 +23,9 @@ internal static class Precedence
                 OverrideRule.Variables when isSpring => Overridden(kept, document.Settings),
                 _ => kept,
             };
-            settings = [.. kept, .. document.Settings];
+            var own =
+                document.Rule == OverrideRule.Variables ? SpelledAs(settings, document.Settings) : document.Settings;
+            settings = [.. kept, .. own];
             isSpring |= document.Rule == OverrideRule.Spring;
         }
 
@@ -39,6 +41,20 @@ internal static class Precedence
             OverrideRule.ByGroup => setting.Parts[0].Name,
             _ => setting.Key,
         };
+
+    /// <summary>Variables are written in capitals. Typed clients must still find the names of the files.</summary>
+    private static IEnumerable<Setting> SpelledAs(List<Setting> lower, IEnumerable<Setting> variables)
+    {
+        var tree = new ConfigNode("");
+        lower.ForEach(one => _ = one.Parts.Aggregate(tree, static (node, part) => node.Child(part.Name)));
+        return variables.Select(one => one with { Parts = [.. one.Parts.Select((_, at) => Spelled(one.Parts, at))] });
+
+        KeyPart Spelled(IReadOnlyList<KeyPart> parts, int at) =>
+            parts[at] with
+            {
+                Name = tree.At(parts.Take(at + 1).Select(static part => part.Name))?.Name ?? parts[at].Name,
+            };
+    }
 
     /// <summary>For Spring, the variable <c>SPRING_DATASOURCE_URL</c> is the key spring.datasource.url.</summary>
     private static IEnumerable<Setting> Overridden(IEnumerable<Setting> lower, IEnumerable<Setting> variables)
