@@ -132,7 +132,7 @@ internal static class ClientPort
 
     private static Task ServeHttp1Async(ConnectionDelegate next, ConnectionContext connection)
     {
-        connection.Transport = new ShortReads(connection.Transport);
+        connection.Transport = new ShortReads(new LengthRepair(connection.Transport));
         return next(connection);
     }
 

@@ -16,7 +16,7 @@ internal static partial class PageScript
         var script = new StringBuilder();
         foreach (var (where, commands, notes) in blocks.Where(block => block.Excuse is null).SelectMany(Pasted))
         {
-            var file = Path.Combine(folder, $"block-{where[(where.IndexOf(':', StringComparison.Ordinal) + 1)..]}");
+            var file = Path.Combine(folder, $"block-{Path.GetFileName(where).Replace(':', '-')}");
             File.WriteAllText(file, commands + "\n");
             script
                 .Append(null, $"echo; echo '{Mark}{where}'\nblock='{file}'\n")

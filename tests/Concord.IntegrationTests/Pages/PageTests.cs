@@ -23,9 +23,49 @@ public sealed class PageTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public async Task The_commands_of_a_page_work_as_pasted(string page)
+    public Task The_commands_of_a_page_work_as_pasted(string page) => RunAsync(page, BlocksOf(page));
+
+    [Fact]
+    public Task The_manuals_nginx_carries_each_example_for_HTTP()
     {
-        var blocks = PageBlock.Of(page, Repository.Read(page)).Where(block => block.IsRunnable).ToList();
+        const string Page = "docs/connect/http.md";
+        const string Direct = "http://localhost:2379";
+        var (proxy, examples) = (BlocksOf("docs/secure/proxies.md"), BlocksOf(Page));
+        Assert.Contains(Direct, examples[0].Text, StringComparison.Ordinal);
+
+        // The proxy's page has started the server, and its last line would stop nginx.
+        proxy[^1] = proxy[^1] with
+        {
+            Lines = [.. proxy[^1].Lines.SkipLast(1), "export CURL_CA_BUNDLE=$PWD/proxy.crt"],
+        };
+        var through = examples.Select(block =>
+            block with
+            {
+                Lines =
+                [
+                    .. block.Lines.Select(line =>
+                        line.Replace(Direct, "https://127.0.0.1:8443", StringComparison.Ordinal)
+                    ),
+                ],
+                Notes = [.. block.Notes.Where(note => note.Kind != PageNote.First)],
+            }
+        );
+        return RunAsync(Page, [.. proxy, .. through]);
+    }
+
+    [Theory]
+    [InlineData("revision  67, compacted up to 40", "revision 5, compacted up to 12\n", true)]
+    [InlineData("revision  67, compacted up to 40", "revision 5, not compacted\n", false)]
+    [InlineData("n1  voter … existing", "n7   voter  http://10.0.0.1:2380 existing", true)]
+    [InlineData("n1  voter", "n1 voter\nn2 voter", false)]
+    public void Shown_output_is_compared_by_its_words(string shown, string output, bool same) =>
+        Assert.Equal(same, PageScript.IsAsShown(shown.Split('\n'), output));
+
+    private static List<PageBlock> BlocksOf(string page) =>
+        [.. PageBlock.Of(page, Repository.Read(page)).Where(block => block.IsRunnable)];
+
+    private static async Task RunAsync(string page, List<PageBlock> blocks)
+    {
         var notes = blocks.SelectMany(block => block.Notes).ToLookup(note => note.Kind, note => note.Text);
         Assert.SkipWhen(!Tier.IsLong && notes.Contains(PageNote.Slow), "the page is slow: CONCORD_LONG=1");
         var missing = string.Join(
@@ -62,12 +102,4 @@ public sealed class PageTests
                 )
         );
     }
-
-    [Theory]
-    [InlineData("revision  67, compacted up to 40", "revision 5, compacted up to 12\n", true)]
-    [InlineData("revision  67, compacted up to 40", "revision 5, not compacted\n", false)]
-    [InlineData("n1  voter … existing", "n7   voter  http://10.0.0.1:2380 existing", true)]
-    [InlineData("n1  voter", "n1 voter\nn2 voter", false)]
-    public void Shown_output_is_compared_by_its_words(string shown, string output, bool same) =>
-        Assert.Equal(same, PageScript.IsAsShown(shown.Split('\n'), output));
 }
