@@ -38,10 +38,14 @@ internal sealed record ForeignIdentity(string Api, string Name, string Id, strin
         RegistryNames.IsId(text) ? text : Hashed(text, RegistryLimits.WordCharacters);
 
     /// <summary>The client's id. If an instance of another scope had it first, the scope is added.</summary>
-    public string IdIn(RegistryState state)
+    /// <param name="taken">The ids of other instances that are written together with this one.</param>
+    public string IdIn(RegistryState state, IReadOnlySet<string>? taken = null)
     {
         var (plain, scoped) = (IdOf(Id), IdOf($"{Id} {Scope}"));
-        return state.Instance(Service, scoped) is not null || IsOfOtherScope(state.Instance(Service, plain))
+        return
+            state.Instance(Service, scoped) is not null
+            || IsOfOtherScope(state.Instance(Service, plain))
+            || taken?.Contains(plain) == true
             ? scoped
             : plain;
     }

@@ -145,6 +145,7 @@ public sealed class RegistryStore : CallerStore
         {
             Caller = IsServer ? Caller.Server : Requiring(plan.Required),
             Audit = audit?.By(Context),
+            IsBulk = plan.IsBulk,
         };
         var result = await ProposeAsync(write, plan.IsAboutKnown, cancellation);
         return result.Error switch

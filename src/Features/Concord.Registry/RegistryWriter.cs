@@ -135,6 +135,42 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         throw Contention($"{name.Service}/{name.Id}");
     }
 
+    /// <summary>Writes a batch. Returns the claim on each instance that it has registered.</summary>
+    /// <param name="lease">With none, the instances get a new one.</param>
+    public async Task<StreamClaim> WriteAsync(
+        InstanceBatch batch,
+        LeaseId lease,
+        int ttlSeconds,
+        CancellationToken cancellation
+    )
+    {
+        if (lease.IsNone && batch.Registered is [var first, ..])
+        {
+            // A caller without the right must not cause a grant.
+            store.State().Rights.RequireRegister(first.Service, first.Id, first.Environment);
+            return await OnLeaseAsync(
+                ttlSeconds,
+                own => WriteAsync(batch, own, ttlSeconds, cancellation),
+                cancellation
+            );
+        }
+
+        RegistryPlan? plan = null;
+        var revision = await WriteAsync(
+            state => plan = BatchPlanner.Plan(state, batch, lease, Now, Room),
+            batch.Service,
+            cancellation
+        );
+        return new(plan?.Generation ?? 0, lease, revision ?? 0);
+    }
+
+    /// <summary>True if the claim still holds, and this registration would not change the instance.</summary>
+    internal bool IsCurrent(RegistryState state, Registration registration, StreamClaim claim) =>
+        state.Instance(registration.Service, registration.Id) is { } known
+        && (known.Record.Generation, known.BeatRevision) == (claim.Generation, claim.BeatRevision)
+        && RegistryPlanner.Register(state, registration, claim.Generation, claim.Lease, Now, null).Unchanged
+            is not null;
+
     /// <summary>Renews an instance. Returns the seconds until the next renewal is due.</summary>
     public async Task<int> RenewAsync(string service, string id, long generation, CancellationToken cancellation)
     {

@@ -1,5 +1,7 @@
+using Concord.Mvcc;
 using Concord.Registry;
 using Concord.Registry.Model;
+using Concord.Registry.Planning;
 using Concord.Registry.Streams;
 using Concord.Registry.Views;
 using Concord.Store;
@@ -26,42 +28,29 @@ internal sealed class NacosInstances(AdapterRegistry registry, StreamServices se
     private volatile bool _isClosed;
 
     /// <summary>Makes these the connection's instances of a service.</summary>
-    public async Task ReplaceAsync(NacosCall call, NacosService service, NacosInstance?[] wanted)
+    /// <param name="leaving">The instance that a deregistration names.</param>
+    public async Task ReplaceAsync(
+        NacosCall call,
+        NacosService service,
+        NacosInstance?[] wanted,
+        NacosInstance? leaving
+    )
     {
         await _writing.WaitAsync(call.Context.Cancellation);
         try
         {
-            var (holder, store) = (HolderFor(call), registry.Store(call.Context));
-            var state = await store.ReadAsync(call.Context.Cancellation);
-
-            // An invalid instance must not leave half of a batch.
-            var addresses = Array.ConvertAll(wanted, one => Believed.Of(service.RegistrationOf(one, state)));
-            var believed = _believed.GetValueOrDefault(service.Scope) ?? [];
-            var (former, repeats) = (believed.Keys.ToHashSet(), new Dictionary<Believed, int>());
-            foreach (var (instance, address) in wanted.Zip(addresses))
+            var holder = HolderFor(call);
+            var state = await registry.Store(call.Context).ReadAsync(call.Context.Cancellation);
+            var former = _believed.GetValueOrDefault(service.Scope)?.Keys;
+            if (former is null && leaving is not null)
             {
-                // Dubbo repeats an address for each protocol of its port.
-                repeats[address] = repeats.GetValueOrDefault(address) + 1;
-
-                // An id depends on the instances before it. A write that its call had cancelled could commit without
-                // the holder's knowledge.
-                var registration = service.RegistrationOf(instance, store.State(), repeats[address]);
-                await holder.PutAsync(registration, 0, TtlSeconds, CancellationToken.None);
-                former.Remove(registration.Id);
-                believed[registration.Id] = Believed.Of(registration);
-                _believed[service.Scope] = believed;
+                await RemoveFormerAsync(call.Context, service, leaving, state);
+                return;
             }
 
-            foreach (var id in former)
-            {
-                await RemoveAsync(holder, service.Service, id);
-                believed.Remove(id);
-            }
-
-            if (believed.Count == 0)
-            {
-                _believed.Remove(service.Scope);
-            }
+            var registrations = service.RegistrationsOf(wanted, state);
+            string[] unwanted = [.. former?.Except(registrations.Select(static one => one.Id)) ?? []];
+            await WriteAsync(holder, state, service, registrations, unwanted);
         }
         finally
         {
@@ -167,16 +156,61 @@ internal sealed class NacosInstances(AdapterRegistry registry, StreamServices se
         }
     }
 
-    private static async Task RemoveAsync(InstanceHolder holder, string service, string id)
+    private async Task WriteAsync(
+        InstanceHolder holder,
+        RegistryState state,
+        NacosService service,
+        Registration[] wanted,
+        string[] unwanted
+    )
     {
         try
         {
-            await holder.RemoveAsync(service, id, CancellationToken.None);
+            await holder.ReplaceAsync(state, service.Service, wanted, unwanted, TtlSeconds);
         }
-        catch (RegistryException e)
-            when (e.Error.Code is RegistryErrorCode.UnknownInstance or RegistryErrorCode.Superseded)
+        catch (StoreException e)
+            when (e.Failure == StoreFailure.RequestTooLarge && Math.Max(wanted.Length, unwanted.Length) > 1)
         {
-            // An operator has removed it, or it belongs to a newer connection.
+            // An engine takes less in one write than a client can send.
+            var (put, removed) = (wanted.Length / 2, unwanted.Length / 2);
+            await WriteAsync(holder, state, service, wanted[..put], unwanted[..removed]);
+            await WriteAsync(holder, state, service, wanted[put..], unwanted[removed..]);
+            return;
+        }
+
+        var believed = _believed[service.Scope] = _believed.GetValueOrDefault(service.Scope) ?? [];
+        Array.ForEach(wanted, one => believed[one.Id] = Believed.Of(one));
+        Array.ForEach(unwanted, id => believed.Remove(id));
+        if (believed.Count == 0)
+        {
+            _believed.Remove(service.Scope);
+        }
+    }
+
+    /// <summary>
+    /// A client repeats its registrations some seconds after it has connected again. If it deregisters before that, it
+    /// means the instances that its former connection has of this service.
+    /// </summary>
+    private async Task RemoveFormerAsync(
+        RequestContext request,
+        NacosService service,
+        NacosInstance leaving,
+        RegistryState state
+    )
+    {
+        var known = service.Find(leaving, state);
+        state.RequireRegister(service.Service, known?.Id ?? service.RegistrationOf(leaving, state).Id);
+        if (known is not null && StreamOwnership.IsOnStream(state, known))
+        {
+            var all = state
+                .Instances(service.Service)
+                .Where(one => one.Lease == known.Lease && service.Group.Has(one, service.Scope));
+            var batch = new InstanceBatch(
+                service.Service,
+                [],
+                [.. all.Select(static one => (one.Id, one.Record.Generation))]
+            );
+            await registry.Writer(request).WriteAsync(batch, LeaseId.None, TtlSeconds, request.Cancellation);
         }
     }
 

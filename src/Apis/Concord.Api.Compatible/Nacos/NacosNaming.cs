@@ -20,7 +20,10 @@ internal sealed class NacosNaming(
     private const string DubboProbe = "Dubbo-Nacos-Test";
 
     /// <summary>As in Nacos, a connection has one instance of a service, unless it registers a batch.</summary>
-    public Task ChangeAsync(NacosCall call) => ReplaceAsync(call, IsRemoval(call) ? [] : [call.Body.Instance]);
+    public Task ChangeAsync(NacosCall call) =>
+        IsRemoval(call)
+            ? ReplaceAsync(call, [], leaving: call.Body.Instance)
+            : ReplaceAsync(call, [call.Body.Instance]);
 
     public Task ReplaceAsync(NacosCall call) => ReplaceAsync(call, call.Body.Instances ?? []);
 
@@ -165,11 +168,11 @@ internal sealed class NacosNaming(
             ? checks.TcpOf(endpoint)
             : null;
 
-    private Task ReplaceAsync(NacosCall call, NacosInstance?[] instances)
+    private Task ReplaceAsync(NacosCall call, NacosInstance?[] instances, NacosInstance? leaving = null)
     {
         var service = NacosService.Of(call.Body, spaces);
         call.Answer["type"] = call.Body.Type;
-        return call.Connection.Instances.ReplaceAsync(call, service, instances);
+        return call.Connection.Instances.ReplaceAsync(call, service, instances, leaving);
     }
 
     /// <summary>As in Nacos, the first push repeats the answer. So no change between the two is lost.</summary>

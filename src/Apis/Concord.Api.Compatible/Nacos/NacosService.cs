@@ -39,16 +39,38 @@ internal sealed record NacosService(NacosGroup Group, string Name, string Cluste
 
     public static string ClusterOf(string? named) => string.IsNullOrEmpty(named) ? DefaultCluster : named;
 
+    public Registration[] RegistrationsOf(NacosInstance?[] batch, RegistryState state)
+    {
+        var (taken, repeats) = (new HashSet<string>(), new Dictionary<ForeignIdentity, int>());
+        return Array.ConvertAll(batch, instance =>
+        {
+            // Dubbo repeats an address for each protocol of its port.
+            var address = IdentityOf(instance).Identity;
+            repeats[address] = repeats.GetValueOrDefault(address) + 1;
+            var registration = RegistrationOf(instance, state, repeats[address], taken);
+            taken.Add(registration.Id);
+            return registration;
+        });
+    }
+
     /// <param name="ordinal">Counts the entries of a batch that have the same address and cluster.</param>
-    public Registration RegistrationOf(NacosInstance? instance, RegistryState state, int ordinal = 1)
+    /// <param name="taken">The ids of the earlier entries of that batch.</param>
+    public Registration RegistrationOf(
+        NacosInstance? instance,
+        RegistryState state,
+        int ordinal = 1,
+        IReadOnlySet<string>? taken = null
+    )
     {
         var (endpoint, identity) = IdentityOf(instance);
         identity = ordinal == 1 ? identity : identity with { Id = $"{identity.Id}:{ordinal}" };
+        var id = identity.IdIn(state, taken);
 
         // An update has enabled it, and its client still repeats the registration from before that.
         var wasEnabled =
-            identity.FindIn(state) is { Record.Said: InstanceState.Passing } known && known.AsSent()?.Enabled == false;
-        return new ForeignInstance(Service, identity.IdIn(state))
+            state.Instance(Service, id) is { Record.Said: InstanceState.Passing } known
+            && known.AsSent()?.Enabled == false;
+        return new ForeignInstance(Service, id)
         {
             Source = new(Api, JsonSerializer.Serialize(instance!, NacosJson.Default.NacosInstance))
             {

@@ -76,14 +76,9 @@ public static class RegistryPlanner
         {
             Require(state, service, id, generation);
         }
-        else if (known is null && state.CountInstances(service) >= RegistryLimits.InstancesPerService)
+        else if (known is null)
         {
-            throw new RegistryException(
-                RegistryErrorCode.TooMany,
-                $"{service} has {RegistryLimits.InstancesPerService} instances; more are not allowed.",
-                "service",
-                "Divide it into several services, such as one per region."
-            );
+            RequirePlaces(state, service, 1);
         }
 
         var number =
@@ -174,6 +169,19 @@ public static class RegistryPlanner
             IsAboutKnown = known is not null,
             Unchanged = isUnchanged ? known : null,
         };
+    }
+
+    internal static void RequirePlaces(RegistryState state, string service, int added)
+    {
+        if (state.CountInstances(service) + added > RegistryLimits.InstancesPerService)
+        {
+            throw new RegistryException(
+                RegistryErrorCode.TooMany,
+                $"{service} can have {RegistryLimits.InstancesPerService} instances; more are not allowed.",
+                "service",
+                "Divide it into several services, such as one per region."
+            );
+        }
     }
 
     /// <summary>
@@ -723,6 +731,9 @@ public sealed record RegistryPlan(TransactionOperation Transaction, IReadOnlyLis
     /// quota: a registry that cannot mark dead instances does more harm than a little more data.
     /// </summary>
     public bool IsAboutKnown { get; init; }
+
+    /// <inheritdoc cref="WriteCommand.IsBulk"/>
+    public bool IsBulk { get; init; }
 
     public RegistryPlan Requiring(IReadOnlyList<RequiredRight> required) => this with { Required = required };
 

@@ -112,6 +112,67 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
         return isResumed ? registered with { Revision = Store.View().Revision } : registered;
     }
 
+    /// <summary>
+    /// Registers and removes instances of a service in one write. Unchanged ones are left out, and so are the removals
+    /// of instances that this stream no longer holds.
+    /// </summary>
+    /// <param name="state">Has all writes that were acknowledged before the request.</param>
+    public async Task ReplaceAsync(
+        RegistryState state,
+        string service,
+        IEnumerable<Registration> wanted,
+        IEnumerable<string> unwanted,
+        int ttlSeconds
+    )
+    {
+        List<Registration> changed =
+        [
+            .. wanted
+                .Select(static one => one with { IsOnStream = true })
+                .Where(one => ClaimOf(one.Id) is not { } claim || !caller.IsCurrent(state, one, claim)),
+        ];
+        List<(string Id, long Generation)> removed =
+        [
+            .. from id in unwanted let claim = ClaimOf(id) where claim is not null select (id, claim.Generation),
+        ];
+
+        // A write that its call had cancelled could commit without the holder's knowledge.
+        if (changed is [var single] && removed.Count == 0)
+        {
+            // A fleet registers single instances, and these share their transactions.
+            await PutAsync(single, 0, ttlSeconds, CancellationToken.None);
+            return;
+        }
+
+        RequirePlaces(changed.Count(one => ClaimOf(one.Id) is null) - removed.Count);
+        var written = await caller.WriteAsync(
+            new(service, changed, removed),
+            _ownLease,
+            ttlSeconds,
+            CancellationToken.None
+        );
+        lock (_lock)
+        {
+            removed.ForEach(one => Drop((service, one.Id)));
+
+            // FindLosses may have dropped the former claims during the write.
+            foreach (var key in changed.Select(one => (service, one.Id)))
+            {
+                StopRenewingResumed(key);
+                (_held[key], _ownLease, TtlSeconds, _isInvalidated) = (written, written.Lease, ttlSeconds, true);
+                server.Holders.Set(key, this);
+            }
+        }
+
+        StreamClaim? ClaimOf(string id)
+        {
+            lock (_lock)
+            {
+                return _held.GetValueOrDefault((service, id));
+            }
+        }
+    }
+
     public async Task<long> ReportAsync(
         string service,
         string id,
@@ -424,20 +485,24 @@ public sealed class InstanceHolder(RegistryWriter caller, StreamServices server)
         }
     }
 
+    private void RequirePlaces(int added)
+    {
+        if (Count + added > RegistryLimits.InstancesPerStream)
+        {
+            throw new RegistryException(
+                RegistryErrorCode.TooMany,
+                $"A stream can have {RegistryLimits.InstancesPerStream} instances; more are not allowed.",
+                "instance",
+                "Open another stream."
+            );
+        }
+    }
+
     private WriteScope BeginWrite(InstanceKey key)
     {
         lock (_lock)
         {
-            if (_held.Count >= RegistryLimits.InstancesPerStream && !_held.ContainsKey(key))
-            {
-                throw new RegistryException(
-                    RegistryErrorCode.TooMany,
-                    $"The stream has {RegistryLimits.InstancesPerStream} instances; more are not allowed.",
-                    "instance",
-                    "Open another stream."
-                );
-            }
-
+            RequirePlaces(_held.ContainsKey(key) ? 0 : 1);
             _writing = key;
             return new(this, key);
         }
