@@ -197,7 +197,9 @@ public sealed class CallerAuthenticator(
             ? logins.IdentifyAsync(token, cancellation)
             : machines.IdentifyAsync(token, address, cancellation);
 
-    private async ValueTask<(Caller?, AuthRefusal)> ByTokenAsync(
+    /// <summary>Identifies the user of a token of this issuer.</summary>
+    /// <param name="http">Null if the check need not wait for its turn.</param>
+    public async ValueTask<(Caller? Caller, AuthRefusal Refusal)> ByTokenAsync(
         TokenIssuer issuer,
         string token,
         HttpContext? http,

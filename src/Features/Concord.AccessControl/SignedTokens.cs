@@ -27,6 +27,7 @@ namespace Concord.AccessControl;
 public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider time, string use = "") : TokenIssuer
 {
     private const byte Version = 1;
+    private const byte EarlyVersion = 2;
     private const int UserOffset = 33;
     private const int SignatureBytes = 24;
 
@@ -51,6 +52,12 @@ public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider tim
 
     private sealed record Derived(TokenKey Of, byte[] Key);
 
+    /// <summary>
+    /// Tokens can be issued while access control is off, for the key that enabling it will make. The hash of the user's
+    /// password signs them. That hash is in old backups too, so they count only until that first key is replaced.
+    /// </summary>
+    public bool AllowsEarly { get; init; }
+
     public override string Issue(AuthState state, string user) =>
         Issue(state, user, BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))));
 
@@ -58,10 +65,11 @@ public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider tim
     public string Issue(AuthState state, string user, long id)
     {
         var key = state.Key
+            ?? EarlyKey(state, user, state.LastKeyNumber + 1)
             ?? throw new InvalidOperationException("A token cannot be issued while access control is off.");
         var name = Encoding.UTF8.GetBytes(user);
         var token = new byte[UserOffset + name.Length + SignatureBytes];
-        token[0] = Version;
+        token[0] = state.Key is null ? EarlyVersion : Version;
         BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(1), key.Number);
         BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(9), state.Revision);
         BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(17), time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -105,7 +113,7 @@ public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider tim
         if (
             Base64Url.DecodeFromChars(token, bytes, out _, out var length) != OperationStatus.Done
             || length <= UserOffset + SignatureBytes
-            || bytes[0] != Version
+            || bytes[0] is not (Version or EarlyVersion)
             // Decoding ignores spaces. With spaces, one token would have any number of forms, and each would be
             // remembered.
             || Base64Url.GetEncodedLength(length) != token.Length
@@ -122,7 +130,11 @@ public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider tim
 
         var signed = bytes.AsSpan(0, length - SignatureBytes);
         Span<byte> signature = stackalloc byte[SignatureBytes];
-        if (Key(state, number) is not { } key)
+        var name = Encoding.UTF8.GetString(signed[UserOffset..]);
+        if (
+            Key(state, number) is not { } shared
+            || (bytes[0] == Version ? shared : EarlyKey(state, name, number)) is not { } key
+        )
         {
             return TokenVerdict.Bad(AuthRefusal.InvalidToken);
         }
@@ -140,7 +152,6 @@ public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider tim
         }
 
         // All tokens of a user share one copy of the name.
-        var name = Encoding.UTF8.GetString(signed[UserOffset..]);
         var caller = new Caller(
             state.User(name)?.Name ?? name,
             BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(9))
@@ -171,6 +182,13 @@ public sealed class SignedTokens(ulong clusterId, TimeSpan ttl, TimeProvider tim
             ? key
             : null;
     }
+
+    private TokenKey? EarlyKey(AuthState state, string user, long number) =>
+        AllowsEarly
+        && state.FormerKey is null
+        && state.User(user) is { HasNoPassword: false, PasswordHash: [_, ..] hash }
+            ? new(number, Encoding.UTF8.GetBytes(hash), MadeUnixSeconds: 0)
+            : null;
 
     private void Sign(TokenKey key, ReadOnlySpan<byte> token, Span<byte> signature)
     {

@@ -71,6 +71,9 @@ internal sealed class JavaClient(Uri server) : IDisposable
         await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>The status of a stream that has ended.</summary>
+    public StatusCode EndStatus() => _stream!.GetStatus().StatusCode;
+
     public void Dispose()
     {
         _stream?.Dispose();

@@ -17,6 +17,7 @@ internal sealed class NacosApi(
     AnonymousStreams anonymousStreams,
     IStore store,
     CallerAuthenticator callers,
+    PasswordVerifier passwords,
     TokenIssuer tokens,
     TokenKeyRotation keys,
     ServerOptions options
@@ -27,13 +28,16 @@ internal sealed class NacosApi(
     /// <summary>Escapes can triple the largest content. A poll for 3,000 data ids is shorter.</summary>
     private const int FormBytesMax = 3 * DubboMetadata.ContentBytesMax;
 
-    /// <summary>
-    /// Without access control there is no key to sign a token. Clients sign in again this soon, so that they have a
-    /// real one before their leases end when it is enabled.
-    /// </summary>
-    private static readonly TimeSpan RenewPlaceholderAfter = TimeSpan.FromSeconds(5);
+    /// <summary>Without access control, a client's user may be added later. It needs a token soon after.</summary>
+    private static readonly TimeSpan RenewEarlyAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>Half the real lifetime, because clients look at their clock only now and then.</summary>
+    /// <summary>A wrong password is answered late, and must not delay a client that needs none.</summary>
+    private static readonly TimeSpan EarlyCheckMax = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// Half the lifetime of other tokens, because clients look at their clock only now and then. It is also the time
+    /// after which a client replaces a token that is refused.
+    /// </summary>
     private readonly TimeSpan _renewAfter =
         (AuthTokenOption.Parse(options.AuthToken) is { IsSimple: false } jwt ? jwt.Ttl : options.AuthTokenTtl) / 2;
 
@@ -98,7 +102,7 @@ internal sealed class NacosApi(
         var (token, renewAfter) =
             store.View.Auth.IsEnabled ? (await IssueAsync(http.Context(), user, password), _renewAfter)
             : MachineTokens.HasShape(password) ? (password, _renewAfter)
-            : ("none", RenewPlaceholderAfter);
+            : (await IssueEarlyAsync(http.Context(), user, password) ?? "none", RenewEarlyAfter);
         await http.RespondAsync(
             new JsonObject
             {
@@ -108,6 +112,28 @@ internal sealed class NacosApi(
                 ["username"] = user,
             }
         );
+    }
+
+    /// <summary>A token that becomes valid when access control is enabled. Null unless the password is right.</summary>
+    private async Task<string?> IssueEarlyAsync(RequestContext request, string user, string password)
+    {
+        var state = store.View.Auth;
+        if (state.User(user) is not { HasNoPassword: false } known || !store.Has(Feature.NacosTokens))
+        {
+            return null;
+        }
+
+        using var limit = new CancellationTokenSource(EarlyCheckMax, store.Time);
+        try
+        {
+            var isGood = await passwords.VerifyAsync(user, known, password, request.Address, limit.Token);
+            return isGood ? clients.Tokens.Issue(state, user) : null;
+        }
+        catch (Exception e) when (e is OperationCanceledException or TooManySignInsException)
+        {
+            // The check goes on, and the client's next sign-in finds its result.
+            return null;
+        }
     }
 
     private async Task<string> IssueAsync(RequestContext request, string user, string password)
@@ -126,14 +152,15 @@ internal sealed class NacosApi(
                 request.Address,
                 request.Cancellation
             );
+            var issuer = store.Has(Feature.NacosTokens) ? clients.Tokens : tokens;
             return !isGood ? throw Refused(AuthRefusal.WrongPassword)
-                : !tokens.CanIssue
+                : !issuer.CanIssue
                     ? throw AdapterErrors.Invalid(
                         "This member has no key to sign tokens.",
                         "password",
                         "Use a token from 'concord token create' as the password."
                     )
-                : await tokens.IssueAsync(
+                : await issuer.IssueAsync(
                     await keys.RenewAsync(state, request.Cancellation),
                     user,
                     request.Address,

@@ -19,7 +19,7 @@ namespace Concord.Api.Compatible.Nacos;
 /// </summary>
 internal sealed class NacosBypass(
     IStore store,
-    CallerAuthenticator callers,
+    NacosCallers callers,
     AdmissionControl admission,
     BypassCounts counts,
     ILogger<NacosBypass> logger
@@ -76,7 +76,7 @@ internal sealed class NacosBypass(
             case "ConfigQueryRequest" or "ConfigBatchListenRequest" or "InstanceRequest":
                 caller =
                     auth.IsEnabled && AdapterCredentials.From(request.Token()) is RequestCredentials.Token token
-                        ? callers.Recall(auth, new(TokenId.Of(token.Text), ""))
+                        ? callers.Recall(auth, TokenId.Of(token.Text))
                         : null;
                 return !auth.IsEnabled || caller is not null;
             default:

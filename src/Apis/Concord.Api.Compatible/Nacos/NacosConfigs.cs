@@ -9,6 +9,9 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
 {
     private static readonly TimeSpan LeaderCheckInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>The pauses before a notice is repeated. Together they outlast the three seconds of a read.</summary>
+    private static readonly int[] RepeatAfterMs = [250, 1000, 4000];
+
     public async Task QueryAsync(NacosCall call)
     {
         var content = await documents.DeliverAsync(call.Context, NameOf(call));
@@ -70,7 +73,7 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
             }
         }
 
-        var (connection, listener) = (call.Connection, new NacosListener(call.Context.Caller));
+        var (connection, listener) = (call.Connection, new NacosListener(call.Context.Caller, md5 != held));
         connection.Subscribe(key, call.Context, async (context, end) =>
         {
             connection.Listeners[key] = listener;
@@ -109,7 +112,12 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
                     {
                         (known, replaced) = (Md5Of(content), known);
                         listener.Know(known, replaced);
-                        await connection.PushAsync("ConfigChangeNotifyRequest", () => Echo(key));
+                        listener.ExpectListen();
+                        await NotifyAsync();
+                        if (listener.MayHaveMissedNotice)
+                        {
+                            connection.Subscribe(listener, context, (_, stop) => RepeatAsync(stop));
+                        }
                     }
                 }
                 catch (RequestException e) when (NacosDocuments.ConcernsOneName(e))
@@ -121,6 +129,22 @@ internal sealed class NacosConfigs(NacosDocuments documents, NamedViews views, T
                 }
             }
         }
+
+        async Task RepeatAsync(CancellationToken end)
+        {
+            foreach (var pause in RepeatAfterMs)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(pause), time, end);
+                if (!listener.MayHaveMissedNotice)
+                {
+                    return;
+                }
+
+                await NotifyAsync();
+            }
+        }
+
+        Task NotifyAsync() => connection.PushAsync("ConfigChangeNotifyRequest", () => Echo(key));
     }
 
     private static string Md5Of(NacosContent? content) => content?.Text.Md5 ?? "";

@@ -54,6 +54,9 @@ internal sealed class NacosStreams(
             ? anonymousStreams.Add(() => _ = ending.CancelAsync())
             : null;
         var isClosedByClient = false;
+
+        // Python's client connects again only if its stream ends with an error.
+        context.Status = new(StatusCode.Unavailable, "Connect again.");
         try
         {
             var pushes = new NacosPushes(http);
@@ -100,7 +103,7 @@ internal sealed class NacosStreams(
         }
         catch (Exception e) when (e is OperationCanceledException or IOException || ApiError.In(e) is not null)
         {
-            context.Status = new(StatusCode.Unavailable, ApiError.In(e)?.Text() ?? "Connect again.");
+            context.Status = new(StatusCode.Unavailable, ApiError.In(e)?.Text() ?? context.Status.Detail);
         }
 
         if (isClosedByClient)
