@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Documents.Formats;
 
@@ -11,29 +10,17 @@ internal readonly record struct ImportFile(string File, ImportTarget Target, Doc
 /// <summary>A file that is not imported, and why.</summary>
 internal readonly record struct SkippedFile(string File, string Reason);
 
-/// <summary>The files to import, in order of their names, and those that are left out.</summary>
-internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IReadOnlyList<SkippedFile> Skipped)
+/// <summary>Finds the files to import, in order of their names.</summary>
+internal static partial class ImportFiles
 {
-    public static async Task<ImportFiles> FindAsync(
-        Invocation call,
-        string source,
-        DocumentFormat format,
-        Scope scope,
-        CancellationToken stop
-    )
+    public static async Task<List<ImportFile>> FindAsync(ImportJob job, CancellationToken stop)
     {
+        var (call, source, scope, (format, _, _)) = job;
         if (File.Exists(source))
         {
             var known = format != DocumentFormat.Unspecified ? format : DocumentFiles.FormatByName(source);
             var target = await ImportTarget.FindAsync(call, source, scope, stop);
-            return target.IsInScope(scope)
-                ? new([new(source, target, known)], [])
-                : throw new CommandException(
-                    ExitCode.Usage,
-                    $"'{source}' is for the environment {target.Path.Environment}, not {scope.Environment}.",
-                    $"Import it to {scope.Application}/default: it goes to the environment in its file name. Or put it "
-                        + $"where you want it: concord config put {scope.Application}/{scope.Environment} --file FILE"
-                );
+            return [new(source, target.Within(scope, source), known)];
         }
 
         if (!Directory.Exists(source))
@@ -50,28 +37,24 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
             );
         }
 
-        return await FindInAsync(call, source, scope, stop);
+        return await FindInAsync(job, stop);
     }
 
     /// <summary>
     /// Finds the files of a directory, without its subdirectories. Names with a dot at the start belong to editors and
     /// version control.
     /// </summary>
-    private static async Task<ImportFiles> FindInAsync(
-        Invocation call,
-        string directory,
-        Scope scope,
-        CancellationToken stop
-    )
+    private static async Task<List<ImportFile>> FindInAsync(ImportJob job, CancellationToken stop)
     {
-        var found = new List<ImportFile>();
-        var skipped = SkippedFolders(directory, scope);
+        var (call, directory, scope, _) = job;
+        var (found, skipped) = (new List<ImportFile>(), job.Skipped);
+        skipped.AddRange(SkippedFolders(directory, scope));
         var isProject =
             Directory.EnumerateFiles(directory, "*.??proj").Any()
             || File.Exists(Path.Join(directory, "appsettings.json"));
         if (ExportIn(directory) is { } advice)
         {
-            call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), advice);
+            job.RefuseUnlessConfirmed([$"{directory}: {advice}"]);
         }
 
         foreach (var file in Directory.GetFiles(directory).Order(StringComparer.Ordinal))
@@ -129,9 +112,8 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
             }
         }
 
-        RefuseTwice(found, scope);
         return found.Count > 0
-            ? new(found, skipped)
+            ? found
             : throw new CommandException(
                 ExitCode.Usage,
                 $"'{directory}' holds no file to import.",
@@ -189,27 +171,4 @@ internal sealed partial record ImportFiles(IReadOnlyList<ImportFile> Found, IRea
         Path.GetFileName(file) is var name && name.Equals("global.json", StringComparison.OrdinalIgnoreCase)
             ? SdkSettings().IsMatch(await File.ReadAllTextAsync(file, stop))
             : ToolFile().IsMatch(name);
-
-    private static void RefuseTwice(List<ImportFile> found, Scope scope)
-    {
-        // A file of Spring's default profile is refused later, with a remedy that fits it.
-        var twice = found
-            .Where(static file =>
-                !file.Target.IsOfDefaultProfile || file.Format is not (DocumentFormat.Yaml or DocumentFormat.Properties)
-            )
-            .GroupBy(static file => file.Target.Identity)
-            .FirstOrDefault(static group => group.Count() > 1);
-        if (twice is not null)
-        {
-            throw new CommandException(
-                ExitCode.Usage,
-                $"{string.Join(" and ", twice.Select(file => file.File))} "
-                    + $"would both become {twice.First().Target.Path}.",
-                twice.Any(file => file.Target.IsOfEnvironment)
-                && ImportTarget.EnvironmentOf(scope.Environment!) != "default"
-                    ? $"Import to {scope.Application}/default: then each file goes to the environment in its file name."
-                    : "Put them together into one file, keep one of them, or give them different names."
-            );
-        }
-    }
 }
