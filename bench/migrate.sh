@@ -33,9 +33,9 @@ measure() {
 
 echo '| Step | Seconds |'
 echo '|---|---:|'
-measure migrate migrate --from spring "$WORK/repository" --secrets --exit-code
+measure migrate migrate --from spring "$WORK/repository"
 measure publish config publish --all -m 'Migrate'
-measure 'migrate again' migrate --from spring "$WORK/repository" --secrets --exit-code
-measure compare migrate --from spring "$WORK/repository" --secrets --exit-code --dry-run --compare-with "$OLD" \
+measure 'migrate again' migrate --from spring "$WORK/repository"
+measure compare migrate --from spring "$WORK/repository" --dry-run --compare-with "$OLD" \
   --profile stage
 [ "$("$CLI" config get service1/prod own:key1 -o value)" = from-shared-prod ]

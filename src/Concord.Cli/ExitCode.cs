@@ -25,7 +25,7 @@ internal enum ExitCode
 
     NotPermitted = 6,
 
-    /// <summary>There are differences, and the call asked for an exit code that says so.</summary>
+    /// <summary>A migration has differences, or another command has some and was asked to say so.</summary>
     Differences = 7,
 
     /// <summary>

@@ -203,7 +203,7 @@ public sealed class MigratedServiceTests
             "--from",
             system,
             export.Path,
-            "--secrets",
+            "--confirm=differences",
             .. system == "consul" ? (string[])["--prefix", "settings"] : [],
         ]);
         await host.CliAsync("config", "publish", "--all", "-m", "test");

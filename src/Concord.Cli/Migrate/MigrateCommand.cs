@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Concord.Cli.Config;
+using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Cli.Snapshot;
+using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Documents.Foreign;
 using Concord.Migration.Comparing;
@@ -15,6 +17,9 @@ namespace Concord.Cli.Migrate;
 
 internal sealed class MigrateCommand : CliCommand
 {
+    private const string Differences = "differences";
+    private const int NamesShown = 5;
+
     private readonly Argument<string> _path = new("PATH")
     {
         Description = "The export: a folder, a zip archive or a file",
@@ -52,7 +57,7 @@ internal sealed class MigrateCommand : CliCommand
     private readonly Option<string[]> _exclude = Several(
         "--exclude",
         "PATTERN",
-        "Leave out this file or folder; * stands for any text"
+        "Leave out this file or folder, or this name or namespace of the old server; * stands for any text"
     );
     private readonly Option<string[]> _searchPaths = Several(
         "--search-paths",
@@ -73,15 +78,26 @@ internal sealed class MigrateCommand : CliCommand
     private readonly Option<string?> _encoding = DocumentFiles.EncodingOption();
     private readonly Option<bool> _secrets = new("--secrets")
     {
-        Description = "Store the values that look like credentials as secrets",
+        Description = "Has no effect: values that look like passwords always become secrets",
     };
+    private readonly Option<string[]> _secretKeys = SecretKeysOption.Create();
+    private readonly Option<string[]> _plainKeys = Several(
+        "--plain-key",
+        "KEY",
+        "Store this key or group in clear, although it looks like a password; * stands for any text"
+    );
+    private readonly Option<bool> _showValues = new("--show-values")
+    {
+        Description = "Print the values that differ, except those of secrets",
+    };
+    private readonly ConfirmOption _confirm = new(Differences);
     private readonly Option<bool> _force = new("--force")
     {
         Description = "Replace configurations that exist with other content",
     };
     private readonly Option<bool> _exitCode = new("--exit-code")
     {
-        Description = "Exit with 7 if a service gets another value than before, or if a name was not compared",
+        Description = "Make the drafts despite differences, but still exit with 7",
     };
     private readonly CompareOptions _compare = new();
 
@@ -93,7 +109,9 @@ internal sealed class MigrateCommand : CliCommand
         Add(_compare.Url);
         Add(_compare.Credentials);
         Add(_dryRun);
-        Add(_secrets);
+        Add(_showValues);
+        Add(_secretKeys);
+        Add(_plainKeys);
         Add(_environment);
         Add(_applications);
         Add(_profiles);
@@ -104,8 +122,10 @@ internal sealed class MigrateCommand : CliCommand
         Add(_exclude);
         Add(_encoding);
         Add(_force);
+        Add(_confirm);
         Add(_exitCode);
-        Add(Question.YesOption("Do not ask about credentials"));
+        Add(_secrets);
+        Add(ConfirmOption.YesOption());
         Add(OutputOption.TableOrJson());
         OnlyFor(_compare.Url, "spring", "nacos", "apollo", "consul");
         OnlyFor(_prefix, "consul");
@@ -117,7 +137,7 @@ internal sealed class MigrateCommand : CliCommand
     public override IReadOnlyList<string> Examples { get; } =
     [
         "concord migrate --from spring ./config-repository --compare-with http://config:8888 --dry-run",
-        "concord migrate --from nacos nacos_config_export.zip --environment prod --secrets",
+        "concord migrate --from nacos nacos_config_export.zip --environment prod --secret-key db.pin",
     ];
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
@@ -133,69 +153,59 @@ internal sealed class MigrateCommand : CliCommand
         }
 
         var old = await _compare.AskAsync(call, source, export, options, stop);
-        var clear = call.Get(_secrets) ? old?.Decrypted() : null;
+        var clear = old?.Decrypted();
         if (clear is { Count: > 0 })
         {
             source = Read(call, clear.PutInto(export), options, stop);
         }
 
+        var choice = new SecretChoice(call.Get(_secretKeys) ?? [], call.Get(_plainKeys) ?? []);
         var plan = Protected(progress => Planner.Plan(source, present.ToState(), progress));
-        var credentials = plan.Documents.Sum(static one => one.Credentials.Count);
-        var encrypts =
-            call.Get(_secrets)
-            || (
-                credentials > 0
-                && !call.Get(_dryRun)
-                && Question.CanAsk(call)
-                && await Question.AskAsync(
-                    call,
-                    $"Store the values that look like credentials ({credentials}) as secrets?",
-                    stop
-                )
-            );
-        if (!call.Get(_force) && present.MayBeMerged(plan) && await ConflictsAsync(plan))
+        var drafts = await WriteAsync(call, plan, isDryRun: true, stop);
+        if (!call.Get(_force) && present.MayBeMerged(plan) && drafts.Any(IsConflict))
         {
             // Only the server can tell whether the values are equal, because it alone knows the secrets.
             var merged = Protected(progress => Planner.PlanMerged(source, present.ToState(), progress));
-            plan = await ConflictsAsync(merged) ? plan : merged;
+            var tried = await WriteAsync(call, merged, isDryRun: true, stop);
+            (plan, drafts) = tried.Any(IsConflict) ? (plan, drafts) : (merged, tried);
         }
 
-        var drafts = await WriteAsync(call, plan, encrypts, call.Get(_dryRun), stop);
+        if (!call.Get(_force) && !call.Get(_dryRun) && drafts.Any(IsConflict))
+        {
+            var paths = drafts.Where(IsConflict).Select(static one => one.Path.ToString());
+            throw new CommandException(
+                ExitCode.Conflict,
+                $"This would replace other content of {Some(paths)}.",
+                "Compare the two, or overwrite it with --force."
+            );
+        }
+
         plan = plan.ConfirmedBy(present.With(Having(plan, drafts, DraftEffect.Created, DraftEffect.Changed)));
-        var report = MigrationReport.Of(source, plan, drafts, encrypts) with { DryRun = call.Get(_dryRun) };
+        var report = MigrationReport.Of(source, plan, drafts);
         report = old is null
             ? report.WithoutOldServer(source)
-            : Compared(call, report, old, source, present, plan, drafts);
-        if (!report.DryRun && drafts.Any(static one => one.Effect != DraftEffect.AlreadyPublished))
-        {
-            report = report with
-            {
-                PublishCommand = $"concord config publish --all -m 'Migrate from {call.Get(_from)}'",
-            };
-            var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
-            report = report.WithNotesOnOwnDrafts(own, drafts);
-        }
-
-        if (call.WantsJson)
-        {
-            call.WriteJson(report, OutputJson.Pretty.MigrationReport);
-        }
-        else
-        {
-            MigrationPrinter.Print(call.Screen, report);
-        }
-
-        var isProved = report.Differences.Count == 0 && report.NotCompared.Count == 0;
-        return call.Get(_exitCode) && !isProved ? ExitCode.Differences : ExitCode.Ok;
+            : await CompareAsync(call, report, old, source, present, plan, drafts, stop);
+        report = call.Get(_showValues)
+            ? report.Hiding(choice.ConcernsSecret(plan), SecretMask.Hidden)
+            : report.Hiding(static _ => true, "(hidden)");
+        return await FinishAsync(call, report, plan, drafts, stop);
 
         MigrationPlan Protected(Func<Action<int>, MigrationPlan> planner)
         {
             var made = Plan(call, source, planner, stop);
-            return clear?.Protect(made) ?? made;
+            return choice.Apply(clear?.Protect(made) ?? made);
         }
+    }
 
-        async Task<bool> ConflictsAsync(MigrationPlan tried) =>
-            (await WriteAsync(call, tried, encrypts, isDryRun: true, stop)).Any(IsConflict);
+    private static string Some(IEnumerable<string> names) =>
+        names.ToList() is var all && all.Count > NamesShown
+            ? $"{string.Join(", ", all.Take(NamesShown))} and {all.Count - NamesShown} more"
+            : string.Join(", ", all);
+
+    private static Task<bool> AskAsync(Invocation call, MigrationReport report, CancellationToken stop)
+    {
+        MigrationPrinter.PrintFindings(call.Screen, report);
+        return Question.AskAsync(call, "Make the drafts despite these findings?", stop);
     }
 
     private static bool IsConflict(BulkDraft draft) => draft is { Effect: DraftEffect.Changed, OnlyAdds: false };
@@ -222,18 +232,58 @@ internal sealed class MigrateCommand : CliCommand
             }
         });
 
+    /// <summary>Makes the drafts if the result is proved or confirmed, and prints the report.</summary>
+    private async Task<ExitCode> FinishAsync(
+        Invocation call,
+        MigrationReport report,
+        MigrationPlan plan,
+        IReadOnlyList<BulkDraft> drafts,
+        CancellationToken stop
+    )
+    {
+        var isAccepted =
+            report.IsProved()
+            || _confirm.Words(call).Contains(Differences)
+            || call.Get(_exitCode)
+            || (!call.Get(_dryRun) && Question.CanAsk(call) && await AskAsync(call, report, stop));
+        report = report with { DryRun = call.Get(_dryRun) || !isAccepted };
+        if (!report.DryRun && drafts.Any(static one => one.Effect != DraftEffect.AlreadyPublished))
+        {
+            var made = await WriteAsync(call, plan, isDryRun: false, stop);
+            var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
+            report = report.WithNotesOnOwnDrafts(own, made) with
+            {
+                PublishCommand = $"concord config publish --all -m 'Migrate from {call.Get(_from)}'",
+            };
+        }
+
+        if (call.WantsJson)
+        {
+            call.WriteJson(report, OutputJson.Pretty.MigrationReport);
+        }
+        else
+        {
+            var hint = call.Get(_showValues) ? "" : " --show-values prints the values.";
+            var refusal = isAccepted ? null : $"Correct the findings, or go on with --confirm {Differences}.{hint}";
+            MigrationPrinter.Print(call.Screen, report, refusal);
+        }
+
+        return isAccepted && (report.IsProved() || !call.Get(_exitCode)) ? ExitCode.Ok : ExitCode.Differences;
+    }
+
     /// <summary>
     /// A dry run with a conflict stands for no drafts, so it compares what Concord has. Planned documents that the
     /// server has found equal stand in for its own, because they have the secrets in clear.
     /// </summary>
-    private MigrationReport Compared(
+    private async Task<MigrationReport> CompareAsync(
         Invocation call,
         MigrationReport report,
         OldServer old,
         SourceSet source,
         PresentSettings present,
         MigrationPlan plan,
-        IReadOnlyList<BulkDraft> drafts
+        IReadOnlyList<BulkDraft> drafts,
+        CancellationToken stop
     )
     {
         var keepsPresent = !call.Get(_force) && drafts.Any(IsConflict);
@@ -246,13 +296,28 @@ internal sealed class MigrateCommand : CliCommand
         var isServed =
             !present.HasDrafts && used.TrueForAll(static one => one.Second.Effect == DraftEffect.AlreadyPublished);
         var compared = present.With(used.Select(static one => one.First));
-        var served = present.WithoutDrafts().With(Having(plan, drafts, DraftEffect.AlreadyPublished));
-        var comparison = old.Compare(compared, SecretMask.IsIn);
-        comparison = comparison with
+        var secrets = new StoredSecrets();
+        var comparison = old.Compare(compared, secrets);
+        if (await secrets.LoadAsync(call, present.Published, stop))
         {
-            Differences = [.. comparison.Differences, .. PendingDrafts.Of(source, served, compared)],
-        };
-        return report.With(comparison, new(call.Get(_compare.Url)!, comparison.Names, isServed));
+            comparison = old.Compare(compared, secrets);
+        }
+
+        // This is the check before the switch. Any other run has drafts as its purpose, as has a part that only adds.
+        if (call.Get(_dryRun) && !call.Get(_force))
+        {
+            var harmless = used.Where(static one =>
+                one.Second.Effect == DraftEffect.AlreadyPublished
+                || (one.Second.OnlyAdds && !NameList.IsList(one.First.Path))
+            );
+            var served = present.WithoutDrafts().With(harmless.Select(static one => one.First));
+            comparison = comparison with
+            {
+                Differences = [.. comparison.Differences, .. PendingDrafts.Of(source, served, compared)],
+            };
+        }
+
+        return report.With(comparison, call.Get(_compare.Url)!, isServed);
     }
 
     private Export Open(Invocation call)
@@ -301,18 +366,13 @@ internal sealed class MigrateCommand : CliCommand
     private async Task<IReadOnlyList<BulkDraft>> WriteAsync(
         Invocation call,
         MigrationPlan plan,
-        bool encrypts,
         bool isDryRun,
         CancellationToken stop
     )
     {
         var documents = plan.Documents.ToDictionary(
             static one => one.Path.ToClient(),
-            one =>
-                one.Document.ToClient() with
-                {
-                    SecretKeys = encrypts ? [.. one.Secrets, .. one.Credentials] : one.Secrets,
-                }
+            static one => one.Document.ToClient() with { SecretKeys = [.. one.Secrets, .. one.Credentials] }
         );
         using var progress = new Progress(call.Host, "Sending");
         progress.Show($"{documents.Count} documents");
@@ -322,6 +382,24 @@ internal sealed class MigrateCommand : CliCommand
             DryRun = isDryRun,
             Force = call.Get(_force),
         };
-        return await call.PatientClient.Bulk.PutDraftsAsync(documents, options, stop);
+        try
+        {
+            return await call.PatientClient.Bulk.PutDraftsAsync(documents, options, stop);
+        }
+        catch (ConcordServerException refused) when (refused.Code == "no_master_key")
+        {
+            var keys = documents.SelectMany(
+                static one => one.Value.SecretKeys!,
+                static (one, key) => $"{key} in {one.Key}"
+            );
+            throw new CommandException(
+                ServerErrors.ExitCodeOf(refused),
+                $"The server has no master key, so it cannot store these secrets: {Some(keys)}.",
+                $"{refused.Remedy} For a key that only looks like a password, add --plain-key KEY."
+            )
+            {
+                Code = refused.Code,
+            };
+        }
     }
 }

@@ -12,7 +12,8 @@ internal static class MigrationPrinter
     private const int ApplicationsShown = 40;
     private const int SourcesShown = 10;
 
-    public static void Print(Screen screen, MigrationReport report)
+    /// <param name="refusal">What to do, if the findings stop the migration.</param>
+    public static void Print(Screen screen, MigrationReport report, string? refusal)
     {
         PrintApplications(screen, report);
         PrintNames(screen, report.Names);
@@ -20,12 +21,12 @@ internal static class MigrationPrinter
         PrintRemarks(screen, "Notes", report.Notes);
         PrintRemarks(
             screen,
-            "Credentials",
+            "Secrets",
             from document in report.Documents
             from key in document.Credentials
             select new Remark(
                 $"{document.Path}  {key}",
-                $"These look like credentials. To encrypt them, add --secrets{(report.DryRun ? "" : " --force")}."
+                "These look like passwords, and become secrets. Correct the list with --secret-key and --plain-key."
             )
         );
         PrintRemarks(
@@ -36,11 +37,30 @@ internal static class MigrationPrinter
             select new Remark(
                 document.Path.ToString(),
                 report.DryRun
-                    ? "These have other content. Replacing it needs --force."
+                    ? "These have other content, which only --force replaces."
                     : "The drafts replace other content."
             )
         );
         PrintRemarks(screen, "Not in the export", report.NotInExport);
+        PrintFindings(screen, report);
+        screen.Line();
+        var drafts = report.Documents.Count(static one => one.Effect is "created" or "changed");
+        var unchanged = report.Documents.Count > drafts ? $", {report.Documents.Count - drafts} unchanged" : "";
+        screen.Line(
+            refusal is not null ? $"No drafts made. {refusal}"
+            : report.DryRun ? $"Dry run: {Counted(drafts, "draft")} to make{unchanged}."
+            : $"{Counted(drafts, "draft")} made{unchanged}."
+        );
+        if (report.PublishCommand is { } command)
+        {
+            screen.Line("Publish:  ", Ink.Strong(command));
+        }
+
+        PrintResult(screen, report);
+    }
+
+    public static void PrintFindings(Screen screen, MigrationReport report)
+    {
         PrintRemarks(screen, "Not compared", report.NotCompared);
         if (report.Names.Count > 0)
         {
@@ -52,21 +72,6 @@ internal static class MigrationPrinter
         {
             PrintDifferences(screen, "Differences", report.Differences);
         }
-
-        screen.Line();
-        var drafts = report.Documents.Count(static one => one.Effect is "created" or "changed");
-        var unchanged = report.Documents.Count > drafts ? $", {report.Documents.Count - drafts} unchanged" : "";
-        screen.Line(
-            report.DryRun
-                ? $"Dry run: {Counted(drafts, "draft")} to make{unchanged}."
-                : $"{Counted(drafts, "draft")} made{unchanged}."
-        );
-        if (report.PublishCommand is { } command)
-        {
-            screen.Line("Publish:  ", Ink.Strong(command));
-        }
-
-        PrintResult(screen, report);
     }
 
     private static void PrintApplications(Screen screen, MigrationReport report)
@@ -181,11 +186,19 @@ internal static class MigrationPrinter
             results.Add($"{report.NotCompared.Count} not compared");
         }
 
+        var result = results.Count == 0 ? "no differences" : string.Join(", ", results);
+        var (equal, unseen) = ("", "");
+        if (report.ComparedWith is { } server)
+        {
+            equal = results.Count == 0 ? "" : $"{server.Equal} equal, ";
+            result += server.Excluded.Count > 0 ? $", {server.Excluded.Count} left out by --exclude" : "";
+            unseen = $" The old server cannot show: {string.Join("; ", server.Unseen)}.";
+        }
+
         screen.Line(
-            $"Compared {what}: ",
-            results.Count == 0
-                ? new Ink("no differences.", Palette.Added)
-                : new($"{string.Join(", ", results)}.", Palette.Warning)
+            $"Compared {what}: {equal}",
+            new Ink($"{result}.", results.Count == 0 ? Palette.Added : Palette.Warning),
+            unseen
         );
     }
 

@@ -8,7 +8,7 @@ namespace Concord.Cli.Migrate;
 
 /// <param name="Effect">created, changed, alreadyDrafted or alreadyPublished.</param>
 /// <param name="Secrets">The keys that this run marks as secret.</param>
-/// <param name="Credentials">The keys that look like credentials, and that it does not mark.</param>
+/// <param name="Credentials">Those of them that it has taken for credentials.</param>
 /// <param name="OnlyAdds">The change keeps all that the configuration has, so it needs no --force.</param>
 internal sealed record MigratedDocument(
     ConfigurationPath Path,
@@ -23,7 +23,17 @@ internal sealed record MigratedName(string Name, IReadOnlyList<string> Documents
 
 /// <param name="Names">The number of names whose answers were compared.</param>
 /// <param name="WithPublished">Concord's side was what it serves now, without any draft.</param>
-internal sealed record ComparedServer(string Url, int Names, bool WithPublished);
+/// <param name="Equal">The number of those names without a difference.</param>
+/// <param name="Excluded">What the operator has left out.</param>
+/// <param name="Unseen">What the API of the old server cannot show.</param>
+internal sealed record ComparedServer(
+    string Url,
+    int Names,
+    bool WithPublished,
+    int Equal,
+    IReadOnlyList<string> Excluded,
+    IReadOnlyList<string> Unseen
+);
 
 /// <summary>The result of a migration, and its JSON form.</summary>
 internal sealed record MigrationReport(
@@ -52,20 +62,15 @@ internal sealed record MigrationReport(
     public string? PublishCommand { get; init; }
 
     /// <param name="drafts">The server's answer for each document of the plan, in the same order.</param>
-    public static MigrationReport Of(
-        SourceSet source,
-        MigrationPlan plan,
-        IReadOnlyList<BulkDraft> drafts,
-        bool encrypts
-    )
+    public static MigrationReport Of(SourceSet source, MigrationPlan plan, IReadOnlyList<BulkDraft> drafts)
     {
         var documents = plan.Documents.Zip(drafts, (planned, draft) =>
             new MigratedDocument(
                 draft.Path,
                 JsonNamingPolicy.CamelCase.ConvertName(draft.Effect.ToString()),
                 planned.Sources,
-                encrypts ? [.. planned.Secrets, .. planned.Credentials] : planned.Secrets,
-                encrypts ? [] : planned.Credentials,
+                [.. planned.Secrets, .. planned.Credentials],
+                planned.Credentials,
                 draft.OnlyAdds
             )
         );
@@ -100,10 +105,37 @@ internal sealed record MigrationReport(
         };
     }
 
-    public MigrationReport With(Comparison comparison, ComparedServer server) =>
+    public bool IsProved() => Differences.Count == 0 && NotCompared.Count == 0;
+
+    /// <summary>A missing value stays null.</summary>
+    public MigrationReport Hiding(Func<Difference, bool> isHidden, string standIn) =>
         this with
         {
-            ComparedWith = server,
+            Differences =
+            [
+                .. Differences.Select(one =>
+                    isHidden(one)
+                        ? one with
+                        {
+                            Before = one.Before is null ? null : standIn,
+                            After = one.After is null ? null : standIn,
+                        }
+                        : one
+                ),
+            ],
+        };
+
+    public MigrationReport With(Comparison comparison, string url, bool withPublished) =>
+        this with
+        {
+            ComparedWith = new(
+                url,
+                comparison.Names,
+                withPublished,
+                comparison.Equal,
+                comparison.Excluded,
+                comparison.Unseen
+            ),
             Differences = [.. comparison.Differences, .. Differences],
             NotCompared = comparison.NotCompared,
             NotInExport = comparison.Warnings,

@@ -12,9 +12,9 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
     /// <summary>Some of the documents are the author's drafts, and are not served yet.</summary>
     public bool HasDrafts { get; private init; }
 
-    private bool HasOldMembers { get; init; }
+    public Dictionary<ConfigPath, ConfigDocument> Published { get; private init; } = [];
 
-    private Dictionary<ConfigPath, ConfigDocument> Published { get; init; } = [];
+    private bool HasOldMembers { get; init; }
 
     public static async Task<PresentSettings> ReadAsync(Invocation call, CancellationToken stop)
     {

@@ -153,7 +153,7 @@ internal sealed class MarkedServer(AdapterHost host) : IAsyncDisposable
     {
         using var folder = new TemporaryDirectory();
         folder.Write("orders.yml", SpringFile);
-        await host.CliAsync("migrate", "--from", "spring", folder.Path, "--secrets");
+        await host.CliAsync("migrate", "--from", "spring", folder.Path);
         (string System, string Name)[] names =
         [
             ("nacos", "prod/DEFAULT_GROUP/invoices.properties"),

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Concord.Cli.Migrate;
 using Concord.Migration.Comparing;
 using Concord.Migration.Input;
 using Concord.Migration.Sources;
@@ -52,14 +53,14 @@ public sealed class CompareWithTests : IDisposable
     public async Task A_config_server_gives_its_cipher_values_and_shows_what_differs()
     {
         const string Clear = "hunter \"ä\\ #1";
-        var (limit, overridden) = ("1.1", "");
+        var (pin, limit, overridden) = (Clear, "1.0E-4", "");
         Write("application.properties", "# was {cipher}0b\nmail.pin={cipher}0b\n");
-        Write("orders.yml", "db:\n  pin: '{cipher}0a'\nlimit: 1.10\n");
+        Write("orders.yml", "db:\n  pin: '{cipher}0a'\nlimit: 0.0001\n");
         await using var old = await ReplayServer.StartAsync(request =>
         {
             var own = $$$"""
                 {"name":"file:/r/orders.yml","source":{"db.pin":{{{JsonSerializer.Serialize(
-                    Clear
+                    pin
                 )}}},"limit":{{{limit}}}{{{overridden}}} }},
                 """;
             var shared = """{"name":"file:/r/application.properties","source":{"mail.pin":" hunter\\2"}}""";
@@ -74,8 +75,7 @@ public sealed class CompareWithTests : IDisposable
         _variables[OldCredentials.UserVariable] = "ann:hunter-wrong";
         Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run"), "(401)", "Compared 0 names");
         _variables[OldCredentials.UserVariable] = "ann:hunter";
-        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run"), "db.pin", "(secret)");
-        Has(await MigrateAsync(host, "spring", old.Url, 0, "--secrets"), "with Concord's drafts: no differences.");
+        Has(await MigrateAsync(host, "spring", old.Url, 0), "with Concord's drafts: no differences.");
         await host.CliAsync("config", "publish", "--all", "-m", "moved");
 
         var sources = (await host.SendAsync("spring", "GET /orders/default")).Json.GetProperty("propertySources");
@@ -83,25 +83,150 @@ public sealed class CompareWithTests : IDisposable
         Assert.Equal(" hunter\\2", sources[1].GetProperty("source").GetProperty("mail.pin").GetString());
         Assert.DoesNotContain("hunter", await host.CliAsync("kv", "get", "/", "--prefix"), StringComparison.Ordinal);
         Assert.EndsWith(
-            $"Compared 2 names at {old.Url} with what Concord serves now: no differences.\n",
-            await MigrateAsync(host, "spring", old.Url, 0, "--secrets", "--dry-run"),
+            $"Compared 2 names at {old.Url} with what Concord serves now: no differences. "
+                + "The old server cannot show: other branches and repositories.\n",
+            await MigrateAsync(host, "spring", old.Url, 0, "--dry-run"),
             StringComparison.Ordinal
         );
 
         (limit, overridden) = ("2", ""","pin":"hunter3" """);
         Assert.Equal(
             ["spring:/orders/default limit", "spring:/orders/default pin"],
-            await DifferencesAsync(host, "spring", old.Url, "--secrets")
+            await DifferencesAsync(host, "spring", old.Url)
         );
 
         await host.CliAsync("config", "put", "orders/default", "limit=2");
         await host.CliAsync("config", "publish", "--all", "-m", "edited");
         overridden = "";
-        Has(
-            await MigrateAsync(host, "spring", old.Url, Differences, "--secrets", "--dry-run"),
-            "its secrets are hidden",
-            "what Concord serves now: 1 not compared."
+        Has(await MigrateAsync(host, "spring", old.Url, 0, "--dry-run"), "what Concord serves now: no differences.");
+
+        // The edited document is not that of the export, so its secret is compared by its stored value.
+        pin = "hunter4";
+        Assert.Equal(["spring:/orders/default db.pin"], await DifferencesAsync(host, "spring", old.Url));
+    }
+
+    [Theory]
+    [InlineData("v: 1.10", """{"v":1.1}""", Differences)]
+    [InlineData("v: 1", """{"v":1.0}""", Differences)]
+    [InlineData("v: 1.0", """{"v":1.0}""", 0)]
+    [InlineData("pages: {404: a}", """{"pages[404]":"a"}""", 0)]
+    [InlineData("pages: {0: a, 1: b}", """{"pages[0]":"a","pages[1]":"b"}""", 0)]
+    [InlineData("pages: {404: a}", """{"pages[404]":"b"}""", Differences)]
+    public async Task Answers_are_equal_if_a_client_reads_the_same(string file, string sent, int exitCode)
+    {
+        Write("orders.yml", file);
+        await using var old = await ConfigServerAsync(("/orders/default", sent));
+        await using var host = await AdapterHost.StartAsync();
+
+        await MigrateAsync(host, "spring", old.Url, exitCode, "--dry-run");
+    }
+
+    [Fact]
+    public async Task Values_are_shown_only_on_request_and_never_those_of_secrets()
+    {
+        Write("orders.properties", "zone=north\ndb.pin=hunter\ndb.pass=hunter\n");
+        await using var old = await ConfigServerAsync(
+            ("/orders/default", """{"db.pin":"hunter2","db.pass":"hunter2"}""")
         );
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+
+        var hidden = await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run", "-o", "json");
+        var shown = await MigrateAsync(host, "spring", old.Url, Differences, "--show-values", "--secret-key", "db.pin");
+
+        Assert.DoesNotContain("north", hidden, StringComparison.Ordinal);
+        Has(shown, "north", "db.pin", "db:pass");
+        Assert.DoesNotContain("hunter", await host.CliAsync("kv", "get", "/", "--prefix"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Passwords_need_a_master_key_and_a_secret_key_must_exist()
+    {
+        Write("orders.yml", "token: 5\n");
+        await using var old = await ConfigServerAsync(("/orders/default", """{"token":5}"""));
+        await using var host = await AdapterHost.StartAsync();
+        var start = new CliStart { Endpoint = host.Cluster.ClientUrl(0), Time = TimeProvider.System };
+        string[] migrate = ["migrate", "--from", "spring", Path.Combine(_files.Path, "export")];
+
+        Has((await start.RunAsync(migrate)).Error, "no master key", "token in orders/default");
+        Has((await start.RunAsync([.. migrate, "--secret-key", "tokn"])).Error, "no value with the key 'tokn'");
+        await MigrateAsync(host, "spring", old.Url, 0, "--plain-key", "token");
+    }
+
+    [Fact]
+    public async Task The_server_is_asked_for_the_files_that_are_left_out()
+    {
+        Write("orders.yml", "n: 1\n");
+        Write("teams/billing.yml", "n: 2\n");
+        Write("schema.sql", "select 1");
+        await using var old = await ConfigServerAsync(
+            ("/orders/default", """{"n":1}"""),
+            ("/billing/default", """{"n":2}""")
+        );
+        await using var host = await AdapterHost.StartAsync();
+
+        Assert.Equal(
+            ["spring:/billing/default n", "spring:default/schema.sql "],
+            await DifferencesAsync(host, "spring", old.Url, "--search-paths", "/")
+        );
+        Has(
+            await MigrateAsync(host, "spring", old.Url, 0, "--exclude", "teams", "--exclude", "*.sql"),
+            "no differences, 2 left out by --exclude."
+        );
+    }
+
+    [Fact]
+    public async Task A_branch_that_is_the_default_label_must_be_served_without_a_label()
+    {
+        Write(".git/HEAD", "ref: refs/heads/develop\n");
+        Write("orders.yml", "n: 1\n");
+        await using var old = await ConfigServerAsync(("/orders/", """{"n":1}"""));
+        await using var host = await AdapterHost.StartAsync();
+
+        Assert.Equal(
+            ["spring:/orders/default without a label n"],
+            await DifferencesAsync(host, "spring", old.Url, "--environment", "develop")
+        );
+    }
+
+    [Fact]
+    public async Task A_cipher_value_in_a_file_with_several_documents_becomes_a_secret()
+    {
+        Write("orders.yml", "n: 1\n---\npin: '{cipher}0a'\n");
+        await using var old = await ReplayServer.StartAsync(static request =>
+            Task.FromResult(
+                (
+                    200,
+                    request.Path != "/orders/default"
+                        ? """{"propertySources":[]}"""
+                        : """
+                        {"propertySources":[
+                         {"name":"'file [/r/orders.yml' via location '' (document #1)","source":{"pin":"hunter"}},
+                         {"name":"'file [/r/orders.yml' via location '' (document #0)","source":{"n":1}}]}
+                        """
+                )
+            )
+        );
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+
+        await MigrateAsync(host, "spring", old.Url, 0);
+    }
+
+    [Fact]
+    public async Task An_association_in_another_part_than_its_owner_is_a_difference()
+    {
+        Write("infra+ops.appnamespace.metadata", """{"name":"ops","appId":"infra","isPublic":true}""");
+        Write("infra/PRO/infra+default+ops.properties", "host=a\nport=1\n");
+        Write("web/PRO/web+default+ops.properties", "port=2\n");
+        await using var host = await AdapterHost.StartAsync();
+        var start = new CliStart { Endpoint = host.Cluster.ClientUrl(0), Time = TimeProvider.System };
+        string[] migrate = ["migrate", "--from", "apollo", Path.Combine(_files.Path, "export")];
+        await host.CliAsync([.. migrate, "--exclude", "web"]);
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+
+        var run = await start.RunAsync([.. migrate, "--exclude", "infra*"]);
+
+        Assert.Equal(Differences, run.ExitCode);
+        Assert.Matches(@"web/prod/ops +host .*It lacks this key", run.Out);
     }
 
     [Fact]
@@ -118,8 +243,8 @@ public sealed class CompareWithTests : IDisposable
         await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
 
         // Each run fails if its output has the clear value.
-        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--secrets", "--dry-run"), "(secret)");
-        Assert.NotEmpty(await DifferencesAsync(host, "spring", old.Url, "--secrets"));
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--show-values", "--dry-run"), "(secret)");
+        Assert.NotEmpty(await DifferencesAsync(host, "spring", old.Url));
     }
 
     [Fact]
@@ -147,7 +272,7 @@ public sealed class CompareWithTests : IDisposable
         );
         await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
 
-        await MigrateAsync(host, "spring", old.Url, 0, "--secrets", "--environment", "release/2");
+        await MigrateAsync(host, "spring", old.Url, 0, "--environment", "release/2");
         await host.CliAsync("config", "publish", "--all", "-m", "moved");
 
         Has((await host.SendAsync("spring", "GET /orders/default/release(_)2")).Json.ToString(), "hunter-release");
@@ -176,14 +301,16 @@ public sealed class CompareWithTests : IDisposable
     [Fact]
     public async Task A_second_part_is_compared_and_lists_flags_and_binary_values_once()
     {
-        await using var old = await ReplayServer.StartAsync(static _ =>
+        await using var old = await ReplayServer.StartAsync(static request =>
             Task.FromResult(
                 (
                     200,
-                    """
-                    [{"Key":"a/x.txt","Value":"MSAx"},{"Key":"a/y.txt","Value":"MSAx","Flags":7},
-                     {"Key":"a/z","Value":"/w=="}]
-                    """
+                    request.Query.ContainsKey("keys")
+                        ? """["a/"]"""
+                        : """
+                        [{"Key":"a/x.txt","Value":"MSAx"},{"Key":"a/y.txt","Value":"MSAx","Flags":7},
+                         {"Key":"a/z","Value":"/w=="}]
+                        """
                 )
             )
         );
@@ -200,8 +327,15 @@ public sealed class CompareWithTests : IDisposable
     [Fact]
     public async Task A_published_name_is_not_right_until_its_draft_is_published()
     {
-        await using var old = await ReplayServer.StartAsync(static _ =>
-            Task.FromResult((200, """[{"Key":"config/cart/n","Value":"MQ=="}]"""))
+        await using var old = await ReplayServer.StartAsync(static request =>
+            Task.FromResult(
+                (
+                    200,
+                    request.Query.ContainsKey("keys")
+                        ? """["config/"]"""
+                        : """[{"Key":"config/cart/n","Value":"MQ=="}]"""
+                )
+            )
         );
         await using var host = await AdapterHost.StartAsync();
         Write("kv.json", """[{"key":"config/cart/n","value":"MQ=="}]""");
@@ -211,7 +345,7 @@ public sealed class CompareWithTests : IDisposable
         await host.CliAsync("config", "publish", "--all", "-m", "deleted");
 
         Has(await MigrateAsync(host, "consul", old.Url, Differences, "--dry-run"), "not published yet");
-        await MigrateAsync(host, "consul", old.Url, Differences);
+        await MigrateAsync(host, "consul", old.Url, 0);
         Has(await MigrateAsync(host, "consul", old.Url, Differences, "--dry-run"), "not published yet");
 
         await host.CliAsync("config", "publish", "--all", "-m", "restored");
@@ -224,7 +358,7 @@ public sealed class CompareWithTests : IDisposable
         await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
         Write("spring/orders.yml", "password: hunter\n");
         Write("nacos/DEFAULT_GROUP/orders.yaml", "n: 1\n");
-        string[] spring = ["migrate", "--from", "spring", Path.Combine(_files.Path, "export", "spring"), "--secrets"];
+        string[] spring = ["migrate", "--from", "spring", Path.Combine(_files.Path, "export", "spring")];
         await host.CliAsync(spring);
         await host.CliAsync(
             "migrate",
@@ -232,7 +366,8 @@ public sealed class CompareWithTests : IDisposable
             "nacos",
             Path.Combine(_files.Path, "export", "nacos"),
             "--environment",
-            "stage"
+            "stage",
+            "--confirm=differences"
         );
         await host.CliAsync("config", "publish", "--all", "-m", "moved");
 
@@ -254,7 +389,8 @@ public sealed class CompareWithTests : IDisposable
             }
 
             var items = texts.Keys.Select(static id => new { dataId = id, group = "DEFAULT_GROUP" });
-            return request.Headers["accessToken"] != "hunter-token" || request.Method != "GET" ? (403, "")
+            return request.Headers.Authorization != "Bearer hunter-token" || request.Method != "GET" ? (403, "")
+                : request.Path == "/nacos/v1/ns/catalog/instances" ? (200, $$"""{"list":[{{hosts}}]}""")
                 : request.Path == "/nacos/v1/ns/catalog/services"
                     ? (
                         200,
@@ -262,11 +398,12 @@ public sealed class CompareWithTests : IDisposable
                     )
                 : request.Query.ContainsKey("search") ? (200, JsonSerializer.Serialize(new { pageItems = items }))
                 : request.Query.ContainsKey("beta") ? (200, $$"""{"data":{{beta}} }""")
-                : request.Query["tenant"].ToString() == "" && texts.TryGetValue(request.Query["dataId"]!, out var text)
+                : request.Query["tenant"].ToString() == ""
+                && texts.TryGetValue($"{request.Query["dataId"]}", out var text)
                     ? (200, text)
                 : (404, "");
         });
-        await using var host = await AdapterHost.StartAsync();
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
 
         _variables[OldCredentials.UserVariable] = "nacos:hunter-wrong";
         Has(await MigrateAsync(host, "nacos", old.Url, Differences), "The login failed", "1 not compared.");
@@ -347,7 +484,7 @@ public sealed class CompareWithTests : IDisposable
             "consul",
             ["agent", "-dev", "-node=test", "-bind=127.0.0.1", "-client=127.0.0.1", "-log-level=err", "-hcl", settings]
         );
-        await using var host = await AdapterHost.StartAsync();
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
         await host.UntilAsync(url, "GET /v1/acl/token/self?token=hunter", "AccessorID");
         (string Key, string Value)[] keys =
         [
@@ -368,9 +505,10 @@ public sealed class CompareWithTests : IDisposable
         );
 
         _variables[OldCredentials.TokenVariable] = "hunter-wrong";
-        Has(await MigrateAsync(host, "consul", url, Differences), "(403)", "1 not compared.");
+        Has(await MigrateAsync(host, "consul", url, Differences), "(403)", "2 not compared.");
         _variables[OldCredentials.TokenVariable] = "hunter";
-        Has(await MigrateAsync(host, "consul", url, 0), "Compared 3 names");
+        Assert.Equal(["consul:locks/ "], await DifferencesAsync(host, "consul", url));
+        Has(await MigrateAsync(host, "consul", url, 0, "--exclude", "locks"), "Compared 3 names", "1 left out");
 
         await PutAsync("config/orders/db/password", "hunter2");
         await PutAsync("config/orders/db/port?flags=4", "1");
@@ -383,7 +521,7 @@ public sealed class CompareWithTests : IDisposable
                 "consul:config/orders/db/password ",
                 "consul:config/orders/db/port Flags",
             ],
-            await DifferencesAsync(host, "consul", url)
+            await DifferencesAsync(host, "consul", url, "--prefix", "config")
         );
 
         async Task PutAsync(string key, string value) =>
@@ -453,11 +591,21 @@ public sealed class CompareWithTests : IDisposable
                 static _ => { },
                 Stop
             );
-            var skipped = asked.Compare(new(), static _ => false).NotCompared;
+            var skipped = asked.Compare(new(), new StoredSecrets()).NotCompared;
             Assert.NotEmpty(skipped);
             Assert.All(skipped, one => Has(one.Text, reason));
         }
     }
+
+    /// <summary>Sends one source for the paths with each start, and every plain file.</summary>
+    private static Task<ReplayServer> ConfigServerAsync(params (string Start, string Source)[] answers) =>
+        ReplayServer.StartAsync(request =>
+        {
+            var sources = answers
+                .Where(one => request.Path.Value!.StartsWith(one.Start, StringComparison.Ordinal))
+                .Select(static one => $$"""{"source":{{one.Source}} }""");
+            return Task.FromResult((200, $$"""{"propertySources":[{{string.Join(',', sources)}}]}"""));
+        });
 
     private static void Has(string text, params string[] parts) =>
         Assert.All(parts, part => Assert.True(text.Contains(part, StringComparison.Ordinal), $"No '{part}' in {text}"));

@@ -48,7 +48,7 @@ public sealed class ComparedSideTests : IDisposable
     {
         WriteExport(system, new(edits.Sum(static c => c)));
         await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
-        await host.CliAsync("migrate", "--from", system, Path.Combine(_files.Path, "export"));
+        await host.CliAsync(["migrate", "--from", system, Path.Combine(_files.Path, "export"), .. OptionsOf(system)]);
         await host.CliAsync("config", "publish", "--all", "-m", "moved");
         var recorded = new ConcurrentDictionary<string, Task<(int, string)>>();
         await using var old = await ReplayServer.StartAsync(request =>
@@ -74,13 +74,26 @@ public sealed class ComparedSideTests : IDisposable
         }
     }
 
+    /// <summary>
+    /// Concord's own clients get other values from some of these exports. As the old Nacos, Concord would send a secret
+    /// in quotes that the export lacks.
+    /// </summary>
+    private static string[] OptionsOf(string system) =>
+        system == "nacos" ? ["--confirm=differences", "--plain-key=*"] : ["--confirm=differences"];
+
     private static async Task<(int, string)> ForwardAsync(AdapterHost host, string system, HttpRequest request)
     {
         if (request.Query.ContainsKey("search"))
         {
             var late = await host.SendAsync(system, "GET /nacos/v1/cs/configs?group=DEFAULT_GROUP&dataId=late.yaml");
-            var item = late.Status == 200 ? """{"group":"DEFAULT_GROUP","dataId":"late.yaml"}""" : "";
-            return (200, $$"""{"pageItems":[{{item}}]}""");
+            string[] ids = ["orders.yaml", "orders-prod.yaml", .. late.Status == 200 ? ["late.yaml"] : (string[])[]];
+            var pageItems = ids.Select(static dataId => new { group = "DEFAULT_GROUP", dataId });
+            return (200, JsonSerializer.Serialize(new { pageItems }));
+        }
+
+        if (request.Path.Value is "/nacos/v3/admin/core/state" or "/nacos/v1/console/namespaces")
+        {
+            return (404, "");
         }
 
         if (request.Query.ContainsKey("beta") || request.Query.ContainsKey("withInstances"))
@@ -131,7 +144,8 @@ public sealed class ComparedSideTests : IDisposable
                     Path.Combine(_files.Path, "other"),
                     "--environment",
                     environment,
-                    "--force"
+                    "--force",
+                    "--confirm=differences"
                 );
             default:
                 return host.CliAsync(["config", .. edit.Split(' ')]);
@@ -190,6 +204,7 @@ public sealed class ComparedSideTests : IDisposable
         string[] migrate = ["migrate", "--from", system, Path.Combine(_files.Path, "export"), "--dry-run"];
         var run = await start.RunAsync([
             .. migrate,
+            .. OptionsOf(system),
             "--compare-with",
             old.ToString(),
             "--timeout",

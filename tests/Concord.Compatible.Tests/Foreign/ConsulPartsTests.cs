@@ -241,7 +241,7 @@ public sealed class ConsulPartsTests : IDisposable
         var file = Path.Combine(_files.Path, "kv.json");
         await File.WriteAllTextAsync(file, JsonSerializer.Serialize(entries), TestContext.Current.CancellationToken);
         var start = new CliStart { Endpoint = host.Cluster.ClientUrl(0), Time = TimeProvider.System };
-        var run = await start.RunAsync(["migrate", "--from", "consul", file, "--secrets", .. more]);
+        var run = await start.RunAsync(["migrate", "--from", "consul", file, "--confirm=differences", .. more]);
         Assert.True(run.ExitCode == exitCode, $"{keys}: {run}");
         return run.Out;
     }

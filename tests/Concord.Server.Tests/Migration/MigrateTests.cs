@@ -6,7 +6,7 @@ namespace Concord.Tests.Migration;
 
 public sealed class MigrateTests : SecretServers
 {
-    private const string Migrate = "migrate --from spring ~/in --secrets --application billing --exit-code";
+    private const string Migrate = "migrate --from spring ~/in --application billing";
 
     public MigrateTests()
     {
@@ -42,7 +42,7 @@ public sealed class MigrateTests : SecretServers
     public async Task A_merged_migration_is_no_conflict_until_a_value_differs(string system, string file, string text)
     {
         const string Merged = "Tax:\n  Rate: \"19\"\ndb:\n  password: hunter\n";
-        var migrate = $"migrate --from {system} ~/old --secrets --exit-code";
+        var migrate = $"migrate --from {system} ~/old";
         Directory.CreateDirectory(Path.Combine(Files.Path, "old/billing/PRO"));
         Files.Write($"old/{file}", text);
         await using var server = await StartAsync();
@@ -74,7 +74,7 @@ public sealed class MigrateTests : SecretServers
         await RunAsync(server, "migrate --from apollo ~/first");
         await RunAsync(server, "config publish --all -m moved");
 
-        await RunAsync(server, "migrate --from apollo ~/second --exit-code");
+        await RunAsync(server, "migrate --from apollo ~/second");
 
         var names = await RunAsync(server, "migrate --from apollo ~/first");
         Assert.Contains("0 drafts made", names, StringComparison.Ordinal);
@@ -96,6 +96,9 @@ public sealed class MigrateTests : SecretServers
 
         Files.Write("in/zoo.yml", "a: '{cipher}0a'");
         await RunAsync(server, Migrate + " --force", (int)ExitCode.Differences);
+        Assert.DoesNotContain("shared", await RunAsync(server, "kv get / --prefix"), StringComparison.Ordinal);
+        await RunAsync(server, Migrate + " --force --confirm differences");
+        Assert.Contains("shared", await RunAsync(server, "kv get / --prefix"), StringComparison.Ordinal);
     }
 
     [Fact]

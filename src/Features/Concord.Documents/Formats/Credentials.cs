@@ -19,7 +19,8 @@ public static partial class Credentials
     private static partial Regex Switch();
 
     [GeneratedRegex(
-        @"(?:passw(?:or)?d|pwd|passphrase|secret|token|(?:api|access|private|secret|signing)[-_:]?key)\z",
+        @"(?:passw(?:or)?d|pwd|passphrase|secret|token|(?:\A|[:.])(?:pass|credential)|redis[-_:.]auth"
+            + @"|(?:api|access|private|secret|sign(?:ing)?|aes|encrypt(?:ion)?)[-_:.]?key)\z",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
     private static partial Regex CredentialKey();

@@ -23,36 +23,44 @@ internal sealed partial record AnswerPair(string Name, ClientAnswer? Old, Client
     /// <summary>Why the old server may have other values than its export.</summary>
     public string Cause { get; init; } = "";
 
+    /// <summary>A difference outside the values, such as in the type.</summary>
+    public string? OtherDifference { get; init; }
+
+    /// <summary>Why Concord may lack the name, and what to do.</summary>
+    public string IfMissing { get; init; } = "Migrate it, or leave it out with --exclude.";
+
     /// <param name="mayShow">False for a value that must be hidden.</param>
     /// <returns>Also whether Concord's answer has secrets that could not be compared.</returns>
     public (List<Difference> Differences, bool HasMasks) Compare(
         string path,
         Func<string, bool> mayShow,
-        Func<string?, bool> hasMask
+        IStoredSecrets secrets
     )
     {
         if (Old is null || Now is null)
         {
-            var reason = Now is null ? "Only the old server has this name." : $"Only Concord has this name.{Cause}";
-            return (Old is null && Now is null ? [] : [new(path, "", null, null, reason)], false);
+            var reason = Now is null
+                ? $"Only the old server has this name. {IfMissing}"
+                : $"Only Concord has this name.{Cause}";
+            return ([new(path, "", null, null, reason)], false);
         }
 
-        if (Old.Text is not null && Old.Text == Now.Text)
+        if (Old.Text is not null && Now.Text is not null && Old.Text == secrets.Reveal(Now.Text))
         {
             return ([], false);
         }
 
-        var hasMasks = Now.Values.Any(one => hasMask(one.Text));
+        var hasMasks = Now.Values.Any(one => secrets.HasMask(secrets.Reveal(one.Text)));
         if (Old.Text is null || Now.Text is null)
         {
             return (Keys(Old.Values, Now.Values), hasMasks);
         }
 
-        var keys = Parsed(Old.Text) is { } before && Parsed(Now.Text) is { } after ? Keys(before, after) : [];
+        // A secret has quotes of its own, so only the keys of such a text can be equal.
+        var keys = Parsed(Old.Text) is { } before && Parsed(Now.Text) is { } after ? Keys(before, after) : null;
+        var isDecided = keys is [_, ..] || hasMasks || (keys is not null && secrets.HasMask(Now.Text));
         return (
-            keys.Count > 0 || hasMasks
-                ? keys
-                : [new(path, "", null, null, $"The old server sends another text.{Cause}")],
+            isDecided ? keys ?? [] : [new(path, "", null, null, $"The old server sends another text.{Cause}")],
             hasMasks
         );
 
@@ -63,7 +71,8 @@ internal sealed partial record AnswerPair(string Name, ClientAnswer? Old, Client
             foreach (var key in old.Keys.Union(now.Keys))
             {
                 var (was, current) = (old.GetValueOrDefault(key), now.GetValueOrDefault(key));
-                if (AreEqual(was, current) || (was is not null && hasMask(current?.Text)))
+                var clear = current is { } stored ? stored with { Text = secrets.Reveal(stored.Text) } : current;
+                if (AreEqual(was, clear) || (was is not null && clear is { } unknown && secrets.HasMask(unknown.Text)))
                 {
                     continue;
                 }
@@ -81,7 +90,12 @@ internal sealed partial record AnswerPair(string Name, ClientAnswer? Old, Client
 
         bool IsSecret(string key, string? text) =>
             text is not null
-            && (!mayShow(text) || MayHoldSecret().IsMatch(text) || ValueCheck.IsSensitive(new([new(key)], text)));
+            && (
+                !mayShow(text)
+                || secrets.HasMask(text)
+                || MayHoldSecret().IsMatch(text)
+                || ValueCheck.IsSensitive(new([new(key)], text))
+            );
     }
 
     private static Dictionary<string, ForeignValue?> ByKey(IEnumerable<ForeignValue> values) =>
@@ -89,16 +103,18 @@ internal sealed partial record AnswerPair(string Name, ClientAnswer? Old, Client
             .GroupBy(static one => one.Key)
             .ToDictionary(static one => one.Key, static ForeignValue? (one) => one.Last());
 
-    /// <summary>Java writes the number 1.10 as 1.1.</summary>
+    /// <summary>
+    /// Concord sends a decimal as a number only if it has the shortest spelling. Then a client reads 0.0001 as it has
+    /// read Java's 1.0E-4. It gets 1.10 as a text, which is not 1.1.
+    /// </summary>
     private static bool AreEqual(ForeignValue? old, ForeignValue? now) =>
-        old?.Text == now?.Text || (NumberOf(old) is { } number && number == NumberOf(now));
-
-    private static decimal? NumberOf(ForeignValue? value) =>
-        value is { Kind: ScalarKind.Number, Text: var text }
-        && decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-        && (number != 0 || !text.Any(static digit => digit is >= '1' and <= '9'))
-            ? number
-            : null;
+        old?.Text == now?.Text
+        || (
+            (old, now) is ({ Kind: ScalarKind.Number, Text: var before }, { Kind: ScalarKind.Number, Text: var after })
+            && after.Contains('.', StringComparison.Ordinal)
+            && double.TryParse(before, CultureInfo.InvariantCulture, out var number)
+            && number.ToString(CultureInfo.InvariantCulture) == after
+        );
 
     /// <summary>A document within a value can have credentials under keys of its own.</summary>
     [GeneratedRegex(@"\n|passw|pwd|secret|token|key", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]

@@ -5,6 +5,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
@@ -23,10 +24,17 @@ internal sealed class OldApollo(
     SourceSet source,
     Export export,
     string? chosen
-) : OldServer(client, credentials, source)
+) : OldServer(client, credentials, source, export)
 {
     private const string DefaultCluster = "default";
     private const string Unreleased = " The export may have an unreleased or rolled-back edit.";
+
+    /// <summary>Apollo serves a public namespace to any application id, also to one that it does not know.</summary>
+    private const string Stranger = "concord-migrate";
+
+    private const string IsPublic =
+        "Apollo serves it as a public namespace. Migrate its owner from the administrator's export, "
+        + $"or give the owner's name 'public: true' in {NameList.Application}/apollo.";
 
     private readonly ConcurrentDictionary<Question, ClientAnswer?> _answers = [];
     private readonly ConcurrentDictionary<string, bool> _needsKey = new(Names.Comparer);
@@ -54,15 +62,23 @@ internal sealed class OldApollo(
             Skip(other, "It has its own config service. Compare each environment alone; see --exclude.");
         }
 
-        Warnings.Enqueue(new(environment, "Grey releases are not migrated. Only the portal lists them."));
+        Excluded.AddRange(Export.Excluded);
+        Unseen.AddRange(["grey releases", "applications and namespaces that the export lacks"]);
         return ForEachAsync(Questions(environment, named), one => AskAsync(one, stop), stop);
     }
 
     private protected override IEnumerable<AnswerPair> Pairs(ClientCheck concord) =>
-        _answers.Select(one => new AnswerPair($"{one.Key}", one.Value, Served(concord, one.Key))
+        _answers.Select(one =>
         {
-            Cause = Unreleased,
+            var pair = new AnswerPair($"{one.Key}", WithKeys(one.Value), WithKeys(Served(concord, one.Key)))
+            {
+                Cause = Unreleased,
+            };
+            return one.Key.AppId == Stranger ? pair with { IfMissing = IsPublic } : pair;
         });
+
+    /// <summary>A client gets no keys from an empty namespace, and none from a missing one.</summary>
+    private static ClientAnswer? WithKeys(ClientAnswer? answer) => answer is { Values: [] } ? null : answer;
 
     private static ClientAnswer? Served(ClientCheck concord, Question asked)
     {
@@ -97,7 +113,7 @@ internal sealed class OldApollo(
     {
         const string ClusterFile = ".cluster.metadata";
         var known = named.FindAll(one => one.Environment == environment);
-        foreach (var file in export.Files)
+        foreach (var file in Export.Files)
         {
             if (file.Name.EndsWith(ClusterFile, StringComparison.Ordinal) && file.Folders is [.., var owner, _])
             {
@@ -117,6 +133,11 @@ internal sealed class OldApollo(
             .Sections.Where(static one => one.File.IsPublic)
             .Select(static one => Question.Parse(one.File.Name).Name)
             .ToHashSet();
+        known.AddRange([
+            .. known
+                .Where(one => one.Name != "application" && !shared.Contains(one.Name))
+                .Select(static one => one with { AppId = Stranger, Cluster = DefaultCluster }),
+        ]);
         var byApplication = known.ToLookup(static one => one.AppId, Names.Comparer);
         return from appId in byApplication.Select(static one => one.Key)
             from cluster in byApplication[appId].Select(static one => one.Cluster).Append(DefaultCluster).Distinct()

@@ -10,9 +10,14 @@ using Concord.Migration.Sources;
 
 namespace Concord.Migration.Comparing;
 
-/// <summary>Lists the prefix, or else each top folder of the export, in the datacenter of the agent.</summary>
-internal sealed class OldConsul(OldServerClient client, OldCredentials credentials, SourceSet source, string? prefix)
-    : OldServer(client, credentials, source)
+/// <summary>Lists the prefix, or else all top folders, in the datacenter of the agent.</summary>
+internal sealed class OldConsul(
+    OldServerClient client,
+    OldCredentials credentials,
+    SourceSet source,
+    Export export,
+    MigrationOptions options
+) : OldServer(client, credentials, source, export)
 {
     private const string MayBeHidden =
         $" Consul hides the keys that a token may not read: check {OldCredentials.TokenVariable}.";
@@ -22,9 +27,10 @@ internal sealed class OldConsul(OldServerClient client, OldCredentials credentia
     /// <summary>What the export has shown already is not listed again.</summary>
     private readonly HashSet<Remark> _reported = [];
 
-    private protected override Task AskAsync(CancellationToken stop)
+    private protected override async Task AskAsync(CancellationToken stop)
     {
         _reported.UnionWith(Source.Doubts);
+        Unseen.Add("other datacenters");
         UseBasicAuthentication();
         if (Credentials.Token is { } token)
         {
@@ -34,8 +40,14 @@ internal sealed class OldConsul(OldServerClient client, OldCredentials credentia
         var keys = Source
             .Sections.Select(static one => one.File)
             .SelectMany(static file => file.Items?.Select(item => KeyOf(file.Name) + item.Key) ?? [KeyOf(file.Name)]);
-        var starts = prefix?.Trim('/') is [_, ..] folder ? [$"{folder}/"] : keys.Select(TopOf).Distinct();
-        return ForEachAsync(starts, async start => _lists[start] = await ListAsync(start, stop), stop);
+        var folder = options.Prefix?.Trim('/') ?? "";
+        var starts = folder.Length > 0 ? [$"{folder}/"] : keys.Select(TopOf).ToHashSet();
+        if (folder.Length == 0)
+        {
+            await TryAsync("(list of top folders)", () => AddOtherTopsAsync(starts, stop));
+        }
+
+        await ForEachAsync(starts, async start => _lists[start] = await ListAsync(start, stop), stop);
     }
 
     private protected override IEnumerable<AnswerPair> Pairs(ClientCheck concord)
@@ -76,6 +88,32 @@ internal sealed class OldConsul(OldServerClient client, OldCredentials credentia
     private static string TopOf(string key) =>
         key.IndexOf('/', StringComparison.Ordinal) is >= 0 and var at ? key[..(at + 1)] : key;
 
+    /// <summary>A folder that no part has is not read, because it may be large or belong to Vault.</summary>
+    private async Task AddOtherTopsAsync(HashSet<string> starts, CancellationToken stop)
+    {
+        var body = await Client.GetAsync("v1/kv/?keys&separator=/", stop) ?? "[]";
+        var migrated = options
+            .Earlier.Names.StartingWith(ForeignSystems.Consul, $"{Source.Base}/")
+            .Select(static name => TopOf(KeyOf(name.Name)))
+            .ToHashSet();
+        foreach (var item in OldServerClient.Json(body, JsonValueKind.Array).Items())
+        {
+            var top = item.Text() ?? throw OldServerClient.Unexpected();
+            if (starts.Contains(top) || migrated.Contains(top))
+            {
+                starts.Add(top);
+            }
+            else if (Export.Excludes(top))
+            {
+                Excluded.Add(top);
+            }
+            else
+            {
+                Find(top, "Only the old server has this. Migrate it, or leave it out with --exclude or --prefix.");
+            }
+        }
+    }
+
     private async Task<Dictionary<string, string>> ListAsync(string start, CancellationToken stop)
     {
         var path = $"v1/kv/{OldServerClient.EscapePath(start)}{(start.EndsWith('/') ? "?recurse" : "")}";
@@ -106,7 +144,7 @@ internal sealed class OldConsul(OldServerClient client, OldCredentials credentia
 
             if (!Utf8.IsValid(bytes.AsSpan(0, length)))
             {
-                Findings.Enqueue(new($"{Source.System}:{key}", "", null, null, "Concord keeps no binary values."));
+                Find(key, "Concord keeps no binary values.");
             }
             else if (length > 0 || !key.EndsWith('/'))
             {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using Concord.Documents.Foreign;
+using Concord.Documents.Formats;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
@@ -9,171 +10,163 @@ using Concord.Migration.Serving;
 
 namespace Concord.Migration.Comparing;
 
-/// <summary>Asks the v1 API about the namespaces of the export: their data ids, betas and instances.</summary>
-internal sealed class OldNacos(OldServerClient client, OldCredentials credentials, SourceSet source)
-    : OldServer(client, credentials, source)
+/// <summary>Asks about all namespaces: their data ids, types, betas and instances.</summary>
+/// <param name="earlier">The names of earlier parts.</param>
+internal sealed class OldNacos(
+    OldServerClient client,
+    OldCredentials credentials,
+    SourceSet source,
+    Export export,
+    ForeignIndex earlier
+) : OldServer(client, credentials, source, export)
 {
-    private const string Public = "public";
-    private const int PageSize = 100;
-
-    /// <summary>Ends the list of a server that ignores the page number.</summary>
-    private const int PagesMax = Export.FilesMax / PageSize;
-
     private readonly ConcurrentDictionary<string, string?> _texts = [];
 
-    /// <summary>The namespaces whose list is complete, and all names that are asked for.</summary>
-    private readonly List<string> _listed = [];
-    private readonly HashSet<string> _names = [];
+    /// <summary>The type of each data id in the namespaces that are compared. Null if Nacos lists none.</summary>
+    private readonly Dictionary<string, string?> _types = [];
 
-    private string Api => Client.Address.AbsolutePath == "/" ? "nacos/v1" : "v1";
+    /// <summary>The namespaces whose data ids are compared.</summary>
+    private readonly List<string> _listed = [];
+
+    private NacosApi Api => field ??= new(Client);
 
     private protected override async Task AskAsync(CancellationToken stop)
     {
-        _names.UnionWith(Exported);
+        Unseen.AddRange(["releases for a tag", "betas of unpublished data ids", "who set an instance's metadata"]);
         try
         {
-            await LoginAsync(stop);
+            await Api.ConnectAsync(Credentials, stop);
         }
         catch (NoAnswerException e)
         {
-            _names.ToList().ForEach(name => Skip(name, $"The login failed. {e.Message}"));
+            var reason = Credentials.User is null ? e.Message : $"The login failed. {e.Message}";
+            Exported.ToList().ForEach(name => Skip(name, reason));
             return;
         }
 
-        foreach (var space in _names.Select(static name => name.Split('/')[0]).Distinct().ToList())
+        var own = Exported.Select(static name => name.Split('/')[0]).ToHashSet();
+        var spaces = own.ToList();
+        await TryAsync("(list of namespaces)", async () => spaces = await NamespacesAsync(own, stop));
+        foreach (var space in spaces)
         {
-            await TryAsync($"{space} (list of data ids)", () => ListAsync(space, stop));
-            await TryAsync($"{space} (instances)", () => AskInstancesAsync(space, stop));
+            await TryAsync($"{space} (data ids)", () => ListAsync(space, own.Contains(space), stop));
+            await TryAsync($"{space} (instances)", async () =>
+                await ForEachAsync(await Api.ClustersAsync(space, stop), one => AskAsync(one, stop), stop)
+            );
         }
 
-        await ForEachAsync(_names, name => AskAsync(name, stop), stop);
+        await ForEachAsync(_types.Keys, name => AskAsync(name, stop), stop);
     }
 
-    /// <summary>An earlier part may have a data id that the old server has lost since.</summary>
-    private protected override IEnumerable<AnswerPair> Pairs(ClientCheck concord) =>
-        _listed
+    /// <summary>Concord may have a data id that the old server does not list.</summary>
+    private protected override IEnumerable<AnswerPair> Pairs(ClientCheck concord)
+    {
+        var unlisted = _listed
             .SelectMany(space => concord.Names.StartingWith(ForeignSystems.Nacos, $"{space}/"))
             .Select(static one => one.Name)
-            .Except(_names)
-            .Concat(_texts.Keys)
-            .Select(name => new AnswerPair(
+            .Except(_types.Keys);
+        foreach (var name in unlisted.Concat(_texts.Keys))
+        {
+            var found = concord.Names.Find(ForeignSystems.Nacos, name);
+            var (before, after) = (_types.GetValueOrDefault(name), found?.DeclaredType ?? found?.Format.Word());
+            yield return new(
                 name,
                 ClientAnswer.OfText(_texts.GetValueOrDefault(name)),
-                ClientAnswer.OfText(
-                    concord.Names.Find(ForeignSystems.Nacos, name) is { } found ? concord.Text(found) : null
-                )
-            ));
+                ClientAnswer.OfText(found is null ? null : concord.Text(found))
+            )
+            {
+                OtherDifference =
+                    before is [_, ..] && after is not null && !Names.Comparer.Equals(before, after)
+                        ? $"The old server sends the type {before}, and Concord {after}. Use the new form of export."
+                        : null,
+            };
+        }
+    }
 
-    private static string Tenant(string space) => space == Public ? "" : OldServerClient.Escape(space);
-
-    private async Task LoginAsync(CancellationToken stop)
+    /// <summary>Those to ask about. Nacos answers an unknown namespace like an empty one.</summary>
+    private async Task<List<string>> NamespacesAsync(HashSet<string> own, CancellationToken stop)
     {
-        var token = Credentials.Token;
-        if (Credentials.User?.Split(':', 2) is [var user, var password])
+        if (await Api.NamespacesAsync(stop) is not { } shown)
         {
-            using var request = Client.Request($"{Api}/auth/login");
-            request.Method = HttpMethod.Post;
-            request.Content = new FormUrlEncodedContent([new("username", user), new("password", password)]);
-            token = OldServerClient
-                .Json(await Client.SendAsync(request, stop), JsonValueKind.String, "accessToken")
-                .Text("accessToken");
+            Unseen.Add("other namespaces");
+            return [.. own];
         }
 
-        if (token is not null)
+        foreach (var unknown in own.Except(shown.Keys))
         {
-            Client.Headers["accessToken"] = token;
+            if (shown.FirstOrDefault(one => one.Value == unknown).Key is { } id)
+            {
+                Find(unknown, $"This is the name of a namespace. Clients send its id, so add --namespace {id}.");
+            }
+        }
+
+        var excluded = shown.Keys.Except(own).Where(id => Export.Excludes(id) || Export.Excludes(shown[id])).ToList();
+        Excluded.AddRange(excluded);
+
+        // Clients can also use a namespace that nobody has created in the console.
+        return [.. own.Union(shown.Keys.Except(excluded))];
+    }
+
+    private async Task ListAsync(string space, bool isExported, CancellationToken stop)
+    {
+        var types = new Dictionary<string, string?>();
+        foreach (var (group, dataId, type, text) in await Api.DataIdsAsync(space, stop))
+        {
+            // Dubbo's providers write their metadata again when they start.
+            if (
+                DubboName.Of(group, dataId) is not { } dubbo
+                || !dubbo.Accepts((text ?? await Api.TextAsync(space, group, dataId, stop))?.Trim() ?? "")
+            )
+            {
+                types[$"{space}/{group}/{dataId}"] = type;
+            }
+        }
+
+        if (isExported || earlier.StartingWith(ForeignSystems.Nacos, $"{space}/").Any())
+        {
+            _listed.Add(space);
+            types.ToList().ForEach(one => _types[one.Key] = one.Value);
+        }
+        else if (types.Count > 0)
+        {
+            Find(space, "Only the old server has this namespace. Migrate it, or leave it out with --exclude.");
         }
     }
 
     private async Task AskAsync(string name, CancellationToken stop)
     {
         var parts = name.Split('/', 3);
-        var path =
-            $"{Api}/cs/configs?dataId={OldServerClient.Escape(parts[2])}&group={OldServerClient.Escape(parts[1])}"
-            + $"&tenant={Tenant(parts[0])}";
-        _texts[name] = await Client.GetAsync(path, stop);
+        _texts[name] = await Api.TextAsync(parts[0], parts[1], parts[2], stop);
         await TryAsync($"{name} (beta)", async () =>
         {
-            var beta = OldServerClient.Json(await Client.GetAsync($"{path}&beta=true", stop), JsonValueKind.Object);
-            if (beta.At("data").ValueKind == JsonValueKind.Object)
+            if (await Api.BetaAsync(parts[0], parts[1], parts[2], stop) is { } addresses && !Export.Excludes(name))
             {
-                var reason = $"It has a beta release for {beta.Text("data", "betaIps")}. Publish or stop it first.";
-                Findings.Enqueue(new($"{Source.System}:{name}", "", null, null, reason));
+                Find(name, $"It has a beta release for {addresses}. Publish or stop it first.");
             }
         });
     }
 
-    /// <summary>Dubbo's providers write their metadata again when they start.</summary>
-    private async Task ListAsync(string space, CancellationToken stop)
+    private async Task AskAsync(NacosCluster cluster, CancellationToken stop)
     {
-        await ReadPagesAsync(
-            $"cs/configs?search=accurate&dataId=&group=&tenant={Tenant(space)}",
-            ["pageItems"],
-            item =>
-            {
-                var (group, dataId) = (item.Text("group") ?? "", item.Text("dataId") ?? "");
-                if (DubboName.Of(group, dataId)?.Accepts(item.Text("content")?.Trim() ?? "") != true)
-                {
-                    _names.Add($"{space}/{group}/{dataId}");
-                }
-            },
-            stop
-        );
-        _listed.Add(space);
-    }
-
-    private Task AskInstancesAsync(string space, CancellationToken stop) =>
-        ReadPagesAsync(
-            $"ns/catalog/services?withInstances=true&namespaceId={OldServerClient.Escape(space)}",
-            [],
-            service =>
-            {
-                foreach (
-                    var host in service
-                        .At("clusterMap")
-                        .Members()
-                        .SelectMany(static one => one.Value.At("hosts").Items())
-                )
-                {
-                    var name =
-                        $"{Source.System}:{space}/{service.Text("groupName")}/{service.Text("serviceName")} "
-                        + $"{host.Text("ip")}:{host.Text("port")}";
-                    var weight = double.TryParse(host.Text("weight"), CultureInfo.InvariantCulture, out var set)
-                        ? set
-                        : 1;
-                    if (host.Text("enabled") == "false" || weight == 0)
-                    {
-                        const string Reason = "The instance is offline or has the weight 0. It would get calls again.";
-                        Findings.Enqueue(new(name, "", null, null, Reason));
-                    }
-                    else if (weight != 1)
-                    {
-                        Warnings.Enqueue(
-                            new(
-                                $"{name}, weight {host.Text("weight")}",
-                                "A weight that was set in Nacos' console is lost."
-                            )
-                        );
-                    }
-                }
-            },
-            stop
-        );
-
-    /// <param name="list">Where a page has its items.</param>
-    private async Task ReadPagesAsync(string query, string[] list, Action<JsonElement> read, CancellationToken stop)
-    {
-        for (var page = 1; page <= PagesMax; page++)
+        foreach (var host in cluster.Hosts.Items())
         {
-            var body = await Client.GetAsync($"{Api}/{query}&pageNo={page}&pageSize={PageSize}", stop);
-            var items = OldServerClient.Json(body, JsonValueKind.Array, list).At(list).Items().ToList();
-            items.ForEach(read);
-            if (items.Count < PageSize)
+            var weight = double.TryParse(host.Text("weight"), CultureInfo.InvariantCulture, out var set) ? set : 1;
+            if (host.Text("enabled") == "false" || weight == 0)
             {
-                return;
+                Find(NameOf(host), "The instance is offline or has the weight 0. It would get calls again.");
+            }
+            else if (weight != 1)
+            {
+                var name = $"{Source.System}:{NameOf(host)}, weight {host.Text("weight")}";
+                Warnings.Enqueue(new(name, "A weight that was set in Nacos' console is lost."));
             }
         }
 
-        throw new NoAnswerException($"The list has more than {Export.FilesMax} entries.");
+        foreach (var host in await Api.PersistentAsync(cluster, stop))
+        {
+            Find(NameOf(host), "The instance is persistent, so it does not return. Register it in Concord.");
+        }
+
+        string NameOf(JsonElement host) => $"{cluster} {host.Text("ip")}:{host.Text("port")}";
     }
 }

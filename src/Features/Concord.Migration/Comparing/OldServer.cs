@@ -9,7 +9,7 @@ using Concord.Migration.Planning;
 
 namespace Concord.Migration.Comparing;
 
-/// <param name="Names">The number of names that both sides were asked for.</param>
+/// <param name="Names">The number of names whose answers were compared.</param>
 /// <param name="NotCompared">What could not be asked or read. It never counts as equal.</param>
 /// <param name="Warnings">What the old server has and no export has, unless it changes a value.</param>
 public sealed record Comparison(
@@ -17,17 +17,31 @@ public sealed record Comparison(
     IReadOnlyList<Difference> Differences,
     IReadOnlyList<Remark> NotCompared,
     IReadOnlyList<Remark> Warnings
-);
+)
+{
+    /// <summary>The number of names whose answers are equal.</summary>
+    public int Equal { get; init; }
+
+    /// <summary>What the operator has left out.</summary>
+    public IReadOnlyList<string> Excluded { get; init; } = [];
+
+    /// <summary>What the API of the old server cannot show.</summary>
+    public IReadOnlyList<string> Unseen { get; init; } = [];
+}
 
 /// <summary>Asks the old server as its clients do, and compares its answers with Concord's. It only reads.</summary>
 public abstract class OldServer
 {
+    private const string SecretIsHidden =
+        "It has a secret that you may not reveal, that is not published, or that another layer overrides. "
+        + "Compare it with the export that has it.";
+
     private readonly ConcurrentQueue<Remark> _notCompared = [];
     private Action<int>? _progress;
     private int _asked;
 
-    private protected OldServer(OldServerClient client, OldCredentials credentials, SourceSet source) =>
-        (Client, Credentials, Source) = (client, credentials, source);
+    private protected OldServer(OldServerClient client, OldCredentials credentials, SourceSet source, Export export) =>
+        (Client, Credentials, Source, Export) = (client, credentials, source, export);
 
     private protected OldServerClient Client { get; }
 
@@ -35,8 +49,16 @@ public abstract class OldServer
 
     private protected SourceSet Source { get; }
 
+    private protected Export Export { get; }
+
     /// <summary>Differences that need no comparison.</summary>
     private protected ConcurrentQueue<Difference> Findings { get; } = [];
+
+    /// <summary>What the operator has left out, and what is therefore not asked for.</summary>
+    private protected List<string> Excluded { get; } = [];
+
+    /// <summary>What the API cannot show.</summary>
+    private protected List<string> Unseen { get; } = [];
 
     private protected ConcurrentQueue<Remark> Warnings { get; } = [];
 
@@ -64,10 +86,10 @@ public abstract class OldServer
     {
         OldServer server = source.System switch
         {
-            ForeignSystems.Spring => new OldConfigServer(client, credentials, source, export.Branch),
-            ForeignSystems.Nacos => new OldNacos(client, credentials, source),
+            ForeignSystems.Spring => new OldConfigServer(client, credentials, source, export, options.Earlier.Names),
+            ForeignSystems.Nacos => new OldNacos(client, credentials, source, export, options.Earlier.Names),
             ForeignSystems.Apollo => new OldApollo(client, credentials, source, export, options.Environment),
-            _ => new OldConsul(client, credentials, source, options.Prefix),
+            _ => new OldConsul(client, credentials, source, export, options),
         };
         server._progress = progress;
         await server.AskAsync(stop);
@@ -92,24 +114,38 @@ public abstract class OldServer
     public virtual ClearValues Decrypted() => new([]);
 
     /// <param name="state">The documents of Concord.</param>
-    /// <param name="hasMask">Finds the stand-in for a secret in a text. Such a value cannot be compared.</param>
-    public Comparison Compare(TargetState state, Func<string?, bool> hasMask)
+    public Comparison Compare(TargetState state, IStoredSecrets secrets)
     {
-        var (check, names) = (new ClientCheck(state), 0);
-        var (differences, notCompared) = (Findings.ToList(), _notCompared.ToList());
-        foreach (var pair in Pairs(check))
+        var (check, names, equal) = (new ClientCheck(state), 0, 0);
+        var (differences, notCompared, excluded) = (
+            Findings.Distinct().ToList(),
+            _notCompared.ToList(),
+            Excluded.ToList()
+        );
+        foreach (var pair in Pairs(check).Where(static one => one is not { Old: null, Now: null }))
         {
+            if (pair.Now is null && Export.Excludes(pair.Name))
+            {
+                excluded.Add(pair.Name);
+                continue;
+            }
+
             var name = $"{Source.System}:{pair.Name}";
-            var (found, hasMasks) = pair.Compare(name, MayShow, hasMask);
+            var (found, hasMasks) = pair.Compare(name, MayShow, secrets);
+            if (pair.OtherDifference is { } reason)
+            {
+                found.Add(new(name, "", null, null, reason));
+            }
+
             differences.AddRange(found);
             if (hasMasks)
             {
-                notCompared.Add(new(name, "Concord's document differs from the export, and its secrets are hidden."));
+                notCompared.Add(new(name, SecretIsHidden));
+                continue;
             }
-            else
-            {
-                names++;
-            }
+
+            names++;
+            equal += found.Count == 0 ? 1 : 0;
         }
 
         notCompared.AddRange(
@@ -130,7 +166,12 @@ public abstract class OldServer
             [.. differences.OrderBy(static one => one.Path, StringComparer.Ordinal)],
             Sorted(notCompared),
             Sorted(Warnings)
-        );
+        )
+        {
+            Equal = equal,
+            Excluded = [.. excluded.Distinct().Order(StringComparer.Ordinal)],
+            Unseen = Unseen,
+        };
 
         static List<Remark> Sorted(IEnumerable<Remark> remarks) =>
             [.. remarks.Distinct().OrderBy(static one => one.Source, StringComparer.Ordinal)];
@@ -178,6 +219,9 @@ public abstract class OldServer
             Skip(name, e.Message);
         }
     }
+
+    private protected void Find(string name, string reason) =>
+        Findings.Enqueue(new($"{Source.System}:{name}", "", null, null, reason));
 
     private protected void Skip(string name, string reason) =>
         _notCompared.Enqueue(new($"{Source.System}:{name}", reason));

@@ -45,12 +45,14 @@ public sealed class OldServerClient(Uri address, TimeSpan timeout) : IDisposable
 
     internal static string EscapePath(string path) => string.Join('/', path.Split('/').Select(Escape));
 
-    internal static JsonElement Json(string? body, JsonValueKind kind, params string[] required)
+    internal static JsonElement Json(string? body, JsonValueKind kind, params string[] required) =>
+        Json(body) is var json && json.At(required).ValueKind == kind ? json : throw Unexpected();
+
+    internal static JsonElement Json(string? body)
     {
         try
         {
-            var json = ForeignJson.Parse("", body ?? "");
-            return json.At(required).ValueKind == kind ? json : throw Unexpected();
+            return ForeignJson.Parse("", body ?? "");
         }
         catch (MigrationException)
         {
@@ -108,7 +110,7 @@ public sealed class OldServerClient(Uri address, TimeSpan timeout) : IDisposable
                 200 => Decode(await response.Content.ReadAsByteArrayAsync(stop), response.Content),
                 404 => null,
                 >= 300 and < 400 => throw new NoAnswerException("The old server redirects. Name its final address."),
-                _ => throw new NoAnswerException($"The old server answers with the status {(int)status}."),
+                _ => throw new NoAnswerException($"The old server answers with the status {(int)status}.", status),
             };
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)

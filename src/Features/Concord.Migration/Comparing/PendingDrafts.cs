@@ -16,6 +16,7 @@ public static class PendingDrafts
         var (before, after) = (new ClientCheck(served).Names, new ClientCheck(compared).Names);
         var spaces = source.Sections.Select(static one => one.File.Name.Split('/')[0]).ToHashSet();
         var views = source.Views.Select(static one => one.Path).ToHashSet();
+        var isPublished = source.Sections.All(one => before.Find(source.System, one.File.Name) is not null);
         return
         [
             .. from path in served.Paths.Union(compared.Paths)
@@ -32,7 +33,7 @@ public static class PendingDrafts
         bool IsChangedOverride(ConfigPath path) =>
             views.Contains(path.Main)
             && before.HasApplication(source.System, path.Application)
-            && after.IsUnnamed(source.System, path)
+            && (after.IsUnnamed(source.System, path) || (path.IsCopies && isPublished))
             && (Text(served, path) ?? "") != (Text(compared, path) ?? "");
     }
 }

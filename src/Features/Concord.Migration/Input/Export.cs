@@ -16,12 +16,21 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
     /// <summary>The branch that is checked out, if the export is a work tree of Git.</summary>
     public string? Branch { get; init; }
 
+    /// <summary>The commit that is checked out there.</summary>
+    internal string? Commit { get; init; }
+
+    /// <summary>The paths of the files that the operator has left out.</summary>
+    internal IReadOnlyList<string> Excluded { get; init; } = [];
+
+    private IReadOnlyList<string> Exclusions { get; init; } = [];
+
     /// <exception cref="MigrationException">It is missing, damaged or too large.</exception>
     public static Export Open(string path) => Reading(path, () =>
         {
             if (Directory.Exists(path))
             {
-                return new Export(new DirectoryInfo(path).Name, OfFolder(path)) { Branch = BranchOf(path) };
+                var (branch, commit) = GitHead.Of(path);
+                return new Export(new DirectoryInfo(path).Name, OfFolder(path)) { Branch = branch, Commit = commit };
             }
 
             var bytes = ReadFile(path);
@@ -42,22 +51,22 @@ public sealed record Export(string Name, IReadOnlyList<ExportFile> Files)
         new(path.Replace('\\', '/'), () => Reading(path, () => ReadFile(path)));
 
     /// <param name="patterns">Paths or names of files and folders, with <c>*</c> for any text.</param>
-    public Export Without(IReadOnlyList<string> patterns) =>
-        this with
-        {
-            Files = [.. Files.Where(file => !patterns.Any(pattern => Matches(pattern, file)))],
-        };
-
-    private static bool Matches(string pattern, ExportFile file) =>
-        FileSystemName.MatchesSimpleExpression($"*/{pattern.Replace('\\', '/').Trim('/')}/*", $"/{file.Path}/");
-
-    private static string? BranchOf(string folder)
+    public Export Without(IReadOnlyList<string> patterns)
     {
-        const string Start = "ref: refs/heads/";
-        var head = Path.Combine(folder, ".git", "HEAD");
-        var text = File.Exists(head) ? File.ReadAllText(head).Trim() : "";
-        return text.StartsWith(Start, StringComparison.Ordinal) ? text[Start.Length..] : null;
+        var byExclusion = Files.ToLookup(file => patterns.Any(pattern => Matches(pattern, file.Path)));
+        return this with
+        {
+            Files = [.. byExclusion[false]],
+            Excluded = [.. byExclusion[true].Select(static file => file.Path)],
+            Exclusions = patterns,
+        };
     }
+
+    /// <summary>The patterns also apply to names that only the old server has.</summary>
+    internal bool Excludes(string name) => Exclusions.Any(pattern => Matches(pattern, name));
+
+    private static bool Matches(string pattern, string path) =>
+        FileSystemName.MatchesSimpleExpression($"*/{pattern.Replace('\\', '/').Trim('/')}/*", $"/{path}/");
 
     private static bool IsOfTools(ReadOnlySpan<char> folder) => folder is ['.', _, ..] or "node_modules" or "__MACOSX";
 

@@ -284,6 +284,7 @@ public sealed class Planner
                 ? source.Views.SelectMany(view => check.OfSpringService(view, source.Base))
                 : [],
             .. PublicNamespaces.Undecided(source, check.Names),
+            .. PublicNamespaces.WithoutOwner(source, check.Names, _state),
             .. names.Differences(),
         ];
     }

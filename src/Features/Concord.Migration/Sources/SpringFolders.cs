@@ -12,6 +12,8 @@ namespace Concord.Migration.Sources;
 /// </summary>
 internal sealed partial class SpringFolders(SourceSet set, MigrationOptions options, ProfileNames names)
 {
+    public const string NotSearched = "The server does not find it with these --search-paths.";
+
     private const string Remedy = "Give the server's --search-paths, or '/' if it has none.";
 
     private readonly List<Regex> _patterns = [.. options.SearchPaths.Prepend("/").Select(one => Pattern(one, options))];
@@ -78,7 +80,7 @@ internal sealed partial class SpringFolders(SourceSet set, MigrationOptions opti
                 }
                 else
                 {
-                    set.LeaveOut(layer.File, "The server does not find it with these --search-paths.");
+                    set.LeaveOut(layer.File, NotSearched);
                 }
             }
         }

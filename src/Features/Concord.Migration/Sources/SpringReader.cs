@@ -281,7 +281,7 @@ public static partial class SpringReader
         @"(?:\A|/)(?:\.|gradle(?:-wrapper)?\.properties|target/|build/resources/|src/test/"
             + @"|node_modules/|pom\.xml|package(?:-lock)?\.json)"
     )]
-    private static partial Regex OfTools();
+    internal static partial Regex OfTools();
 
     [GeneratedRegex(
         @"^(?:services|version):(?s:.*)^\s+(?:image|build|ports|volumes|environment):",
