@@ -8,6 +8,7 @@ using Concord.Tests.Administration;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Concord.Tests.Compatible;
 
@@ -29,8 +30,9 @@ internal sealed class AdapterHost(TestCluster cluster) : IAsyncDisposable
         configure ??= static options => options;
         var host = new AdapterHost(await TestCluster.StartAsync(members, options => configure(WithAdapters(options))));
         var replicas = Enumerable.Range(0, members).Select(member => host.Server(member).Replica).ToList();
+        var defers = host.Server().Services.GetRequiredService<ServerOptions>().DefersNewFeatures;
         await Wait.UntilAsync(
-            () => replicas.All(static one => one.Has(Feature.AdapterRegistration)),
+            () => defers || replicas.All(static one => one.Has(Feature.AdapterRegistration)),
             "the members know each other"
         );
         if (secure)

@@ -153,6 +153,56 @@ public sealed class CompareWithTests : IDisposable
     }
 
     [Fact]
+    public async Task A_secret_key_is_also_encrypted_in_a_file_that_is_kept_as_a_text()
+    {
+        Write("orders.properties", "db.pin=hunter\nHost=a\nhost=a\n");
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+        string[] migrate = ["migrate", "--from", "spring", Path.Combine(_files.Path, "export")];
+
+        Has(await host.CliAsync([.. migrate, "--secret-key", "db.pin", "--confirm=differences"]), "The text is kept");
+
+        Assert.DoesNotContain("hunter", await host.CliAsync("kv", "get", "/", "--prefix"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_secret_of_an_earlier_part_is_not_compared_until_it_is_published()
+    {
+        const string Earlier = """{"Key":"config/cart/password","Value":"aHVudGVy"}""";
+        const string Later = """{"Key":"config/mail/n","Value":"MQ=="}""";
+        await using var old = await ReplayServer.StartAsync(static _ => Task.FromResult((200, $"[{Earlier},{Later}]")));
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+        Write("kv.json", $"[{Earlier}]");
+        await MigrateAsync(host, "consul", old.Url, 0, "--prefix", "config", "--exclude", "mail");
+        Write("kv.json", $"[{Later}]");
+
+        Has(await MigrateAsync(host, "consul", old.Url, Differences, "--prefix", "config"), "1 equal, 1 not compared.");
+
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+        Has(await MigrateAsync(host, "consul", old.Url, 0, "--prefix", "config"), "Compared 2 names");
+    }
+
+    [Fact]
+    public async Task The_export_must_be_a_clone_at_the_commit_of_the_server()
+    {
+        var (packed, served) = (new string('a', 40), new string('b', 40));
+        Write("application.yml", "n: 1\n");
+        await using var old = await ReplayServer.StartAsync(_ =>
+            Task.FromResult((200, $$"""{"version":"{{served}}","propertySources":[{"source":{"n":1} }]}"""))
+        );
+        await using var host = await AdapterHost.StartAsync();
+
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run"), "Migrate a clone", "1 not compared");
+
+        Write(".git/HEAD", "ref: refs/heads/main\n");
+        Write(".git/packed-refs", $"{packed} refs/heads/main\n");
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run"), $"the clone at {packed}");
+
+        // A pull writes a file for the branch, and leaves its packed entry as it was.
+        Write(".git/refs/heads/main", $"{served}\n");
+        await MigrateAsync(host, "spring", old.Url, 0, "--dry-run");
+    }
+
+    [Fact]
     public async Task The_server_is_asked_for_the_files_that_are_left_out()
     {
         Write("orders.yml", "n: 1\n");

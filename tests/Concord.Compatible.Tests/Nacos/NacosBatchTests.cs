@@ -59,28 +59,72 @@ public sealed class NacosBatchTests
         await former.CallAsync(Batch, Ports(81, 2));
         await neighbour.CallAsync(Batch, Ports(83, 1));
 
-        await next.CallAsync(
+        await DeregisterAsync(next, 81);
+
+        Assert.Equal(83, Assert.Single(Stored(host)).Record.Endpoints[0].Port);
+    }
+
+    [Fact]
+    public async Task A_deregistration_after_a_reconnection_leaves_other_namespaces_alone()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        using JavaClient former = await JavaClient.ConnectAsync(host),
+            next = await JavaClient.ConnectAsync(host);
+        await former.CallAsync(Batch, Ports(81, 1));
+        await former.CallAsync(Batch, Ports(81, 1, "test"));
+
+        await DeregisterAsync(next, 81);
+
+        Assert.Equal("test", Assert.Single(Stored(host)).Environment);
+    }
+
+    [Fact]
+    public async Task A_connection_does_not_deregister_an_instance_that_was_registered_over_HTTP()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        using var client = await JavaClient.ConnectAsync(host);
+        const string Register = "POST /nacos/v1/ns/instance?serviceName=orders&namespaceId=prod&ip=127.0.0.1&port=81";
+        (await host.SendAsync("nacos", Register)).Is(200);
+
+        await DeregisterAsync(client, 81);
+
+        Assert.Single(Stored(host));
+    }
+
+    [Fact]
+    public async Task A_late_deregistration_leaves_the_successor_at_its_address_alone()
+    {
+        await using var host = await AdapterHost.StartAsync();
+        using JavaClient leaving = await JavaClient.ConnectAsync(host),
+            successor = await JavaClient.ConnectAsync(host);
+        await leaving.CallAsync(Batch, Ports(81, 3));
+        await successor.CallAsync(Batch, Ports(81, 2));
+
+        await DeregisterAsync(leaving, 81);
+
+        Assert.Equal([81, 82], Stored(host).Select(static one => one.Record.Endpoints[0].Port).Order());
+    }
+
+    private static async Task DeregisterAsync(JavaClient client, int port) =>
+        await client.CallAsync(
             "InstanceRequest",
             new
             {
                 type = "deregisterInstance",
                 serviceName = "orders",
                 @namespace = "prod",
-                instance = new { ip = "127.0.0.1", port = 81 },
+                instance = new { ip = "127.0.0.1", port },
             }
         );
-
-        Assert.Equal(83, Assert.Single(Stored(host)).Record.Endpoints[0].Port);
-    }
 
     private static IReadOnlyList<RegistryInstance> Stored(AdapterHost host) =>
         host.Server().Services.GetRequiredService<RegistryStore>().State().Instances("orders");
 
-    private static object Ports(int first, int count) =>
+    private static object Ports(int first, int count, string space = "prod") =>
         new
         {
             serviceName = "orders",
-            @namespace = "prod",
+            @namespace = space,
             instances = Enumerable.Range(first, count).Select(static port => new { ip = "127.0.0.1", port }),
         };
 }

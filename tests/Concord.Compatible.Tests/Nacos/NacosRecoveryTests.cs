@@ -115,6 +115,24 @@ public sealed class NacosRecoveryTests
         await client.CallAsync(Query, Orders, 0, "v: 1");
     }
 
+    [Fact]
+    public async Task A_sign_in_gives_an_ordinary_token_until_all_members_are_upgraded()
+    {
+        await using var host = await AdapterHost.StartAsync(configure: static options =>
+            options with
+            {
+                DefersNewFeatures = true,
+            }
+        );
+        await host.CliAsync("user", "add", "alice:alice");
+        Assert.Equal("none", await SignInAsync(host, "alice", "alice"));
+        await host.EnableAuthAsync(members: 1);
+
+        var token = await SignInAsync(host, "root", "root");
+
+        (await host.SendAsync("concord", "GET /v1/services", headers: ("Authorization", $"Bearer {token}"))).Is(200);
+    }
+
     [Theory]
     [InlineData("nothing", "alice")]
     [InlineData("the key", null)]
