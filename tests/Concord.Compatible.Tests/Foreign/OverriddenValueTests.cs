@@ -42,6 +42,26 @@ public sealed class OverriddenValueTests
     }
 
     [Theory]
+    [InlineData("nacos", "names:0:document=orders/default")]
+    [InlineData("nacos", "names:0:name=public/DEFAULT_GROUP/other.yaml")]
+    [InlineData("apollo", "names:0:document=orders/default")]
+    [InlineData("consul", "names:0:document=orders/default")]
+    public async Task Taking_the_name_from_its_subscriber_needs_a_confirmation(string system, string edit)
+    {
+        await using var host = await StartAsync(system, Lower);
+        using var client = new OldClient(host, system);
+        var changed = await client.ListenAsync();
+        await host.UntilPrintsAsync("config instances orders", "delivered");
+
+        var refused = await PublishAsync(host, $"foreign-names/{system}", edit);
+
+        Assert.Contains("in use by 1 connected instance", refused.Text, StringComparison.Ordinal);
+        Assert.Equal("1", await client.PoolAsync());
+        await host.CliAsync("config", "publish", "--all", "-m", "test", "--confirm", "delete");
+        await changed;
+    }
+
+    [Theory]
     [InlineData(Lower)]
     [InlineData(OfOtherProfile)]
     public async Task A_subscriber_counts_only_for_the_releases_of_its_own_document(string path)

@@ -23,6 +23,20 @@ internal sealed class ReachedDocuments(ChangeContext context)
                 .Select(static path => (path.Application, path.Name)),
         ];
 
+    /// <summary>The parts whose name is removed, or leads to other layers afterwards.</summary>
+    public HashSet<NamedPart> Unnamed =>
+        field ??=
+            context.Change.Paths.Any(NameList.IsList) && ForeignIndexCache.Read(context.After) is var after
+                ?
+                [
+                    .. from name in Names.All
+                    let kept = after.Find(name.System, name.Name)?.Parts ?? []
+                    from part in name.Parts
+                    where !kept.Any(one => one.Path.Main == part.Path.Main)
+                    select new NamedPart(name.System, part.Path),
+                ]
+                : [];
+
     public IEnumerable<ForeignView> All => Changed.Count == 0 ? [] : Of(ReachedViews.ScopesOf(context));
 
     /// <summary>What the clients of some environments may read, also from the applications that they import.</summary>

@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Routing;
@@ -38,6 +39,13 @@ internal sealed class Deletions(ChangeContext context)
         {
             Harms.Add(new(Protocol.V1.Harms.Delete, $"{application}/{effect.Key.Environment}"));
         }
+    }
+
+    /// <summary>For a client of another system, a document that loses its name is deleted.</summary>
+    public void Add(ViewKey view, (string Name, bool IsVisible) follower)
+    {
+        _followers.Add(follower);
+        Harms.Add(new(Protocol.V1.Harms.Delete, $"{view.Application}/{view.Environment}"));
     }
 
     /// <summary>

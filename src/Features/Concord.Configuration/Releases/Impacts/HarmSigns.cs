@@ -11,6 +11,7 @@ internal static class HarmSigns
 {
     public static bool AreIn(ChangeContext context) =>
         context.Change.Documents.Any(static one => one.Deletes)
+        || context.Foreign.Unnamed.Count > 0
         || context.ForCanaries.Append(context).Any(MayNeedNewRight);
 
     /// <summary>A view needs rights for its layers, and for the layers whose secrets are not overridden.</summary>

@@ -119,6 +119,7 @@ internal sealed class ImpactAnalysis(ChangeContext context)
             Try(() => AddForeign(document, instances));
         }
 
+        Try(AddUnnamed);
         foreach (var family in context.Followed.Fixed)
         {
             Try(() => AddFixed(family));
@@ -207,6 +208,17 @@ internal sealed class ImpactAnalysis(ChangeContext context)
         {
             _served.AddRange(instances.Select(one => (one, MayList(one.View))));
             _deletions.Add(effect, instances.Select(one => (one.Id, MayList(one.View))));
+        }
+    }
+
+    private void AddUnnamed()
+    {
+        var unnamed = context.Foreign.Unnamed;
+        var readers = (unnamed.Count > 0 ? context.Census?.Of(static _ => true) : null) ?? [];
+        foreach (var one in readers.Where(one => !one.IsRefused && unnamed.Overlaps(one.Parts.Items)))
+        {
+            _served.Add((one, MayList(one.View)));
+            _deletions.Add(one.View, (one.Id, MayList(one.View)));
         }
     }
 
