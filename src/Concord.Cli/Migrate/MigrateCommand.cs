@@ -186,7 +186,7 @@ internal sealed class MigrateCommand : CliCommand
             ? report.WithoutOldServer(source)
             : await CompareAsync(call, report, old, source, present, plan, drafts, stop);
         report = call.Get(_showValues)
-            ? report.Hiding(choice.ConcernsSecret(plan), SecretMask.Hidden)
+            ? report.Hiding(choice.ConcernsSecret(plan, present.SecretKeysOf), SecretMask.Hidden)
             : report.Hiding(static _ => true, "(hidden)");
         return await FinishAsync(call, report, plan, drafts, stop);
 

@@ -3,6 +3,7 @@ using Concord.Client.Configs;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Migration.Planning;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Migrate;
 
@@ -51,6 +52,14 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
 
     /// <summary>What clients get now.</summary>
     public PresentSettings WithoutDrafts() => new(Published, acceptsForeignNames) { Published = Published };
+
+    public IEnumerable<string> SecretKeysOf(ConfigPath path) =>
+        documents.TryGetValue(path, out var document) && SecretMask.IsIn(document.Content)
+            ? FlatSettings
+                .Of(document.Parse(path.Name))
+                .Where(static one => SecretMask.IsIn(one.Value.Text))
+                .Select(static one => one.Key)
+            : [];
 
     /// <summary>Each plan needs its own, because it puts its documents there.</summary>
     public TargetState ToState()

@@ -84,7 +84,8 @@ public sealed class CompareWithTests : IDisposable
         Assert.DoesNotContain("hunter", await host.CliAsync("kv", "get", "/", "--prefix"), StringComparison.Ordinal);
         Assert.EndsWith(
             $"Compared 2 names at {old.Url} with what Concord serves now: no differences. "
-                + "The old server cannot show: other branches and repositories.\n",
+                + "The old server cannot show: other branches and repositories; "
+                + "applications, profiles and files that the export lacks, because it names no commit.\n",
             await MigrateAsync(host, "spring", old.Url, 0, "--dry-run"),
             StringComparison.Ordinal
         );
@@ -155,7 +156,7 @@ public sealed class CompareWithTests : IDisposable
     [Fact]
     public async Task A_secret_key_is_also_encrypted_in_a_file_that_is_kept_as_a_text()
     {
-        Write("orders.properties", "db.pin=hunter\nHost=a\nhost=a\n");
+        Write("orders.properties", "db.pin=hunter\\:2\nHost=a\nhost=a\n");
         await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
         string[] migrate = ["migrate", "--from", "spring", Path.Combine(_files.Path, "export")];
 
@@ -200,6 +201,9 @@ public sealed class CompareWithTests : IDisposable
         // A pull writes a file for the branch, and leaves its packed entry as it was.
         Write(".git/refs/heads/main", $"{served}\n");
         await MigrateAsync(host, "spring", old.Url, 0, "--dry-run");
+
+        Write(".git/config.worktree", "[core]\n\tsparseCheckout = true\n");
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run"), "no full checkout");
     }
 
     [Fact]
@@ -221,6 +225,27 @@ public sealed class CompareWithTests : IDisposable
         Has(
             await MigrateAsync(host, "spring", old.Url, 0, "--exclude", "teams", "--exclude", "*.sql"),
             "no differences, 2 left out by --exclude."
+        );
+    }
+
+    [Fact]
+    public async Task A_name_that_Concord_serves_is_compared_even_if_a_later_part_leaves_it_out()
+    {
+        const string Earlier = """{"Key":"config/cart/n","Value":"MQ=="}""";
+        const string Later = """{"Key":"config/mail/n","Value":"MQ=="}""";
+        var served = $"[{Earlier},{Later}]";
+        await using var old = await ReplayServer.StartAsync(_ => Task.FromResult((200, served)));
+        await using var host = await AdapterHost.StartAsync();
+        Write("kv.json", $"[{Earlier}]");
+        await MigrateAsync(host, "consul", old.Url, 0, "--prefix", "config", "--exclude", "mail");
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+        Write("kv.json", $"[{Later}]");
+
+        served = $$"""[{"Key":"config/cart/n","Value":"Mg=="},{{Later}}]""";
+
+        Assert.Equal(
+            ["consul:config/cart/n "],
+            await DifferencesAsync(host, "consul", old.Url, "--prefix", "config", "--exclude", "cart")
         );
     }
 
@@ -400,6 +425,74 @@ public sealed class CompareWithTests : IDisposable
 
         await host.CliAsync("config", "publish", "--all", "-m", "restored");
         await MigrateAsync(host, "consul", old.Url, 0, "--dry-run");
+    }
+
+    [Fact]
+    public async Task A_text_with_a_stored_secret_is_compared_in_each_of_its_documents()
+    {
+        const string Text = "n: 1\npassword: hunter\n---\nspring.config.activate.on-profile: dev\nn: 2\n";
+        const string Later = """{"Key":"config/mail/n","Value":"MQ=="}""";
+        var served = Text;
+        await using var old = await ReplayServer.StartAsync(_ => Task.FromResult((200, $"[{Entry(served)},{Later}]")));
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+        Write("kv.json", $"[{Entry(Text)}]");
+        await MigrateAsync(host, "consul", old.Url, 0, "--prefix", "config", "--exclude", "mail");
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+        Write("kv.json", $"[{Later}]");
+        await MigrateAsync(host, "consul", old.Url, 0, "--prefix", "config", "--dry-run", "--force");
+
+        served = Text.Replace("n: 1", "n: 3", StringComparison.Ordinal);
+
+        Assert.Equal(
+            ["consul:config/cart/data n"],
+            await DifferencesAsync(host, "consul", old.Url, "--prefix", "config", "--force")
+        );
+
+        static string Entry(string text) =>
+            JsonSerializer.Serialize(new { Key = "config/cart/data", Value = Encoding.UTF8.GetBytes(text) });
+    }
+
+    [Fact]
+    public async Task A_number_that_would_become_a_string_needs_a_decision()
+    {
+        Write("orders.yml", "max_token: 4096\npassword: 123456\n");
+        await using var old = await ConfigServerAsync(("/orders/", """{"max_token":4096,"password":123456}"""));
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+
+        Assert.Equal(["orders/default/application max_token"], await DifferencesAsync(host, "spring", old.Url));
+        await MigrateAsync(host, "spring", old.Url, 0, "--dry-run", "--plain-key", "max_token");
+        await MigrateAsync(host, "spring", old.Url, 0, "--dry-run", "--secret-key", "max_token");
+    }
+
+    [Fact]
+    public async Task A_stored_secret_is_not_shown_although_no_option_names_it()
+    {
+        Write("orders.properties", "pin=hunter\n");
+        await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
+        await host.CliAsync("migrate", "--from", "spring", Path.Combine(_files.Path, "export"), "--secret-key", "pin");
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+        await using var old = await ConfigServerAsync(("/orders/", """{}"""));
+
+        Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run", "--force", "--show-values"), "pin");
+    }
+
+    [Fact]
+    public async Task A_later_part_that_cannot_reach_the_own_clients_of_its_service_is_a_difference()
+    {
+        Write("1/DEFAULT_GROUP/cart.yaml", "items: 50\n");
+        Write("2/DEFAULT_GROUP/cart-prod.yaml", "items: 80\n");
+        await using var host = await AdapterHost.StartAsync();
+        string[] migrate = ["migrate", "--from", "nacos", "--environment", "prod"];
+        await host.CliAsync([.. migrate, Path.Combine(_files.Path, "export", "1")]);
+        await host.CliAsync("config", "publish", "--all", "-m", "moved");
+
+        var report = await host.CliAsync([
+            .. migrate,
+            Path.Combine(_files.Path, "export", "2"),
+            "--confirm=differences",
+        ]);
+
+        Has(report, "do not get its values", "1 difference");
     }
 
     [Fact]

@@ -20,15 +20,21 @@ public static partial class Credentials
 
     [GeneratedRegex(
         @"(?:passw(?:or)?d|pwd|passphrase|secret|token|(?:\A|[:.])(?:pass|credential)|redis[-_:.]auth"
+            + @"|(?:passwords|secrets|tokens):[0-9]+"
             + @"|(?:api|access|private|secret|sign(?:ing)?|aes|encrypt(?:ion)?)[-_:.]?key)\z",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
     private static partial Regex CredentialKey();
 
-    /// <summary>Connection strings, URLs with a password, PEM keys, and the tokens of AWS, GitHub and Slack.</summary>
+    /// <summary>
+    /// Connection strings, URLs with a password, a password in JSON, in XML or on a line of its own, PEM keys, bearer
+    /// tokens, and those of AWS, GitHub and Slack.
+    /// </summary>
     [GeneratedRegex(
         @"(?i:password|pwd|accountkey|sharedaccesskey)=(?!\$+\{)[^;&\s]|://[^/:@\s]*:(?!\$+\{)[^/@\s]+@"
-            + @"|PRIVATE KEY-----|\A(?:AKIA[A-Z0-9]{16}|gh[pos]_\w{30}|xox[bp]-)",
+            + @"|(?i:password|secret)(?:""\s*:\s*""|""\s+value=""|>)(?!\$+\{)[^""<\s]"
+            + @"|(?:\n|\A(?=.*\n))[ \t]*[\w.-]*(?i:password)[ \t]*[=:][ \t]*[""']?(?!\$+\{)[^""'\s]"
+            + @"|PRIVATE KEY-----|\A(?:AKIA[A-Z0-9]{16}|gh[pos]_\w{30}|xox[bp]-|Bearer [\w.~+/=-]+\z)",
         RegexOptions.CultureInvariant
     )]
     private static partial Regex CredentialText();

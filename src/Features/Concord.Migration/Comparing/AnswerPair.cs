@@ -57,7 +57,10 @@ internal sealed partial record AnswerPair(string Name, ClientAnswer? Old, Client
         }
 
         // A secret has quotes of its own, so only the keys of such a text can be equal.
-        var keys = Parsed(Old.Text) is { } before && Parsed(Now.Text) is { } after ? Keys(before, after) : null;
+        var keys =
+            Parsed(Old.Text) is { } before && Parsed(Now.Text) is { } after && before.Count == after.Count
+                ? before.Zip(after, Keys).SelectMany(static found => found).ToList()
+                : null;
         var isDecided = keys is [_, ..] || hasMasks || (keys is not null && secrets.HasMask(Now.Text));
         return (
             isDecided ? keys ?? [] : [new(path, "", null, null, $"The old server sends another text.{Cause}")],
@@ -120,17 +123,22 @@ internal sealed partial record AnswerPair(string Name, ClientAnswer? Old, Client
     [GeneratedRegex(@"\n|passw|pwd|secret|token|key", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex MayHoldSecret();
 
-    /// <summary>Only to name the keys that differ. Null for a text without keys.</summary>
-    private List<ForeignValue>? Parsed(string text)
+    /// <summary>The keys of each document, because a client may use only some. Null for a text without keys.</summary>
+    private List<List<ForeignValue>>? Parsed(string text)
     {
         // A single line may be a password with '=' in it, and keys are printed.
         var format = Contents.FormatOf(Path.GetExtension(Name))
             ?? (text.Trim().Contains('\n', StringComparison.Ordinal) ? Contents.Guess(text) : ConfigFormat.Text);
+        var documents = format switch
+        {
+            ConfigFormat.Yaml => ForeignYaml.Split(text),
+            ConfigFormat.Properties => JavaProperties.Split(text),
+            ConfigFormat.Json => [text],
+            _ => null,
+        };
         try
         {
-            return format is ConfigFormat.Yaml or ConfigFormat.Json or ConfigFormat.Properties
-                ? ForeignValues.Of(Name, text, format)
-                : null;
+            return documents?.Select(one => ForeignValues.Of(Name, one, format)).ToList();
         }
         catch (MigrationException)
         {

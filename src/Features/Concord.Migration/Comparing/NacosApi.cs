@@ -76,10 +76,9 @@ internal sealed class NacosApi(OldServerClient client)
                 WholeList,
                 stop
             )
-        )?.ToDictionary(
-            static one => one.Text("namespace") is [_, ..] id ? id : Public,
-            static one => one.Text("namespaceShowName") ?? ""
-        );
+        )
+            ?.GroupBy(static one => one.Text("namespace") is [_, ..] id ? id : Public)
+            .ToDictionary(static same => same.Key, static same => same.First().Text("namespaceShowName") ?? "");
 
     public async Task<List<NacosEntry>> DataIdsAsync(string space, CancellationToken stop)
     {

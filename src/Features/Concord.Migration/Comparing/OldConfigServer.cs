@@ -32,6 +32,9 @@ internal sealed partial class OldConfigServer(
     /// <summary>The server's default label is not the branch of the export.</summary>
     private volatile bool _hasOtherDefault;
 
+    /// <summary>The server reads from something other than one repository of Git.</summary>
+    private volatile bool _hasNoCommit;
+
     /// <summary>The label. Another branch would give its own secrets. Null asks for the default label.</summary>
     private string? Branch => Export.Branch;
 
@@ -104,6 +107,10 @@ internal sealed partial class OldConfigServer(
         Excluded.AddRange(Export.Excluded);
         Unseen.Add("other branches and repositories");
         await ForEachAsync(Questions(), one => AskAsync(one, stop), stop);
+        if (_hasNoCommit)
+        {
+            Unseen.Add("applications, profiles and files that the export lacks, because it names no commit");
+        }
 
         var plain = Source.Sections.Where(static one => one.File.Format == ConfigFormat.Text);
         var files = plain.Select(static one => one.File.Name).ToHashSet();
@@ -299,16 +306,18 @@ internal sealed partial class OldConfigServer(
     /// <summary>The server cannot list its files, so only the commit shows that the export has them all.</summary>
     private void CheckCommit(string label, JsonElement answer)
     {
-        if (answer.Text("version") is not { } commit || !GitHead.IsCommit(commit) || commit == Export.Commit)
+        if (answer.Text("version") is not { } commit || !GitHead.IsCommit(commit))
         {
-            return;
+            _hasNoCommit = true;
         }
-
-        if (Export.Commit is null)
+        else if (Export.Commit is null)
         {
-            Skip(label, $"The old server is at the commit {commit}, and the export names none. Migrate a clone.");
+            Skip(
+                label,
+                $"The old server is at the commit {commit}, and the export is no full checkout. Migrate a clone."
+            );
         }
-        else
+        else if (commit != Export.Commit)
         {
             Find(label, $"The old server is at the commit {commit}, and the clone at {Export.Commit}. Update it.");
         }

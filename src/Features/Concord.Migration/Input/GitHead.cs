@@ -3,14 +3,17 @@ namespace Concord.Migration.Input;
 /// <summary>Reads what is checked out in a clone, as gitrepository-layout(5) describes it.</summary>
 internal static class GitHead
 {
-    /// <returns>Null for what the folder does not record.</returns>
+    /// <returns>Null for what the folder does not record. A sparse checkout has only a part of its commit.</returns>
     public static (string? Branch, string? Commit) Of(string folder)
     {
         const string Start = "ref: refs/heads/";
         var head = Lines("HEAD").FirstOrDefault();
+        var isSparse = Lines("config")
+            .Concat(Lines("config.worktree"))
+            .Any(static line => line.Trim().Equals("sparseCheckout = true", StringComparison.OrdinalIgnoreCase));
         if (head?.StartsWith(Start, StringComparison.Ordinal) != true)
         {
-            return (null, head);
+            return (null, isSparse ? null : head);
         }
 
         var branch = head[Start.Length..];
@@ -18,7 +21,7 @@ internal static class GitHead
             .Select(static line => line.Split(' '))
             .Where(words => words[^1] == $"refs/heads/{branch}")
             .Select(static words => words[0]);
-        return (branch, Lines($"refs/heads/{branch}").Concat(packed).FirstOrDefault());
+        return (branch, isSparse ? null : Lines($"refs/heads/{branch}").Concat(packed).FirstOrDefault());
 
         string[] Lines(string name) =>
             Path.Combine(folder, ".git", name) is var file && File.Exists(file) ? File.ReadAllLines(file) : [];

@@ -16,8 +16,8 @@ internal static class Placement
     {
         var taken = state
             .OtherNames(source)
-            .SelectMany(static name => name.Parts, static (name, part) => (SpaceOf(name.Name), part.Path.Main))
-            .ToHashSet();
+            .SelectMany(static name => name.Parts, static (name, part) => (name.Name, part.Path.Main))
+            .ToLookup(static one => (SpaceOf(one.Name), one.Main), static one => Path.ChangeExtension(one.Name, null));
         var filled = state
             .OwnNames(source)
             .Where(name => !source.Superseded.Contains(name.Name))
@@ -38,10 +38,24 @@ internal static class Placement
                 var name = Names.Apart(home.Name, section.File.Name);
                 if (renamed.TryAdd(new(home.Application, home.Name), name))
                 {
-                    source.Note(
-                        section.Source.Origin,
-                        $"An earlier migration has filled {home}, so this is {home with { Name = name }}."
-                    );
+                    var moved = $"An earlier migration has filled {home}, so this is {home with { Name = name }}.";
+
+                    // A second format of a name is a configuration of its own in a whole export too.
+                    if (
+                        taken[(SpaceOf(section.File.Name), home)]
+                            .Contains(Path.ChangeExtension(section.File.Name, null))
+                    )
+                    {
+                        source.Note(section.Source.Origin, moved);
+                    }
+                    else
+                    {
+                        source.Doubt(
+                            section.Source.Origin,
+                            $"{moved} Concord's own clients of {home} do not get its values. "
+                                + "Migrate the files of this service together, with --force."
+                        );
+                    }
                 }
             }
         }

@@ -1,6 +1,8 @@
 using System.IO.Enumeration;
+using System.Text.RegularExpressions;
 using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using Concord.Migration.Model;
 
 namespace Concord.Migration.Planning;
@@ -8,36 +10,37 @@ namespace Concord.Migration.Planning;
 /// <summary>The operator's corrections to the keys that look like credentials.</summary>
 /// <param name="secret">Keys or groups, with <c>*</c> for any text.</param>
 /// <param name="plain">The same for keys that only look like credentials. A secret key wins.</param>
-public sealed class SecretChoice(IReadOnlyList<string> secret, IReadOnlyList<string> plain)
+public sealed partial class SecretChoice(IReadOnlyList<string> secret, IReadOnlyList<string> plain)
 {
     /// <summary>Marks the named keys in each document.</summary>
     /// <exception cref="MigrationException">A secret key is misspelt, so it would stay in clear.</exception>
     public MigrationPlan Apply(MigrationPlan plan)
     {
-        var named = plan
-            .Documents.SelectMany(
-                planned => secret.Count > 0 ? SettingsOf(planned) : [],
-                static (planned, one) => (planned.Path, Setting: one)
-            )
-            .Where(one => Includes(secret, one.Setting.Key))
-            .ToList();
-        if (secret.FirstOrDefault(key => !named.Exists(one => Includes([key], one.Setting.Key))) is { } unknown)
+        var named = (
+            from planned in plan.Documents
+            from setting in secret.Count > 0 ? SettingsOf(planned) : []
+            from pattern in secret
+            where
+                Includes([pattern], setting.Key)
+                || (planned.Document.Format == ConfigFormat.Text && Mentions(setting.Value.Text, pattern))
+            select (planned.Path, setting.Key, Pattern: pattern)
+        ).ToList();
+        if (secret.Except(named.Select(static one => one.Pattern)).FirstOrDefault() is { } unknown)
         {
             throw new MigrationException($"The export has no value with the key '{unknown}'.", "Check --secret-key.");
         }
 
-        var keys = named.ToLookup(static one => one.Path, static one => one.Setting.Key);
-        var values = named.ToLookup(static one => one.Path.Application, static one => one.Setting.Value.Text);
-        return plan with { Documents = [.. plan.Documents.Select(Marked)] };
+        var keys = named.ToLookup(static one => one.Path, static one => one.Key);
+        var documents = plan.Documents.Select(Marked).ToList();
+        return plan with
+        {
+            Documents = documents,
+            Differences = [.. plan.Differences, .. documents.SelectMany(Numbers)],
+        };
 
         PlannedDocument Marked(PlannedDocument planned)
         {
-            // A file whose keys Concord cannot read is kept as a text, beside a copy of its values.
-            var (path, document) = (planned.Path, planned.Document);
-            var hasOne =
-                document.Format == ConfigFormat.Text
-                && values[path.Application].Any(value => document.Content.Contains(value, StringComparison.Ordinal));
-            List<string> secrets = [.. planned.Secrets.Union(hasOne ? [path.Name] : keys[path], KeyText.Identity)];
+            List<string> secrets = [.. planned.Secrets.Union(keys[planned.Path], KeyText.Identity)];
             return planned with
             {
                 Secrets = secrets,
@@ -50,15 +53,19 @@ public sealed class SecretChoice(IReadOnlyList<string> secret, IReadOnlyList<str
     }
 
     /// <summary>Finds the differences about a secret of the plan. The old server may have another value.</summary>
-    public Func<Difference, bool> ConcernsSecret(MigrationPlan plan)
+    /// <param name="storedSecrets">The keys that are secrets in Concord already.</param>
+    public Func<Difference, bool> ConcernsSecret(
+        MigrationPlan plan,
+        Func<ConfigPath, IEnumerable<string>> storedSecrets
+    )
     {
-        var marked = plan
-            .Documents.Where(static one => one.Secrets.Count + one.Credentials.Count > 0)
-            .SelectMany(static planned =>
-                SettingsOf(planned)
-                    .IntersectBy(planned.Secrets.Concat(planned.Credentials), static one => one.Key, KeyText.Identity)
-            )
-            .ToList();
+        var marked = (
+            from planned in plan.Documents
+            let own = planned.Secrets.Concat(planned.Credentials).Concat(storedSecrets(planned.Path)).ToList()
+            where own.Count > 0
+            from setting in SettingsOf(planned).IntersectBy(own, static one => one.Key, KeyText.Identity)
+            select setting
+        ).ToList();
         var keys = marked.Select(static one => Spelled(one.Key)).ToHashSet(KeyText.Identity);
         return difference =>
             keys.Contains(Spelled(difference.Key))
@@ -81,6 +88,32 @@ public sealed class SecretChoice(IReadOnlyList<string> secret, IReadOnlyList<str
         planned.Path.IsImports || planned.Path.Application == NameList.Application
             ? []
             : FlatSettings.Of(planned.Document.Parse(planned.Path.Name)).Where(static one => one.Value.Text.Length > 0);
+
+    /// <summary>A secret is a string, so a typed client would fail on a wrong guess such as max_token: 4096.</summary>
+    private static IEnumerable<Difference> Numbers(PlannedDocument planned) =>
+        planned.Credentials.Where(static key => !Password().IsMatch(key)).ToList() is [_, ..] doubtful
+            ? SettingsOf(planned)
+                .Where(one => one.Value.Kind == ScalarKind.Number && doubtful.Contains(one.Key, KeyText.Identity))
+                .Select(one => new Difference(
+                    planned.Path.Text,
+                    one.Key,
+                    null,
+                    null,
+                    "This number looks like a password, and would become a string. "
+                        + "Decide with --plain-key or --secret-key."
+                ))
+            : [];
+
+    /// <summary>Concord does not know the keys within a text, so the last name of a key is enough.</summary>
+    private static bool Mentions(string text, string pattern) =>
+        Spelled(pattern).Split(':').LastOrDefault(static part => part.Any(char.IsLetter)) is { } name
+        && Word().Matches(text).Any(word => FileSystemName.MatchesSimpleExpression(name, word.ValueSpan));
+
+    [GeneratedRegex(@"[\w-]+")]
+    private static partial Regex Word();
+
+    [GeneratedRegex(@"(?:passw(?:or)?d|pwd)\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Password();
 
     private static bool Includes(IReadOnlyList<string> patterns, string key) =>
         patterns.Any(pattern => FileSystemName.MatchesSimpleExpression($"{Spelled(pattern)}:*", $"{Spelled(key)}:"));
