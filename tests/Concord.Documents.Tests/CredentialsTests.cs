@@ -9,6 +9,7 @@ public sealed class CredentialsTests
     [InlineData("""{"client_secret":"hunter"}""", true)]
     [InlineData("<db><password>hunter</password></db>", true)]
     [InlineData("""<property name="password" value="hunter"/>""", true)]
+    [InlineData("<password><![CDATA[hunter]]></password>", true)]
     [InlineData("Bearer hunter", true)]
     [InlineData("[db]\npassword = 'hunter'", true)]
     [InlineData("db.password: hunter\nport: 1", true)]

@@ -3,8 +3,12 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Concord.Cli.Migrate;
+using Concord.Documents.Formats;
+using Concord.Documents.Model;
 using Concord.Migration.Comparing;
 using Concord.Migration.Input;
+using Concord.Migration.Model;
+using Concord.Migration.Planning;
 using Concord.Migration.Sources;
 using Concord.Tests.Cli;
 using Concord.Tests.Mirrors;
@@ -154,13 +158,37 @@ public sealed class CompareWithTests : IDisposable
     }
 
     [Fact]
-    public async Task A_secret_key_is_also_encrypted_in_a_file_that_is_kept_as_a_text()
+    public void A_text_with_one_part_of_a_misspelt_secret_key_does_not_make_it_known()
+    {
+        ConfigPath path = new("orders", "default", "logback", Labels.Empty);
+        MigrationPlan plan = new([new(path, new(ConfigFormat.Text, "<db><url>x</url></db>"), [])], 0, [], []);
+
+        Assert.Throws<MigrationException>(() => new SecretChoice(["spring.db.url"], []).Apply(plan));
+        Assert.Equal(["logback"], new SecretChoice(["db.url"], []).Apply(plan).Documents[0].Secrets);
+    }
+
+    [Fact]
+    public void A_stored_secret_is_hidden_also_if_the_export_lacks_its_key()
+    {
+        ConfigPath path = new("orders", "default", "application", Labels.Empty);
+        MigrationPlan plan = new([new(path, new(ConfigFormat.Yaml, "n: 1"), [])], 0, [], []);
+
+        var isHidden = new SecretChoice([], []).ConcernsSecret(plan, static _ => ["db:pin"]);
+
+        Assert.True(isHidden(new("consul:orders", "db.pin", "hunter", null, "")));
+        Assert.False(isHidden(new("consul:orders", "n", "2", "1", "")));
+    }
+
+    [Theory]
+    [InlineData("db.pin")]
+    [InlineData("d*in")]
+    public async Task A_secret_key_is_also_encrypted_in_a_file_that_is_kept_as_a_text(string key)
     {
         Write("orders.properties", "db.pin=hunter\\:2\nHost=a\nhost=a\n");
         await using var host = await AdapterHost.StartAsync(configure: Scenarios.WithSecrets);
         string[] migrate = ["migrate", "--from", "spring", Path.Combine(_files.Path, "export")];
 
-        Has(await host.CliAsync([.. migrate, "--secret-key", "db.pin", "--confirm=differences"]), "The text is kept");
+        Has(await host.CliAsync([.. migrate, "--secret-key", key, "--confirm=differences"]), "The text is kept");
 
         Assert.DoesNotContain("hunter", await host.CliAsync("kv", "get", "/", "--prefix"), StringComparison.Ordinal);
     }

@@ -32,7 +32,7 @@ public static partial class Credentials
     /// </summary>
     [GeneratedRegex(
         @"(?i:password|pwd|accountkey|sharedaccesskey)=(?!\$+\{)[^;&\s]|://[^/:@\s]*:(?!\$+\{)[^/@\s]+@"
-            + @"|(?i:password|secret)(?:""\s*:\s*""|""\s+value=""|>)(?!\$+\{)[^""<\s]"
+            + @"|(?i:password|secret)(?:""\s*:\s*""|""\s+value=""|>(?:<!\[CDATA\[)?)(?!\$+\{)[^""<\s]"
             + @"|(?:\n|\A(?=.*\n))[ \t]*[\w.-]*(?i:password)[ \t]*[=:][ \t]*[""']?(?!\$+\{)[^""'\s]"
             + @"|PRIVATE KEY-----|\A(?:AKIA[A-Z0-9]{16}|gh[pos]_\w{30}|xox[bp]-|Bearer [\w.~+/=-]+\z)",
         RegexOptions.CultureInvariant

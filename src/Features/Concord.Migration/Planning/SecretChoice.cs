@@ -66,7 +66,11 @@ public sealed partial class SecretChoice(IReadOnlyList<string> secret, IReadOnly
             from setting in SettingsOf(planned).IntersectBy(own, static one => one.Key, KeyText.Identity)
             select setting
         ).ToList();
-        var keys = marked.Select(static one => Spelled(one.Key)).ToHashSet(KeyText.Identity);
+        var keys = marked
+            .Select(static one => one.Key)
+            .Concat(plan.Documents.SelectMany(planned => storedSecrets(planned.Path)))
+            .Select(Spelled)
+            .ToHashSet(KeyText.Identity);
         return difference =>
             keys.Contains(Spelled(difference.Key))
             || Includes(secret, difference.Key)
@@ -104,13 +108,12 @@ public sealed partial class SecretChoice(IReadOnlyList<string> secret, IReadOnly
                 ))
             : [];
 
-    /// <summary>Concord does not know the keys within a text, so the last name of a key is enough.</summary>
+    /// <summary>The keys within a text are unknown, so it is enough that the text has each part of the key.</summary>
     private static bool Mentions(string text, string pattern) =>
-        Spelled(pattern).Split(':').LastOrDefault(static part => part.Any(char.IsLetter)) is { } name
-        && Word().Matches(text).Any(word => FileSystemName.MatchesSimpleExpression(name, word.ValueSpan));
-
-    [GeneratedRegex(@"[\w-]+")]
-    private static partial Regex Word();
+        Spelled(pattern)
+            .Split([':', '*', '?', ' '])
+            .Where(static piece => piece.Any(char.IsAsciiLetter))
+            .All(piece => text.Contains(piece, StringComparison.OrdinalIgnoreCase));
 
     [GeneratedRegex(@"(?:passw(?:or)?d|pwd)\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Password();
