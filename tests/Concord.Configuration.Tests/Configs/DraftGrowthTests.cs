@@ -229,7 +229,7 @@ public sealed class DraftGrowthTests
 
         var draft = await centre.PutAsync($"orders/prod@{string.Join(',', labels)}", Lines(10, static i => $"k{i}=1"));
 
-        Assert.Equal(Concord.Configuration.Releases.AsWritten.Listed, draft.Notes.Count);
+        Assert.Equal(Concord.Configuration.Drafts.AsWritten.Listed, draft.Notes.Count);
     }
 
     private static void RefusedEarly(Action work)

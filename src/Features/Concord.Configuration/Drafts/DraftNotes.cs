@@ -1,4 +1,3 @@
-using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Editing;
 using Concord.Documents.Formats;

@@ -1,5 +1,7 @@
+using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
+using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
@@ -26,11 +28,13 @@ public static class DocumentHarms
             return [];
         }
 
+        // A migration publishes its names together with their documents.
+        var isForeign = context.Change.Paths.Any(NameList.IsList);
         var documents = context.Change.Documents;
         return
         [
             .. documents.SelectMany(
-                change => Readable(() => AsWritten.Of(context, change)),
+                change => Readable(() => AsWritten.New(context.Baseline, context.After, change.Path, isForeign)),
                 (change, one) => Describe(Harms.AsWritten, change.Path, one)
             ),
             .. documents.SelectMany(

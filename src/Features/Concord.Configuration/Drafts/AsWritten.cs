@@ -1,4 +1,3 @@
-using Concord.Configuration.Drafts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Foreign;
 using Concord.Documents.Formats;
@@ -7,7 +6,7 @@ using Concord.Documents.Model;
 using Concord.Protocol.V1;
 using Concord.Routing;
 
-namespace Concord.Configuration.Releases;
+namespace Concord.Configuration.Drafts;
 
 /// <summary>
 /// The harm <see cref="Harms.AsWritten"/>: the <see cref="Misreading"/>s of a new text that the published one does not
@@ -17,13 +16,6 @@ internal static class AsWritten
 {
     /// <summary>For one document. Its writer sees further ones after correcting these.</summary>
     public const int Listed = 5;
-
-    public static IEnumerable<Misreading> Of(ChangeContext context, DocumentChange change)
-    {
-        // A migration publishes its names together with their documents.
-        var isForeign = context.Change.Paths.Any(NameList.IsList);
-        return New(context.Baseline, context.After, change.Path, isForeign);
-    }
 
     /// <summary>Tells the writer of a draft at once, because somebody else may publish it days later.</summary>
     public static IEnumerable<string> Notes(ConfigState state, ConfigPath path, ConfigDocument document) =>
@@ -51,7 +43,7 @@ internal static class AsWritten
         return isForeign || path.Name == FlagDocuments.Name ? own : own.Concat(Lost(state, path, tree));
     }
 
-    private static IEnumerable<Misreading> New(ConfigState before, ConfigState after, ConfigPath path, bool isForeign)
+    public static IEnumerable<Misreading> New(ConfigState before, ConfigState after, ConfigPath path, bool isForeign)
     {
         var known = new Lazy<HashSet<string>>(() =>
             before.Rights.MayRead(path) ? [.. In(before, path, isForeign).Select(static one => one.Problem)] : []
