@@ -43,7 +43,7 @@ internal static class ForeignKeys
         Credentials.IsEncryptedBySops(setting.Text)
             ? setting with
             {
-                Caveat = "The file is still encrypted with sops. Decrypt it, and migrate with --secrets.",
+                Caveat = "The file is still encrypted with sops. Decrypt it, and migrate again.",
             }
             : setting;
 }

@@ -17,7 +17,7 @@ internal static class Placement
         var taken = state
             .OtherNames(source)
             .SelectMany(static name => name.Parts, static (name, part) => (name.Name, part.Path.Main))
-            .ToLookup(static one => (SpaceOf(one.Name), one.Main), static one => Path.ChangeExtension(one.Name, null));
+            .ToLookup(static one => (SpaceOf(one.Name), one.Main), static one => StemOf(one.Name));
         var filled = state
             .OwnNames(source)
             .Where(name => !source.Superseded.Contains(name.Name))
@@ -40,11 +40,8 @@ internal static class Placement
                 {
                     var moved = $"An earlier migration has filled {home}, so this is {home with { Name = name }}.";
 
-                    // A second format of a name is a configuration of its own in a whole export too.
-                    if (
-                        taken[(SpaceOf(section.File.Name), home)]
-                            .Contains(Path.ChangeExtension(section.File.Name, null))
-                    )
+                    // A whole export also keeps the same name in another group or format apart.
+                    if (taken[(SpaceOf(section.File.Name), home)].Contains(StemOf(section.File.Name)))
                     {
                         source.Note(section.Source.Origin, moved);
                     }
@@ -83,6 +80,8 @@ internal static class Placement
             renamed.TryGetValue(new(path.Application, path.Name), out var name) ? path with { Name = name } : path;
 
         static string SpaceOf(string name) => name.Split('/')[0];
+
+        static string StemOf(string name) => Path.GetFileNameWithoutExtension(name);
     }
 
     /// <summary>

@@ -29,7 +29,7 @@ internal static partial class ValueCheck
         var hasSecrets = view.Stack.Any(static document => document.Settings.Any(static one => one.IsSecret));
         foreach (var setting in expected)
         {
-            if (setting.Caveat is { } caveat && view.Own.Any(own => own.Settings.Contains(setting)))
+            if (setting.Caveat is { } caveat && view.Own.Any(own => own.Settings.Any(one => IsSame(one, setting))))
             {
                 yield return new(path, setting.Key, null, setting.Text, caveat);
             }
@@ -67,6 +67,10 @@ internal static partial class ValueCheck
 
         string? Shown(Setting? one) => one is not null && hasSecrets ? Hidden : ValueCheck.Shown(one);
     }
+
+    /// <summary>A variable takes the letter case of the key that it overrides.</summary>
+    private static bool IsSame(Setting one, Setting other) =>
+        one.Text == other.Text && KeyText.Identity.Equals(one.Key, other.Key);
 
     [GeneratedRegex(@"\$\{[\w.-]+:([^{}]+)\}")]
     private static partial Regex PlaceholderWithDefault();
