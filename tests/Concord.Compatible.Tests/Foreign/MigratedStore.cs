@@ -76,7 +76,12 @@ internal sealed class MigratedStore : IAsyncDisposable
         ];
         if (targets.Length > 0)
         {
-            await Centre.PublishAsync(targets);
+            // A later export may spell a key of an earlier one differently, which only Concord's own clients notice.
+            await Centre.Releases.PublishAsync(
+                [.. targets.Select(static target => ConfigCentre.Target(target))],
+                new("ann", "") { Confirmed = Configuration.Model.Confirmations.Of("reread") },
+                default
+            );
         }
 
         return plan;
