@@ -504,11 +504,15 @@ public sealed class CompareWithTests : IDisposable
         Has(await MigrateAsync(host, "spring", old.Url, Differences, "--dry-run", "--force", "--show-values"), "pin");
     }
 
-    [Fact]
-    public async Task A_later_part_that_cannot_reach_the_own_clients_of_its_service_is_a_difference()
+    [Theory]
+    [InlineData("DEFAULT_GROUP/cart.yaml", "DEFAULT_GROUP/cart-prod.yaml", "1 difference")]
+    [InlineData("DEFAULT_GROUP/cart-prod.yaml", "DEFAULT_GROUP/cart.yaml", "1 difference")]
+    [InlineData("NORTH_GROUP/cart.yaml", "SOUTH_GROUP/cart.yaml", "no differences")]
+    [InlineData("DEFAULT_GROUP/shop cart.yaml", "DEFAULT_GROUP/shop-cart.yaml", "no differences")]
+    public async Task Parts_must_not_separate_a_file_from_that_of_its_profile(string first, string later, string result)
     {
-        Write("1/DEFAULT_GROUP/cart.yaml", "items: 50\n");
-        Write("2/DEFAULT_GROUP/cart-prod.yaml", "items: 80\n");
+        Write($"1/{first}", "items: 50\n");
+        Write($"2/{later}", "items: 80\n");
         await using var host = await AdapterHost.StartAsync();
         string[] migrate = ["migrate", "--from", "nacos", "--environment", "prod"];
         await host.CliAsync([.. migrate, Path.Combine(_files.Path, "export", "1")]);
@@ -520,7 +524,7 @@ public sealed class CompareWithTests : IDisposable
             "--confirm=differences",
         ]);
 
-        Has(report, "do not get its values", "1 difference");
+        Has(report, "An earlier migration has filled", result);
     }
 
     [Fact]

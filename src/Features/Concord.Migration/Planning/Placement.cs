@@ -40,18 +40,20 @@ internal static class Placement
                 {
                     var moved = $"An earlier migration has filled {home}, so this is {home with { Name = name }}.";
 
-                    // A whole export also keeps the same name in another group or format apart.
-                    if (taken[(SpaceOf(section.File.Name), home)].Contains(StemOf(section.File.Name)))
-                    {
-                        source.Note(section.Source.Origin, moved);
-                    }
-                    else
+                    // A whole export would merge a file with that of its profile. It keeps other names apart too.
+                    var stem = StemOf(section.File.Name);
+                    var earlier = taken[(SpaceOf(section.File.Name), home)];
+                    if (earlier.Any(other => IsProfileOf(stem, other) || IsProfileOf(other, stem)))
                     {
                         source.Doubt(
                             section.Source.Origin,
                             $"{moved} Concord's own clients of {home} do not get its values. "
                                 + "Migrate the files of this service together, with --force."
                         );
+                    }
+                    else
+                    {
+                        source.Note(section.Source.Origin, moved);
                     }
                 }
             }
@@ -82,6 +84,8 @@ internal static class Placement
         static string SpaceOf(string name) => name.Split('/')[0];
 
         static string StemOf(string name) => Path.GetFileNameWithoutExtension(name);
+
+        static bool IsProfileOf(string stem, string plain) => stem.StartsWith($"{plain}-", StringComparison.Ordinal);
     }
 
     /// <summary>
