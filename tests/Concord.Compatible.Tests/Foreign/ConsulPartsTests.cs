@@ -217,7 +217,7 @@ public sealed class ConsulPartsTests : IDisposable
             var export = string.Join(' ', part.Select(key => newest[key]));
             var report = await MigrateAsync(host, export, 0, "--force");
             TestContext.Current.TestOutputHelper!.WriteLine($"{export}\n{report}");
-            await host.CliAsync("config", "publish", "--all", "-m", $"step {step}");
+            await host.CliAsync("config", "publish", "--all", "-m", $"step {step}", "--confirm", "delete");
 
             var served = await KeysAsync(host);
             Assert.Distinct(served);
