@@ -180,10 +180,6 @@ func (s *Subscription[T]) poll(ctx context.Context, wait time.Duration) (*answer
 	}
 	var a answer
 	err := s.transport.do(ctx, request, &a)
-	if len(body.Changed) > 0 && hasCode(err, "invalid_request") { // An older server refuses the field.
-		body.Changed = nil
-		err = s.transport.do(ctx, request, &a)
-	}
 	return &a, err
 }
 

@@ -128,19 +128,9 @@ internal sealed class GlobalOptions
         }
     }
 
-    /// <summary>
-    /// Earlier builds had <c>--key</c> for <c>--store-key</c>. It keeps that meaning without <c>--cert</c>.
-    /// </summary>
-    public string? StoreKeyOf(ParseResult parsed) =>
-        parsed.CommandResult.Command is IStoreCommand command
-        && command.LacksStoreKey(parsed)
-        && parsed.GetValue(CertificateFile) is null
-            ? parsed.GetValue(KeyFile)
-            : null;
-
     public ConcordTlsOptions TlsOf(ParseResult parsed, CliHost host)
     {
-        var keyFile = StoreKeyOf(parsed) is null ? parsed.GetValue(KeyFile) : null;
+        var keyFile = parsed.GetValue(KeyFile);
         var certificate = Set(
             parsed.GetValue(CertificateFile) ?? host.Variable(ConcordTlsOptions.CertificateFileVariable)
         );

@@ -10,7 +10,7 @@ namespace Concord.Cli;
 /// <summary>One run of a command: its arguments, its connection, its output.</summary>
 internal sealed class Invocation : IAsyncDisposable
 {
-    private readonly ContextNotice _writeCheck;
+    private readonly ContextNotice _notice;
     private readonly Lazy<SavedContext?> _context;
     private ConcordClient? _client;
     private ConcordClient? _patientClient;
@@ -24,7 +24,7 @@ internal sealed class Invocation : IAsyncDisposable
         Host = host;
         Global = ((ConcordCommand)parsed.RootCommandResult.Command).Global;
         _context = new(() => ContextChoice.Of(Global, parsed, Host));
-        _writeCheck = new(this, new OlderMembers.OlderMemberCheck());
+        _notice = new(this);
         var noColor = parsed.GetValue(Global.NoColor);
         Screen = Host.Screen(noColor);
         ErrorScreen = Host.ErrorScreen(noColor);
@@ -85,9 +85,6 @@ internal sealed class Invocation : IAsyncDisposable
 
     public T? Get<T>(Option<T> option) => Parsed.GetValue(option);
 
-    /// <summary>The value of <c>--store-key</c>, or of its older spelling.</summary>
-    public string? GetStoreKey(Option<string?> option) => Get(option) ?? Global.StoreKeyOf(Parsed);
-
     /// <summary>The value of a required argument. The parser has checked that it is there.</summary>
     public T Get<T>(Argument<T> argument) => Parsed.GetRequiredValue(argument);
 
@@ -109,7 +106,7 @@ internal sealed class Invocation : IAsyncDisposable
             {
                 Credentials = credentials ?? Global.CredentialsOf(Parsed, Host) ?? session,
                 CallTimeout = callTimeout ?? Timeout,
-                WriteCheck = _writeCheck,
+                BeforeWrite = _notice.BeforeWrite,
             }
         );
     }

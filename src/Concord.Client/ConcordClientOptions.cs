@@ -115,8 +115,8 @@ public sealed record ConcordClientOptions
     /// <summary>Lets the agent and the gateway see the answers before the gRPC library collects them.</summary>
     internal Func<HttpMessageHandler, HttpMessageHandler>? WrapHandler { get; init; }
 
-    /// <summary>Lets the command line refuse a write before it is sent to an endpoint.</summary>
-    internal Connection.IWriteCheck? WriteCheck { get; init; }
+    /// <summary>Gets each unary write before it is sent, so that the command line can name its context.</summary>
+    internal Action<object>? BeforeWrite { get; init; }
 
     /// <summary>The certificates for https endpoints.</summary>
     public ConcordTlsOptions Tls { get; init; } = new();

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { CacheFile, type Settings, type Snapshot } from "./cache.js";
 import { changedKeys } from "./changes.js";
-import { ConcordError, describe, RejectedError, UnavailableError } from "./errors.js";
+import { describe, RejectedError, UnavailableError } from "./errors.js";
 import type { Query } from "./transport.js";
 import { type Context, pollSeconds, Worker } from "./worker.js";
 
@@ -110,9 +110,7 @@ export class Subscription<T> extends Worker {
       const call = { query: this.#query, timeoutMs: goodbyeMs };
       await this.context.transport.request("POST", this.#path.with(-1, "goodbye"), call);
     } catch (error) {
-      // An older server does not know the route, and lists no lost instances either.
-      const isAnswered = error instanceof ConcordError && !(error instanceof UnavailableError);
-      if (!isAnswered) this.warn(`cannot say goodbye: ${describe(error)}`);
+      this.warn(`cannot say goodbye: ${describe(error)}`);
     }
   }
 
@@ -128,15 +126,8 @@ export class Subscription<T> extends Worker {
   /** Each poll has the whole report, because it may reach another member. */
   #poll(wait: number): Promise<Answer> {
     const applied = this.#applied && { version: this.#applied.version, release: this.#applied.release };
-    const report = { applied, rejected: this.#rejected };
-    const send = (body: object): Promise<Answer> =>
-      this.context.transport.request("POST", this.#path, { query: this.#query, body, wait, signal: this.signal });
-    if (this.#changed.length === 0) return send(report);
-    return send({ ...report, changed: this.#changed }).catch((error: unknown) => {
-      // An older server refuses the field.
-      if (error instanceof ConcordError && error.code === "invalid_request") return send(report);
-      throw error;
-    });
+    const body = { applied, rejected: this.#rejected, changed: this.#changed.length > 0 ? this.#changed : undefined };
+    return this.context.transport.request("POST", this.#path, { query: this.#query, body, wait, signal: this.signal });
   }
 
   async #take({ id, version, release, revision, staged, retry, settings, problems }: Answer): Promise<void> {

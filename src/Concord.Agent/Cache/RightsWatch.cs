@@ -105,19 +105,9 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
     }
 
     /// <summary>A share is a permission too, so each one is listed as one on a key that stands for it.</summary>
-    private async Task<IEnumerable<Etcd.Permission>> SharesAsync(CancellationToken stop)
-    {
-        try
-        {
-            return from share in await client.Sharing.ListAsync(cancellationToken: stop)
-                select new Etcd.Permission { Key = ByteString.CopyFromUtf8($"share {share.Application} {share.With}") };
-        }
-        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
-        {
-            // A cluster with such a member has no shares.
-            return [];
-        }
-    }
+    private async Task<IEnumerable<Etcd.Permission>> SharesAsync(CancellationToken stop) =>
+        from share in await client.Sharing.ListAsync(cancellationToken: stop)
+        select new Etcd.Permission { Key = ByteString.CopyFromUtf8($"share {share.Application} {share.With}") };
 
     /// <summary>Only the servers know whom a token stands for.</summary>
     public static async Task<string?> UserNameAsync(

@@ -72,17 +72,6 @@ internal static class ConfigPermissions
         return needed;
     }
 
-    /// <summary>All key ranges of a target.</summary>
-    public static IReadOnlyList<KeyRange> All(string target) =>
-        [
-            .. ConfigurationRight
-                .All.SelectMany(static right => right.Keys)
-                .Select(static keys => keys.Begin)
-                .Distinct()
-                .Select(begin => Range(begin, target)),
-            .. ConfigurationRight.All.Select(right => KeyRange.Single(Grant(target, right.Name).Key)),
-        ];
-
     public static ConfigurationGrant Grant(string target, string right) =>
         ConfigurationGrant.Parse(ConfigurationRight.Find(right)!, target);
 
@@ -102,10 +91,6 @@ internal static class ConfigPermissions
             return [];
         }
     }
-
-    /// <summary>True if a server knows only permissions on keys. The command then sets those itself.</summary>
-    public static bool IsOlderCluster(ConcordServerException error) =>
-        error.Status == StatusCode.Unimplemented || error.Code == "members_outdated";
 
     private static KeyRange Range(string begin, string target) =>
         KeyRange.Prefix($"{begin}{target.ToLowerInvariant()}/");

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Client;
 using Concord.Client.Users;
 using Concord.Protocol.V1;
 
@@ -52,17 +51,7 @@ internal sealed class RoleGrantConfigCommand : CliCommand
                 needed.Range
             ))
             .ToList();
-        try
-        {
-            await call.Client.Identities.GrantAsync(role, right, grant.Target, stop);
-        }
-        catch (ConcordServerException error) when (grant.IsKeyRanges && ConfigPermissions.IsOlderCluster(error))
-        {
-            foreach (var permission in granted.Except(present))
-            {
-                await call.Client.Users.GrantPermissionAsync(role, permission, stop);
-            }
-        }
+        await call.Client.Identities.GrantAsync(role, right, grant.Target, stop);
 
         var change = new AccessChanged
         {

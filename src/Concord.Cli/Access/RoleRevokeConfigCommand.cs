@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Client;
 
 namespace Concord.Cli.Access;
 
@@ -33,28 +32,8 @@ internal sealed class RoleRevokeConfigCommand : CliCommand
     {
         var (role, target, right) = (call.Get(_role), call.Get(_target), call.Get(_right));
         var present = await ConfigPermissions.VisibleAsync(call, role, stop);
-        var revoked = present.Where(permission => ConfigPermissions.All(target).Contains(permission.Range)).ToList();
-        try
-        {
-            await call.Client.Identities.RevokeAsync(role, right, target, stop);
-            revoked = [.. present.Except(await ConfigPermissions.VisibleAsync(call, role, stop))];
-        }
-        catch (ConcordServerException error) when (right is null && ConfigPermissions.IsOlderCluster(error))
-        {
-            if (revoked.Count == 0)
-            {
-                throw new CommandException(
-                    ExitCode.NotFound,
-                    $"The role {role} has no permission for {target}.",
-                    $"See 'concord role show {role}'."
-                );
-            }
-
-            foreach (var permission in revoked)
-            {
-                await call.Client.Users.RevokePermissionAsync(role, permission.Range, stop);
-            }
-        }
+        await call.Client.Identities.RevokeAsync(role, right, target, stop);
+        var revoked = present.Except(await ConfigPermissions.VisibleAsync(call, role, stop));
 
         var what = right is null ? "any permission" : $"the right {right}";
         var change = new AccessChanged

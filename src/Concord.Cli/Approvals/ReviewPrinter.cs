@@ -36,7 +36,7 @@ internal static class ReviewPrinter
             ChangeList.Write(screen, change.Diff);
             if (change.Preview is { } preview)
             {
-                PreviewReport.Write(screen, preview, details.Impact);
+                PreviewReport.Write(screen, preview);
             }
         }
 

@@ -23,7 +23,6 @@ internal sealed class AuditExportCommand : CliCommand
             call.WriteJson(entry, OutputJson.Lines.AuditEntry);
         }
 
-        await AuditCommands.WarnIfOffAsync(call, stop);
         return ExitCode.Ok;
     }
 }

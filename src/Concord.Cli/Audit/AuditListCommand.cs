@@ -35,7 +35,6 @@ internal sealed class AuditListCommand : CliCommand
         var limit = (int)Math.Min(call.Get(_limit) ?? 50, int.MaxValue - 1);
         var found = await call.Client.Audit.ReadAsync(_filter.Read(call), stop).Take(limit + 1).ToListAsync(stop);
         var list = new AuditList([.. found.Take(limit)], found.Count > limit);
-        await AuditCommands.WarnIfOffAsync(call, stop);
         if (call.WantsJson)
         {
             call.WriteJson(list, OutputJson.Pretty.AuditList);

@@ -55,11 +55,6 @@ internal sealed class AuditVerifyCommand : CliCommand
             };
         }
 
-        if (verdict.Entries == 0)
-        {
-            await AuditCommands.WarnIfOffAsync(call, stop);
-        }
-
         Write(call, verdict);
         return ExitCode.Ok;
     }

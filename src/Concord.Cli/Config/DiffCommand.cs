@@ -100,7 +100,7 @@ internal sealed class DiffCommand : CliCommand
         return await InPartsAsync(targets, part => configs.DiffDraftsAsync(part, stop));
     }
 
-    /// <summary>An older server takes 64 targets in a request. A whole installation may have more.</summary>
+    /// <summary>The differences of a whole installation may exceed the limits of one response.</summary>
     private static async Task<ConfigurationDiff> InPartsAsync(
         IReadOnlyList<ReleaseTarget> targets,
         Func<IEnumerable<ReleaseTarget>, Task<ConfigurationDiff>> compare

@@ -9,7 +9,6 @@ internal static class ImpactReport
     private const string RestartStrategy = "restart";
 
     /// <summary>It goes to standard error, as warnings do. What a question has shown is not repeated.</summary>
-    /// <param name="impact">Null from an older server.</param>
     /// <param name="warnings">Those of the response. They include those of the impact.</param>
     public static void Write(Invocation call, ChangeImpact? impact, IEnumerable<string> warnings)
     {

@@ -16,7 +16,7 @@ internal sealed record ImportedFile(string File, ConfigurationPath Path, IReadOn
 
 internal sealed record FailedFile(string File, ErrorJson Error);
 
-internal sealed class ImportCommand : CliCommand, IStoreCommand
+internal sealed class ImportCommand : CliCommand
 {
     private readonly Argument<string> _source = new("DIR|FILE|URL")
     {
@@ -90,8 +90,6 @@ internal sealed class ImportCommand : CliCommand, IStoreCommand
         "concord config import ./config-repository orders/default --spring-cloud",
         "concord config import redis://127.0.0.1:6379 orders/prod --dry-run",
     ];
-
-    public bool LacksStoreKey(ParseResult parsed) => NamesStore(parsed) && parsed.GetValue(_store.Key) is null;
 
     private bool NamesStore(ParseResult parsed) =>
         !parsed.GetValue(_springCloud) && StoreImport.IsStore(parsed.GetRequiredValue(_source));

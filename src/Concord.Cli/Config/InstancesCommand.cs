@@ -80,7 +80,7 @@ internal sealed class InstancesCommand : CliCommand
         }
         catch (ConcordServerException error) when (error.Status == StatusCode.Unimplemented && !isBehind)
         {
-            // An older server and an agent know only the connected instances.
+            // An agent knows only the connected instances.
             var listed = await new V1.Configs.ConfigsClient(call.Client.Invoker).ListInstancesAsync(
                 new() { Application = application, Environment = environment },
                 cancellationToken: stop

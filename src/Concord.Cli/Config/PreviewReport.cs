@@ -6,18 +6,13 @@ namespace Concord.Cli.Config;
 /// <summary>Prints the effective values that a release would change, below the views that get them.</summary>
 internal static class PreviewReport
 {
-    /// <param name="impact">It names silent members, unless the server is older and sends none.</param>
-    public static void Write(Screen screen, ReleasePreview preview, ChangeImpact? impact)
+    public static void Write(Screen screen, ReleasePreview preview)
     {
         screen.Line();
         screen.Line(preview is { Groups: [], Restricted: false } ? "No effective value changes." : "Effective values:");
         DistinctDiffs.WriteViews(screen, preview.Groups.SelectMany(PlacesOf));
         Note(preview.Truncated, "The release changes more than a preview can list.");
         Note(preview.Restricted, "The release reaches views that you may not read.");
-        Note(
-            preview.Silent.Count > 0 && impact is null,
-            $"The instances at {Visible.Of(string.Join(", ", preview.Silent))} are not counted: no answer."
-        );
 
         void Note(bool applies, string text)
         {

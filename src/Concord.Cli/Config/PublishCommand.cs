@@ -71,7 +71,7 @@ internal sealed class PublishCommand : CliCommand
             when (isForAll && !options.DryRun && nothing.Code == "nothing_to_publish")
         {
             // It is published here already, perhaps by a first try that did not reach the other regions.
-            await AllRegionsOption.SpreadAsync(call, targets, null, "Repeat the command", stop);
+            await AllRegionsOption.SpreadAsync(call, targets, stop);
             return await SpreadWait.RunAsync(call, targets, ExitCode.Ok, stop);
         }
 
@@ -134,60 +134,18 @@ internal sealed class PublishCommand : CliCommand
         }
     }
 
-    /// <summary>An older server ignores <see cref="ReleaseTarget.OrOlder"/>, so it needs a number for each.</summary>
-    private async Task<PublishResult> PublishAsync(
+    private Task<PublishResult> PublishAsync(
         Invocation call,
         ReleaseTarget[] targets,
         PublishOptions options,
         CancellationToken stop
     )
     {
-        var (configs, expected) = (_targets.Client(call).Configs, call.Get(_expect));
+        var expected = call.Get(_expect);
+        targets = [.. targets.Select(target => target with { ExpectedRelease = expected, OrOlder = true })];
         options = options with { OwnOnly = call.Get(_own) };
-        try
-        {
-            return await SendAsync([
-                .. targets.Select(target => target with { ExpectedRelease = expected, OrOlder = true }),
-            ]);
-        }
-        catch (ConcordServerException refused)
-            when (refused.Code == "conflict"
-                && refused.Detail.ActualRelease < expected
-                && refused.Detail.ExpectedRelease == expected
-            )
-        {
-            // The expected release must exist.
-            if (
-                (await configs.ListReleasesAsync(limit: 1, cancellationToken: stop)).Releases is not [var last]
-                || last.Number < expected
-            )
-            {
-                throw;
-            }
-        }
-
-        var known = new List<ReleaseTarget>();
-        foreach (var target in targets)
-        {
-            var newest = await configs.ListReleasesAsync(
-                target.Application,
-                target.Environment,
-                limit: 1,
-                cancellationToken: stop
-            );
-            known.Add(
-                target with
-                {
-                    ExpectedRelease = Math.Min(newest.Releases is [var one] ? one.Number : 0, expected!.Value),
-                }
-            );
-        }
-
-        return await SendAsync([.. known]);
-
-        Task<PublishResult> SendAsync(ReleaseTarget[] checkedTargets) =>
-            call.Get(_allRegions)
-                ? AllRegionsOption.PublishAsync(call, checkedTargets, options, stop)
-                : configs.PublishAsync(checkedTargets, options, stop);
+        return call.Get(_allRegions)
+            ? call.PatientClient.Regions.PublishAsync(targets, options, stop)
+            : _targets.Client(call).Configs.PublishAsync(targets, options, stop);
     }
 }

@@ -67,7 +67,7 @@ internal static class PublishReport
         call.Screen.Line(Ink.Dim(ChangeList.Summary(result.Diff)));
         if (result.Preview is { } preview)
         {
-            PreviewReport.Write(call.Screen, preview, result.Impact);
+            PreviewReport.Write(call.Screen, preview);
         }
     }
 

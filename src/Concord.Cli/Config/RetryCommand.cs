@@ -114,7 +114,7 @@ internal sealed class RetryCommand : CliCommand
         if (retry.Unable > 0)
         {
             call.Screen.Flush();
-            var advice = "Restart them, or update their client if it is older than 0.5.";
+            var advice = "Restart them, or update their client.";
             PublishReport.Warn(call, [$"Instances that cannot retry: {retry.Unable}. {advice}"]);
         }
 

@@ -70,7 +70,7 @@ internal sealed class RollbackCommand : CliCommand
         }
         catch (ConcordServerException nothing) when (spreads && nothing.Code == "nothing_to_publish")
         {
-            await AllRegionsOption.SpreadAsync(call, targets, null, "Repeat the command", stop);
+            await AllRegionsOption.SpreadAsync(call, targets, stop);
             return await SpreadWait.RunAsync(call, targets, ExitCode.Ok, stop);
         }
 

@@ -51,7 +51,7 @@ internal sealed partial class StoreImport
         CancellationToken stop
     )
     {
-        var key = call.GetStoreKey(Key) ?? scope.Application!;
+        var key = call.Get(Key) ?? scope.Application!;
         if (MirrorStores.Problem(url, key) is { } problem)
         {
             throw new CommandException(

@@ -1,15 +1,13 @@
 using Concord.Cli.Output;
-using Concord.Client.Connection;
-using Grpc.Core;
 
 namespace Concord.Cli.Contexts;
 
 /// <summary>Names the context on a terminal, before the first change that a command sends.</summary>
-internal sealed class ContextNotice(Invocation run, IWriteCheck next) : IWriteCheck
+internal sealed class ContextNotice(Invocation run)
 {
     private int _isTold;
 
-    public Task CheckAsync(Uri endpoint, CallInvoker invoker, IMethod method, object request, CallOptions call)
+    public void BeforeWrite(object request)
     {
         if (
             run is { Host.ErrorIsTerminal: true, WantsJson: false, Context: { } context }
@@ -19,7 +17,5 @@ internal sealed class ContextNotice(Invocation run, IWriteCheck next) : IWriteCh
         {
             run.ErrorScreen.Line(Ink.Dim("context: "), Visible.Of(context.Name));
         }
-
-        return next.CheckAsync(endpoint, invoker, method, request, call);
     }
 }

@@ -142,8 +142,8 @@ internal sealed class LoginCommand : CliCommand
         {
             throw new CommandException(
                 ExitCode.Failure,
-                "This endpoint has no sessions: it is an agent, or a server before 0.5.",
-                "Name a newer server, or use CONCORD_USER or CONCORD_TOKEN."
+                "This endpoint has no sessions: it is not a Concord server.",
+                "Name a server instead of an agent, or use CONCORD_USER or CONCORD_TOKEN."
             );
         }
     }

@@ -1,9 +1,7 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Client;
 using Concord.Connectors;
 using Concord.Protocol.V1;
-using Grpc.Core;
 
 namespace Concord.Cli.Engines;
 
@@ -115,20 +113,12 @@ internal sealed class EngineMoveCommand : CliCommand
             );
         }
 
-        try
+        var request = new MoveEngineRequest
         {
-            var request = new MoveEngineRequest
-            {
-                Target = url.Length == 0 ? EngineRecords.Servers : url,
-                AcceptFailover = call.Get(_failover),
-            };
-            await new Stores.StoresClient(call.Client.Invoker).MoveEngineAsync(request, cancellationToken: stop);
-        }
-        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
-        {
-            var move = EngineRecords.Encode(new EngineMove(url, call.Get(_failover)));
-            await call.Client.Kv.PutAsync(EngineRecords.MoveKey, move, cancellationToken: stop);
-        }
+            Target = url.Length == 0 ? EngineRecords.Servers : url,
+            AcceptFailover = call.Get(_failover),
+        };
+        await new Stores.StoresClient(call.Client.Invoker).MoveEngineAsync(request, cancellationToken: stop);
 
         string? shown = null;
         while (true)

@@ -15,8 +15,6 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
 
     public Dictionary<ConfigPath, ConfigDocument> Published { get; private init; } = [];
 
-    private bool HasOldMembers { get; init; }
-
     public static async Task<PresentSettings> ReadAsync(Invocation call, CancellationToken stop)
     {
         var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
@@ -42,7 +40,6 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
         return new(documents, present.AcceptsForeignNames)
         {
             HasDrafts = drafted.Any(),
-            HasOldMembers = !present.AcceptsNameDetails,
             Published = published.ToDictionary(
                 static one => one.Path.ToModel(),
                 static one => one.Document!.ToModel() with { IsReleased = true }
@@ -67,7 +64,6 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
         var state = new TargetState
         {
             AcceptsForeignNames = acceptsForeignNames,
-            HasOldMembers = HasOldMembers,
             Unpublished = documents.Keys.Except(Published.Keys).ToHashSet(),
         };
         foreach (var (path, document) in documents)

@@ -1,9 +1,6 @@
 using System.CommandLine;
-using Concord.Client;
-using Concord.Client.Kv;
 using Concord.Connectors;
 using Concord.Protocol.V1;
-using Grpc.Core;
 
 namespace Concord.Cli.Mirrors;
 
@@ -17,8 +14,6 @@ internal static class MirrorCommands
             new MirrorListCommand(),
             new MirrorRemoveCommand()
         );
-
-    public static KvBytes KeyOf(string name) => MirrorRecords.Prefix + name;
 
     /// <summary>It reads keys, so that a user without the root role can list mirrors too.</summary>
     public static async Task<List<(string Name, MirrorRecord Record, long Revision)>> ReadAsync(
@@ -39,7 +34,7 @@ internal static class MirrorCommands
     }
 }
 
-internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
+internal sealed class MirrorAddCommand : CliCommand
 {
     private readonly Argument<string> _url = new("URL")
     {
@@ -108,8 +103,6 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
         "concord mirror add zookeeper://127.0.0.1:2181/config --app orders --env prod",
     ];
 
-    public bool LacksStoreKey(ParseResult parsed) => parsed.GetValue(_key) is null;
-
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var url = call.Get(_url);
@@ -119,7 +112,7 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
             url,
             application,
             environment,
-            call.GetStoreKey(_key) ?? application,
+            call.Get(_key) ?? application,
             call.Get(_separator) ?? MirrorStores.SeparatorOf(url),
             call.Get(_replace),
             call.Get(_document)
@@ -127,7 +120,7 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
         {
             WithSecrets = call.Get(_withSecrets),
         };
-        Require(ExitCode.Usage, () => MirrorRules.RequireValid(record));
+        RequireValid(record);
         var request = new Mirror
         {
             Name = name,
@@ -140,46 +133,20 @@ internal sealed class MirrorAddCommand : CliCommand, IStoreCommand
             Document = record.Document ?? "",
             WithSecrets = record.WithSecrets,
         };
-        long revision;
-        try
-        {
-            var stores = new Stores.StoresClient(call.Client.Invoker);
-            revision = (await stores.AddMirrorAsync(request, cancellationToken: stop)).Revision;
-        }
-        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
-        {
-            revision = await WriteKeyAsync(call, name, record, stop);
-        }
-
-        await MirrorFirstResult.ReportAsync(call, name, record, revision, stop);
+        var added = await new Stores.StoresClient(call.Client.Invoker).AddMirrorAsync(request, cancellationToken: stop);
+        await MirrorFirstResult.ReportAsync(call, name, record, added.Revision, stop);
         return ExitCode.Ok;
     }
 
-    private static async Task<long> WriteKeyAsync(
-        Invocation call,
-        string name,
-        MirrorRecord record,
-        CancellationToken stop
-    )
-    {
-        await call.Client.Configs.GetMaskedAsync(new(record.Application, record.Environment), cancellationToken: stop);
-        var present = await MirrorCommands.ReadAsync(call, stop);
-        Require(ExitCode.Conflict, () =>
-            MirrorRules.RequireFree(name, record, present.Select(static one => (one.Name, one.Record)))
-        );
-        var value = MirrorRecords.Encode(record);
-        return (await call.Client.Kv.PutAsync(MirrorCommands.KeyOf(name), value, cancellationToken: stop)).Revision;
-    }
-
-    private static void Require(ExitCode otherwise, Action rule)
+    private static void RequireValid(MirrorRecord record)
     {
         try
         {
-            rule();
+            MirrorRules.RequireValid(record);
         }
         catch (MirrorException refused)
         {
-            throw new CommandException(otherwise, refused.Message, refused.Remedy);
+            throw new CommandException(ExitCode.Usage, refused.Message, refused.Remedy);
         }
     }
 
@@ -210,41 +177,9 @@ internal sealed class MirrorRemoveCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var name = call.Get(_name);
-        try
-        {
-            await new Stores.StoresClient(call.Client.Invoker).RemoveMirrorAsync(
-                new() { Name = name },
-                cancellationToken: stop
-            );
-        }
-        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
-        {
-            await DeleteKeysAsync(call, name, stop);
-        }
-
+        var stores = new Stores.StoresClient(call.Client.Invoker);
+        await stores.RemoveMirrorAsync(new() { Name = call.Get(_name) }, cancellationToken: stop);
         call.Screen.Line("Removed; the other store keeps what it has.");
         return ExitCode.Ok;
-    }
-
-    private static async Task DeleteKeysAsync(Invocation call, string name, CancellationToken stop)
-    {
-        var key = MirrorCommands.KeyOf(name);
-        var removal = await call
-            .Client.Kv.Transaction()
-            .When(KvCondition.Exists(key))
-            .Then(
-                KvOperation.Delete(KeyRange.Single(key)),
-                KvOperation.Delete(KeyRange.Single(MirrorRecords.StatePrefix + name))
-            )
-            .CommitAsync(stop);
-        if (!removal.Succeeded)
-        {
-            throw new CommandException(
-                ExitCode.NotFound,
-                $"There is no mirror '{name}'.",
-                "See 'concord mirror list'."
-            );
-        }
     }
 }

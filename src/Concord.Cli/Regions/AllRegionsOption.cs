@@ -2,7 +2,6 @@ using System.CommandLine;
 using Concord.Cli.Errors;
 using Concord.Client;
 using Concord.Client.Configs;
-using Grpc.Core;
 
 namespace Concord.Cli.Regions;
 
@@ -24,36 +23,9 @@ internal sealed class AllRegionsOption : Option<bool>
             )
             : call.Get(this);
 
-    public static async Task<PublishResult> PublishAsync(
-        Invocation call,
-        ReleaseTarget[] targets,
-        PublishOptions options,
-        CancellationToken stop
-    )
+    /// <summary>Makes what is already published here the release of all regions.</summary>
+    public static async Task SpreadAsync(Invocation call, ReleaseTarget[] targets, CancellationToken stop)
     {
-        try
-        {
-            return await call.PatientClient.Regions.PublishAsync(targets, options, stop);
-        }
-        catch (ConcordServerException older) when (older.Status == StatusCode.Unimplemented)
-        {
-            var result = await call.PatientClient.Configs.PublishAsync(targets, options, stop);
-            await SpreadAsync(call, result.DryRun ? [] : targets, result.Release, "Repeat the command", stop);
-            return result;
-        }
-    }
-
-    /// <param name="release">The release that was just made. Null if there was nothing new to publish.</param>
-    /// <param name="retry">How to repeat the command safely.</param>
-    public static async Task SpreadAsync(
-        Invocation call,
-        ReleaseTarget[] targets,
-        long? release,
-        string retry,
-        CancellationToken stop
-    )
-    {
-        var here = release is null ? "Nothing new is published here, and" : $"Release {release} is published here, but";
         foreach (var target in targets.DistinctBy(static one => (one.Application, one.Environment)))
         {
             try
@@ -64,20 +36,17 @@ internal sealed class AllRegionsOption : Option<bool>
             {
                 throw new CommandException(
                     error is ConcordServerException refused ? ServerErrors.ExitCodeOf(refused) : ExitCode.Unavailable,
-                    $"{here} {target.Application}/{target.Environment} is not the release of all regions: "
-                        + error.Message,
+                    $"Nothing new is published here, and {target.Application}/{target.Environment} "
+                        + $"is not the release of all regions: {error.Message}",
                     error is ConcordServerException { Code: "invalid_request" or "unknown_environment" or "too_large" }
                         ? "Leave out --all-regions. Make the change in each of the other regions."
-                        : $"{retry} when the other regions answer."
+                        : "Repeat the command when the other regions answer."
                 );
             }
         }
 
-        if (release is null)
-        {
-            (call.WantsJson ? call.ErrorScreen : call.Screen).Line(
-                "What is published here is the release of all regions now."
-            );
-        }
+        (call.WantsJson ? call.ErrorScreen : call.Screen).Line(
+            "What is published here is the release of all regions now."
+        );
     }
 }

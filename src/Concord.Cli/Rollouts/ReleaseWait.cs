@@ -159,9 +159,9 @@ internal sealed class ReleaseWait
         }
         catch (ConcordException error)
         {
-            // Older servers and agents lack the method. The outcome is known, so the command has not failed.
-            var isOlder = error is ConcordServerException { Status: StatusCode.Unimplemented };
-            PublishReport.Warn(call, isOlder ? [] : [$"The lost instances are not known: {error.Message}"]);
+            // Agents lack the method. The outcome is known, so the command has not failed.
+            var isAgent = error is ConcordServerException { Status: StatusCode.Unimplemented };
+            PublishReport.Warn(call, isAgent ? [] : [$"The lost instances are not known: {error.Message}"]);
         }
     }
 

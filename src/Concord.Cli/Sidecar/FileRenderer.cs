@@ -79,7 +79,7 @@ internal sealed class FileRenderer(
         }
     }
 
-    /// <summary>Only the server knows types and lists. A canary asks by its id, or older servers by release.</summary>
+    /// <summary>Only the server knows types and lists. A canary asks by its id, and a late caller by release.</summary>
     private async Task<string> DocumentAsync(SettingsSnapshot settings, CancellationToken stop)
     {
         var (configs, wanted) = (context.Call.Client.Configs, Enum.Parse<DocumentFormat>(format, ignoreCase: true));

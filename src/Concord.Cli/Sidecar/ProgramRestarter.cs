@@ -155,7 +155,7 @@ internal sealed class ProgramRestarter : IAsyncDisposable
             {
                 if (!mayRestart)
                 {
-                    _context.Log.Warn("No leader paces the restart: no server answers, or one is older than 0.5.");
+                    _context.Log.Warn("No leader paces the restart: no server answers.");
                 }
 
                 ReportDown();

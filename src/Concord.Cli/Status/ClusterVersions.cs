@@ -8,7 +8,7 @@ namespace Concord.Cli.Status;
 internal sealed record MemberVersion(string Name, string? Version, bool IsReachable);
 
 /// <summary>The versions of all members, also of those that are no endpoint, and the state of their upgrade.</summary>
-/// <param name="DataNeeds">The oldest release that can open the data. Null if releases before 0.3 still can.</param>
+/// <param name="DataNeeds">The oldest release that can open the data. Null until the audit log has an entry.</param>
 /// <param name="WaitsFor">The members that hold the upgrade back.</param>
 internal sealed record ClusterVersions(
     IReadOnlyList<MemberVersion> Members,
@@ -35,7 +35,7 @@ internal sealed record ClusterVersions(
         }
         catch (ConcordException)
         {
-            // Earlier versions, agents and etcd lack the call. That says nothing about their health.
+            // Agents and etcd lack the call. That says nothing about their health.
             return null;
         }
     }

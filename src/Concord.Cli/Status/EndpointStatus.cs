@@ -82,7 +82,7 @@ internal sealed record EndpointStatus(
         }
         catch (ConcordException)
         {
-            // Earlier versions, agents and etcd lack the call. That says nothing about their health.
+            // Agents and etcd lack the call. That says nothing about their health.
             return null;
         }
     }

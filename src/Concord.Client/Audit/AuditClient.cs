@@ -31,12 +31,7 @@ public sealed class AuditClient
         var page = await _audit
             .ListAuditAsync(request, cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
-        return new()
-        {
-            Entries = [.. page.Entries.Select(ToEntry)],
-            More = page.More,
-            OutdatedMembers = [.. page.OutdatedMembers],
-        };
+        return new() { Entries = [.. page.Entries.Select(ToEntry)], More = page.More };
     }
 
     /// <summary>Returns all matching entries. It asks for them page by page.</summary>

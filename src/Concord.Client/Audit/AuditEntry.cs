@@ -54,7 +54,4 @@ public sealed record AuditPage
 
     /// <summary>More entries match.</summary>
     public required bool More { get; init; }
-
-    /// <summary>Nothing is recorded until these members run the present version.</summary>
-    public required IReadOnlyList<string> OutdatedMembers { get; init; }
 }

@@ -28,7 +28,6 @@ public sealed class BulkClient
         )
         {
             AcceptsForeignNames = response.AcceptsForeignNames,
-            AcceptsNameDetails = response.AcceptsNameDetails,
         };
     }
 

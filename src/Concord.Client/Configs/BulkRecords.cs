@@ -47,11 +47,8 @@ public sealed record ConfigurationExport(
     IReadOnlyList<ConfigurationPath> Deleted
 )
 {
-    /// <summary>The caller may publish foreign names, and all members know them.</summary>
+    /// <summary>The caller may publish foreign names.</summary>
     public bool AcceptsForeignNames { get; init; }
-
-    /// <summary>All members know what version 0.5 has added to foreign names.</summary>
-    public bool AcceptsNameDetails { get; init; }
 }
 
 public sealed record ApplyOptions
@@ -102,7 +99,6 @@ public sealed record ApplyResult
 
     public required IReadOnlyList<string> Warnings { get; init; }
 
-    /// <summary>Null from an older server.</summary>
     public ChangeImpact? Impact { get; init; }
 
     public bool NeedsReview { get; init; }

@@ -33,7 +33,7 @@ public sealed record KeyChange(ConfigurationPath Path, string Key, ChangeKind Ki
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NewIsNull { get; init; }
 
-    /// <summary>Null if there is no such value, or if the server is older. The type may be all that changes.</summary>
+    /// <summary>Null if there is no such value. The type may be all that changes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SettingType? OldType { get; init; }
 

@@ -187,10 +187,7 @@ public sealed class ConfigsClient
         request.ValueTypes.Add(
             edit.Types.ToDictionary(static one => one.Key, static one => (V1.SettingType)(one.Value + 1))
         );
-        var call =
-            request.ValueTypes.Count > 0 ? _configs.EditTypedDraftAsync(request, cancellationToken: cancellationToken)
-            : request.Secret.Count > 0 ? _configs.EditSecretDraftAsync(request, cancellationToken: cancellationToken)
-            : _configs.EditDraftAsync(request, cancellationToken: cancellationToken);
+        var call = _configs.EditDraftAsync(request, cancellationToken: cancellationToken);
         return (await call.ResponseAsync.ConfigureAwait(false)).ToRecord();
     }
 
@@ -403,7 +400,7 @@ public sealed class ConfigsClient
         var response = await _configs
             .GetEffectiveAsync(request, cancellationToken: cancellationToken)
             .ResponseAsync.ConfigureAwait(false);
-        return view.RefusalOf(response.Release) is { } refusal ? throw refusal : response.ToRecord();
+        return response.ToRecord();
     }
 
     /// <summary>
@@ -492,10 +489,7 @@ public sealed class ConfigsClient
 
     private async Task<ConfigurationDraft> PutAsync(V1.PutDraftRequest request, CancellationToken cancellationToken)
     {
-        var call =
-            request.Secret.Count > 0
-                ? _configs.PutSecretDraftAsync(request, cancellationToken: cancellationToken)
-                : _configs.PutDraftAsync(request, cancellationToken: cancellationToken);
+        var call = _configs.PutDraftAsync(request, cancellationToken: cancellationToken);
         return (await call.ResponseAsync.ConfigureAwait(false)).ToRecord();
     }
 }

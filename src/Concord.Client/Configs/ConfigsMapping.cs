@@ -18,7 +18,7 @@ internal static class ConfigsMapping
         return id;
     }
 
-    /// <summary>With keys, all targets become selections. An older server then finds no target.</summary>
+    /// <summary>With keys, all targets become selections.</summary>
     public static void AddTo(
         this IEnumerable<ReleaseTarget> targets,
         RepeatedField<V1.Target> whole,

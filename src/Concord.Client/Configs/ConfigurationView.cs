@@ -1,6 +1,4 @@
 using System.Globalization;
-using Concord.Protocol.V1;
-using Grpc.Core;
 
 namespace Concord.Client.Configs;
 
@@ -51,30 +49,6 @@ public sealed record ConfigurationView(string Application, string Environment)
         var release = Release == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" at release {Release}");
         return $"{Application}/{Environment}{names}{labels}{release}";
     }
-
-    /// <summary>
-    /// Older servers ignore the release and answer with the newest settings. Using those would be worse than having
-    /// none.
-    /// </summary>
-    /// <param name="answered">The newest release in what the server sent.</param>
-    internal ConcordServerException? RefusalOf(long answered) =>
-        Release == 0 || answered <= Release
-            ? null
-            : new(
-                StatusCode.Unimplemented,
-                new ErrorDetail
-                {
-                    Code = "unsupported",
-                    Field = "view.release",
-                    Message = string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"The server answered with release {answered} instead of release {Release}. "
-                            + $"Its version does not support fixed releases."
-                    ),
-                    Remedy = "Update the servers, or follow the newest release.",
-                },
-                inner: null
-            );
 
     /// <summary>Whether the server accepts this as the name of an application, environment or configuration.</summary>
     public static bool IsName(string? name)

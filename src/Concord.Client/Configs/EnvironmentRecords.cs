@@ -27,7 +27,6 @@ public sealed record ComparedEnvironment(string Name, long Release, bool Restric
 /// <summary>An effective value. It is null if the document has null.</summary>
 public sealed record ComparedValue(string? Value, bool Secret, bool Inherited)
 {
-    /// <summary>Null if the server is older.</summary>
     public SettingType? Type { get; init; }
 }
 

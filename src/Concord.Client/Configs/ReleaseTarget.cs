@@ -21,14 +21,13 @@ public sealed record ReleaseTarget(string Application, string Environment)
     public long? ExpectedRelease { get; init; }
 
     /// <summary>
-    /// <see cref="ExpectedRelease"/> may be a release of any environment, so one number serves all targets. An older
-    /// server ignores this.
+    /// <see cref="ExpectedRelease"/> may be a release of any environment, so one number serves all targets.
     /// </summary>
     public bool OrOlder { get; init; }
 
     /// <summary>
     /// Only these drafted keys or groups, for a publish, a rollout or a review; '*' stands for any text. The others
-    /// stay drafted. Empty means all. An older server refuses the request.
+    /// stay drafted. Empty means all.
     /// </summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 

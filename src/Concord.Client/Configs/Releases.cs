@@ -125,10 +125,9 @@ public sealed record PublishResult
 
     public required ConfigurationDiff Diff { get; init; }
 
-    /// <summary>Null without <see cref="PublishOptions.WithPreview"/>, and from an older server.</summary>
+    /// <summary>Null without <see cref="PublishOptions.WithPreview"/>.</summary>
     public ReleasePreview? Preview { get; init; }
 
-    /// <summary>Null from an older server.</summary>
     public ChangeImpact? Impact { get; init; }
 
     /// <summary>The configurations that contained drafts by others.</summary>

@@ -16,7 +16,7 @@ public sealed record RolloutOptions
 
     /// <summary>
     /// Each step waits for <see cref="RolloutAction.Continue"/> after its bake time, except the last of several. The
-    /// bake time is then one second, unless <see cref="Bake"/> or a policy sets it. It needs servers of 0.5.
+    /// bake time is then one second, unless <see cref="Bake"/> or a policy sets it.
     /// </summary>
     public bool Manual { get; init; }
 

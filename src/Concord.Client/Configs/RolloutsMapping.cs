@@ -57,7 +57,7 @@ internal static class RolloutsMapping
             Baked = TimeSpan.FromMilliseconds(status.BakedMs),
             Instances = ToRecord(status.Instances),
             Gates = [.. status.Gates.Select(ToRecord)],
-            RestartsPending = RestartsPendingOf(status),
+            RestartsPending = status.RestartsPending,
             IsWaiting = status.IsWaiting,
             Regional = status.Regional is { } all ? ToRecord(all) : null,
         };
@@ -97,12 +97,6 @@ internal static class RolloutsMapping
 
         return message;
     }
-
-    /// <summary>An older server has only the count at the end.</summary>
-    private static int RestartsPendingOf(V1.RolloutStatus status) =>
-        status is { HasRestartsPending: false, State: V1.RolloutStatus.Types.State.Completed }
-            ? status.Instances.RestartPending
-            : status.RestartsPending;
 
     private static StepProgress ToRecord(string name, V1.RolloutStatus.Types.Step step) =>
         new(name, TimeOf(step.StartedUnixMs), step.Canaries, step.Fleet);

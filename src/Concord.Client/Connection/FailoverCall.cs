@@ -89,8 +89,7 @@ internal sealed class FailoverCall<TRequest, TResponse>(
         {
             if (owner.Ring.Next(tried ?? EndpointRing.None) is { } at)
             {
-                var gone = await GoneBeforeAsync(at, owner.Ring.Count - (tried?.Count ?? 0)).ConfigureAwait(false)
-                    ?? await GoneInCheckAsync(at).ConfigureAwait(false);
+                var gone = await GoneBeforeAsync(at, owner.Ring.Count - (tried?.Count ?? 0)).ConfigureAwait(false);
                 if (gone is not null)
                 {
                     failures.Add(gone);
@@ -210,27 +209,13 @@ internal sealed class FailoverCall<TRequest, TResponse>(
         }
     }
 
-    /// <summary>Runs the <see cref="IWriteCheck"/>. Returns the failure if it could not reach the endpoint.</summary>
-    private async ValueTask<Exception?> GoneInCheckAsync(int at)
-    {
-        if (_isRead || owner.Options.WriteCheck is not { } check)
-        {
-            return null;
-        }
-
-        try
-        {
-            await check.CheckAsync(owner.Ring[at], owner.At(at), method, request, call).ConfigureAwait(false);
-            return null;
-        }
-        catch (RpcException error)
-        {
-            return owner.Translate(error, at, call.CancellationToken, call.Deadline);
-        }
-    }
-
     private void Begin(int at)
     {
+        if (!_isRead)
+        {
+            owner.Options.BeforeWrite?.Invoke(request);
+        }
+
         var token = owner.Tokens?.Version ?? 0;
         var attempt = new Attempt(owner.At(at).AsyncUnaryCall(method, host, call, request), at, token);
         _last = attempt.Call;

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Concord.Client.Connection;
-using Grpc.Core;
 using V1 = Concord.Protocol.V1;
 
 namespace Concord.Client.Registry;
@@ -151,19 +150,10 @@ public sealed class RegistryClient
             Enabled = enabled,
             Reason = reason,
         };
-        try
-        {
-            var answer = await _registry
-                .SetDrainAsync(request, cancellationToken: cancellationToken)
-                .ResponseAsync.ConfigureAwait(false);
-            return new(answer.Changed, (InstanceState)answer.State, answer.Warning.Length > 0 ? answer.Warning : null);
-        }
-        catch (ConcordServerException older) when (enabled && older.Status == StatusCode.Unimplemented)
-        {
-            await SetStateAsync(service, id, InstanceState.Draining, reason, 0, cancellationToken)
-                .ConfigureAwait(false);
-            return new(Changed: true, InstanceState.Draining, Warning: null);
-        }
+        var answer = await _registry
+            .SetDrainAsync(request, cancellationToken: cancellationToken)
+            .ResponseAsync.ConfigureAwait(false);
+        return new(answer.Changed, (InstanceState)answer.State, answer.Warning.Length > 0 ? answer.Warning : null);
     }
 
     /// <summary>Removes an instance. False if it does not exist.</summary>

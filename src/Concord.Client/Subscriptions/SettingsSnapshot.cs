@@ -98,8 +98,7 @@ public sealed class SettingsSnapshot
         var nulls = Nulls.ToHashSet(StringComparer.Ordinal);
         if (delta.Set.Count > 0 || delta.Removed.Count > 0)
         {
-            // On the server, upper and lower case make no difference in keys. Older servers do not list the former
-            // spelling of a key among the removed ones. If it stayed, its old value could win over the new one.
+            // On the server, upper and lower case make no difference in keys.
             var replaced = delta
                 .Removed.Concat(delta.Set.Select(setting => setting.Key))
                 .ToHashSet(StringComparer.OrdinalIgnoreCase);

@@ -303,12 +303,6 @@ internal sealed class ViewFeed(
 
     private void OnSnapshot(SettingsSnapshot snapshot, Uri endpoint)
     {
-        if (View.RefusalOf(snapshot.Release) is { } refusal)
-        {
-            OnRefused(refusal);
-            return;
-        }
-
         _received = options.TryHold?.Invoke(snapshot) ?? true ? snapshot : null;
         ChangeState(state =>
             state with
@@ -388,7 +382,7 @@ internal sealed class ViewFeed(
     {
         if (_isAnswered && !ReferenceEquals(_pods, _sentPods))
         {
-            // An older server would take a report without a verdict for a rejection. It knows no number -1.
+            // The number -1 marks a report that has no verdict about a subscription.
             _sentPods = _pods;
             due.Add(
                 new()

@@ -17,20 +17,6 @@ public sealed class PublishTests : CliTests
         };
 
     [Fact]
-    public async Task An_option_that_an_older_member_would_ignore_is_refused()
-    {
-        Server.Configs.On<PublishRequest>(_ => Answer());
-        Server.Reflection.Lacks(PublishRequest.Descriptor, "own_only");
-
-        var refused = await RunAsync("config", "publish", "orders/prod", "-m", "New prices", "--own");
-
-        Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("would ignore 'own_only'", refused.Error, StringComparison.Ordinal);
-        Assert.Empty(Server.Configs.Requests.OfType<PublishRequest>());
-        Assert.Equal(0, (await RunAsync("config", "publish", "orders/prod", "-m", "New prices")).ExitCode);
-    }
-
-    [Fact]
     public async Task Publish_prints_exactly_what_changed()
     {
         Server.Configs.On<PublishRequest>(_ => Answer());
@@ -85,38 +71,6 @@ public sealed class PublishTests : CliTests
             },
             Server.Configs.Last<PublishRequest>()
         );
-    }
-
-    /// <summary>
-    /// Release 12 changed only orders. The newest release of billing is 9, and a user who knows release 12 also knows
-    /// release 9.
-    /// </summary>
-    [Fact]
-    public async Task One_number_is_expected_of_targets_that_were_released_apart()
-    {
-        Server.Configs.On<PublishRequest>(request =>
-            request.Targets[1].ExpectedRelease == 9
-                ? Answer()
-                : throw FakeConcord.Refusal(
-                    StatusCode.Aborted,
-                    new()
-                    {
-                        Code = "conflict",
-                        Message = "billing/prod is at release 9",
-                        ExpectedRelease = 12,
-                        ActualRelease = 9,
-                    }
-                )
-        );
-        Server.Configs.On<ListReleasesRequest>(request => new ListReleasesResponse
-        {
-            Releases = { new Release { Number = request.Application == "billing" ? 9 : 12 } },
-        });
-
-        var run = await RunAsync("config", "publish", "orders/prod", "billing/prod", "-m", "x", "--expect", "12");
-
-        Assert.Equal(0, run.ExitCode);
-        Assert.Equal([12L, 9L], Server.Configs.Last<PublishRequest>().Targets.Select(target => target.ExpectedRelease));
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class ConfigSubscriptionTests
     }
 
     [Fact]
-    public async Task A_fixed_release_is_asked_for_and_no_other_is_taken_for_it()
+    public async Task A_fixed_release_is_asked_for()
     {
         await using var server = await FakeConfigServer.StartAsync(("a", "1"));
         await using var client = new ConcordClient(TestClients.Options(server.Endpoint));
@@ -47,12 +47,6 @@ public sealed class ConfigSubscriptionTests
         var known = client.Subscribe(TestClients.Orders with { Release = 2 });
         Assert.Equal("2", (await known.WaitForServerAsync(Stop).WaitAsync(Wait.Bound, Stop)).Settings["a"]);
         Assert.Equal(2, (await server.NextSubscribeAsync()).View.Release);
-
-        // The server of this test does not support fixed releases, like servers of older versions.
-        var refused = client.Subscribe(TestClients.Orders with { Release = 1 });
-        await refused.FirstAttempt.WaitAsync(Wait.Bound, Stop);
-        Assert.Null(refused.Current);
-        Assert.Contains("does not support fixed releases", refused.State.Refusal!.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -170,26 +170,18 @@ public sealed class AwkwardExportTests
     }
 
     [Fact]
-    public async Task Instances_stay_while_a_member_is_old_and_once_their_namespace_is_published()
+    public async Task Instances_stay_once_their_namespace_is_published()
     {
         await using var store = new MigratedStore { Forces = false };
-        foreach (var hasOldMembers in (bool[])[true, false])
-        {
-            store.HasOldMembers = hasOldMembers;
+        var file = ("DEFAULT_GROUP/a.yaml", "n: 1\n");
+        await store.MigrateAsync("nacos", new() { Namespace = "7f3a" }, file);
 
-            var plan = await store.MigrateAsync(
-                "nacos",
-                new() { Environment = "prod", Namespace = "7f3a" },
-                ("DEFAULT_GROUP/a.yaml", "n: 1\n")
-            );
+        var plan = await store.MigrateAsync("nacos", new() { Environment = "prod", Namespace = "7f3a" }, file);
 
-            Assert.Contains(
-                "--nacos-names 7f3a=prod",
-                Assert.Single(plan.Differences).Reason,
-                StringComparison.Ordinal
-            );
-            Assert.Null(store.EnvironmentOfInstances("7f3a"));
-        }
+        Assert.Contains(plan.Differences, one =>
+            one.Reason.Contains("--nacos-names 7f3a=prod", StringComparison.Ordinal)
+        );
+        Assert.Null(store.EnvironmentOfInstances("7f3a"));
     }
 
     [Fact]

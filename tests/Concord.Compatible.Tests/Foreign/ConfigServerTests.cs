@@ -174,19 +174,6 @@ public sealed class ConfigServerTests : IAsyncDisposable
         Assert.Equal([("a/k", "1")], _store.Consul("a/", "prod"));
     }
 
-    [Fact]
-    public async Task Imports_wait_for_old_members()
-    {
-        (string, string)[] files = [("orders.yml", Import + "parts/db.yml\na: own"), ("parts/db.yml", "b: db")];
-
-        _store.HasOldMembers = true;
-        Assert.Contains("parts/db.yml", await MigrateAsync(new(), files), StringComparison.Ordinal);
-        Assert.Equal("a=own", Get("orders", "prod"));
-
-        _store.HasOldMembers = false;
-        Assert.Equal(("", "a=own b=db"), (await MigrateAsync(new(), files), Get("orders", "prod")));
-    }
-
     private async Task<string> MigrateAsync(MigrationOptions options, params (string, string)[] files) =>
         string.Join(
             ' ',

@@ -37,12 +37,6 @@ internal sealed class MigratedStore : IAsyncDisposable
         set => _state.AcceptsForeignNames = value;
     }
 
-    public bool HasOldMembers
-    {
-        get => _state.HasOldMembers;
-        set => _state.HasOldMembers = value;
-    }
-
     public bool Forces { get; init; } = true;
 
     public Asker Asker { get; set; } = new(InstanceIdentity.At("10.0.0.1", "test"), Labels.Empty, KeyStyle.Java);

@@ -162,7 +162,7 @@ public sealed class MirrorTests(SharedZooKeeper zooKeeper)
         await using var other = await RealStore.StartAsync("redis");
         await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "a=1");
-        await AddAsync(concord, other.Url, "--key", "copy", "--name", "orders-prod-copy");
+        await AddAsync(concord, other.Url, "--store-key", "copy", "--name", "orders-prod-copy");
         await StateAsync(concord, static state => state.Revision > 0, "orders-prod-copy");
         await AddAsync(concord, other.Url);
         await StateAsync(concord, static state => state.Revision > 0);

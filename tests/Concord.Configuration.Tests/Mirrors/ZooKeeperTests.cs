@@ -43,7 +43,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         var other = await shared.Store;
         await using var concord = await RedisPortServer.StartAsync();
         await concord.ReleaseAsync("orders/prod", "Pricing.Discount=0.25");
-        await MirrorTests.AddAsync(concord, other.Url, "--key", "/documents/orders.json", "--document", "json");
+        await MirrorTests.AddAsync(concord, other.Url, "--store-key", "/documents/orders.json", "--document", "json");
         await MirrorTests.StateAsync(concord, static state => state is { Revision: > 0, Error: null });
         await using var client = await ConnectAsync(other, null);
         Assert.Equal(
@@ -52,7 +52,7 @@ public sealed class ZooKeeperTests(SharedZooKeeper shared)
         );
 
         var cli = new CliStart { Endpoint = concord.Server.ClientUrls[0].ToString() };
-        string[] import = ["config", "import", other.Url, "orders/dev", "--key", "/documents/orders.json"];
+        string[] import = ["config", "import", other.Url, "orders/dev", "--store-key", "/documents/orders.json"];
         var dry = await cli.RunAsync([.. import, "--dry-run"]);
         Assert.Contains("nothing was written", dry.Out, StringComparison.Ordinal);
         Assert.Contains("no drafts", (await cli.RunAsync("config", "drafts")).Out, StringComparison.OrdinalIgnoreCase);

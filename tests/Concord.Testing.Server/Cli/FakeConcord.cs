@@ -37,8 +37,6 @@ public sealed class FakeConcord : IAsyncDisposable
 
     internal FakeGossip Gossip => _app.Services.GetRequiredService<FakeGossip>();
 
-    internal FakeReflection Reflection => _app.Services.GetRequiredService<FakeReflection>();
-
     public string Endpoint => _app.Urls.Single();
 
     public static async Task<FakeConcord> StartAsync()
@@ -59,7 +57,6 @@ public sealed class FakeConcord : IAsyncDisposable
             .AddSingleton<FakeCluster>()
             .AddSingleton<FakeAdministration>()
             .AddSingleton<FakeGossip>()
-            .AddSingleton<FakeReflection>()
             .AddSingleton<FakeRegistryService>();
         var app = builder.Build();
         app.MapGrpcService<FakeConfigs>();
@@ -71,7 +68,6 @@ public sealed class FakeConcord : IAsyncDisposable
         app.MapGrpcService<FakeCluster>();
         app.MapGrpcService<FakeAdministration>();
         app.MapGrpcService<FakeGossip>();
-        app.MapGrpcService<FakeReflection>();
         app.MapGrpcService<FakeRegistryService>();
         await app.StartAsync();
         return new(app);

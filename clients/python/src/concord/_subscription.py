@@ -126,17 +126,12 @@ class Subscription(Worker, Generic[T]):
     def _poll(self, wait: int) -> Any:
         """Each poll has the whole report, because it may reach another member."""
         applied = self._applied and {"version": self._applied.version, "release": self._applied.release}
-        report = {"applied": applied, "rejected": self._rejected}
+        report: dict[str, Any] = {"applied": applied, "rejected": self._rejected}
         query = {**self._query, "from": self._position}
         if self._rejected:
             query["retry"] = self._retry  # After a later retry, the answer has the settings again.
         if self._changed:
-            try:
-                body = {**report, "changed": self._changed}
-                return self._transport.request("POST", self._path, query, body, wait=wait, cancellation=self._closed)
-            except ConcordError as error:
-                if error.code != "invalid_request":  # An older server refuses the field.
-                    raise
+            report["changed"] = self._changed
         return self._transport.request("POST", self._path, query, report, wait=wait, cancellation=self._closed)
 
     def _take(self, answer: Any) -> None:

@@ -5,8 +5,8 @@ using Concord.Migration.Model;
 namespace Concord.Migration.Planning;
 
 /// <summary>
-/// Decides what version 0.5 adds to foreign names. A repeated migration must not change what connected clients get, and
-/// its drafts must be publishable while a member is older.
+/// Decides the details of foreign names that depend on what is published. A repeated migration must not change what
+/// connected clients get.
 /// </summary>
 internal static class NameDetails
 {
@@ -29,12 +29,14 @@ internal static class NameDetails
 
             if (sections[0].File.InstanceEnvironment is { } environment)
             {
-                if (WhyInstancesStay(earlier, state) is { } reason)
+                // Connected providers would stay behind, while queries go elsewhere.
+                if (earlier.Count > 0 && earlier.TrueForAll(static name => name.InstanceEnvironment is null))
                 {
                     sections.ForEach(static one => one.File = one.File with { InstanceEnvironment = null });
                     source.Doubt(
                         space.Key,
-                        $"Its instances stay in the environment of this id, because {reason}. "
+                        "Its instances stay in the environment of this id, because it is published already, "
+                            + "and providers may be connected. "
                             + $"To move them, restart all members with --nacos-names {space.Key}={environment}."
                     );
                 }
@@ -46,33 +48,10 @@ internal static class NameDetails
                     );
                 }
             }
-
-            if (source.System == ForeignSystems.Spring && state.HasOldMembers)
-            {
-                foreach (var imported in sections.Where(static one => one.File.IsPublic))
-                {
-                    imported.File = imported.File with { IsPublic = false };
-                    source.Doubt(
-                        imported.Source.Origin,
-                        "Files that import it do not get it. Upgrade all members to 0.5, and run this command again."
-                    );
-                }
-            }
         }
     }
 
     private static string SpaceOf(string name) => name.Split('/')[0];
-
-    /// <summary>Null if they can move. Connected providers would stay behind, while queries go elsewhere.</summary>
-    private static string? WhyInstancesStay(List<ForeignDocument> earlier, TargetState state)
-    {
-        if (earlier.Count > 0 && earlier.TrueForAll(static name => name.InstanceEnvironment is null))
-        {
-            return "it is published already, and providers may be connected";
-        }
-
-        return state.HasOldMembers ? "a member is older than 0.5" : null;
-    }
 
     private static string DatacentersOf(string space) =>
         space == ConfigNames.DefaultEnvironment

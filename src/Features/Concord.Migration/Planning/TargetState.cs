@@ -19,9 +19,6 @@ public sealed class TargetState
     /// <summary>The server takes foreign names from this user.</summary>
     public bool AcceptsForeignNames { get; set; }
 
-    /// <summary>A member cannot serve Spring's imports, or put the instances of a namespace elsewhere.</summary>
-    public bool HasOldMembers { get; set; }
-
     /// <summary>The documents that exist only as drafts.</summary>
     public IReadOnlySet<ConfigPath> Unpublished { get; init; } = new HashSet<ConfigPath>();
 

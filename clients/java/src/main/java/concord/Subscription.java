@@ -123,14 +123,6 @@ public final class Subscription<T> implements AutoCloseable {
         }
         if (!changed.isEmpty()) {
             changed.forEach(report.putArray("changed")::add);
-            try {
-                return client.transport().poll("POST", poll, report, wait);
-            } catch (ConcordException e) {
-                if (!"invalid_request".equals(e.code())) {
-                    throw e;
-                }
-                report.remove("changed"); // An older server refuses the field.
-            }
         }
         return client.transport().poll("POST", poll, report, wait);
     }

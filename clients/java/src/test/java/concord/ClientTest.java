@@ -206,16 +206,11 @@ class ClientTest {
     }
 
     @Test
-    void olderServerGetsTheReportWithoutChangedKeys() throws Exception {
+    void reportNamesTheChangedKeys() throws Exception {
         try (var client = builder.build()) {
             client.subscribe("a/b", Pool.class);
             answer(polls.take(), 200, release(2));
-            HttpExchange poll = polls.take();
-            assertEquals("size", report(poll).at("/changed/0").asText());
-
-            answer(poll, 400, "{'code': 'invalid_request', 'remedy': ''}");
-
-            assertEquals(BinderTest.json("{'applied': {'version': 'v2', 'release': 2}}"), report(polls.take()));
+            assertEquals("size", report(polls.take()).at("/changed/0").asText());
         }
     }
 
