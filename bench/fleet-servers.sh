@@ -49,8 +49,4 @@ set_up() {
   etcdctl auth enable
 }
 
-# metric INDEX SERIES
-metric() { curl --fail --silent --noproxy '*' "$(url "$1")/metrics" | awk -v name="$2" 'index($0, name) == 1 { sum += $NF } END { print sum }'; }
-leader() { for ((i = 0; i < MEMBERS; i++)); do [ "$(metric $i etcd_server_is_leader)" != 1 ] || echo $i; done; }
-passing() { metric "$1" 'concord_registry_instances{state="passing"'; }
-export -f metric leader passing url peer serve serve_consul ready set_up
+export -f url peer serve serve_consul ready set_up

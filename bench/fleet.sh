@@ -56,16 +56,18 @@ Each instance has its own connection, reads and follows 500 keys, and stays regi
 A row ends at the first step that took over ${LIMIT:-60} s.
 
 Only Concord's instances have timeouts and report each change as applied. Consul's instances do not register and share one
-token, so its idle cost is not comparable. *nacos* is Concord with the calls and frames of Nacos' Java client. etcd hashes passwords at its lowest cost, and this version is slow with TLS.
+token, so its idle cost is not comparable. *nacos* is Concord with the calls and frames of Nacos' Java client. etcd hashes
+passwords at its lowest cost, and etcd 3.4 is slow with TLS. Debian and conda-forge have only old versions of etcd and Consul,
+so newer ones may do better.
 
 *Idle* is the share of one processor, from 5 s after the start. *Memory* is the growth of the resident size for each
-instance. *Change* lasts until the last instance has one new value (median of up to five). *In all* is the resident size after that. *Restart* lasts from
-SIG${SIGNAL:-TERM} until all are back. *Removed* counts the live instances that lost their registration.
+instance. *Change* lasts until the last instance has one new value (median of up to five). *In all* is the resident size after
+that. *Restart* lasts from SIG${SIGNAL:-TERM} until all are back. *Removed* counts the live instances that lost their registration.
 
 | Instances | Mode | System | Cold start | Idle | Memory | Change | In all | Restart | Removed |
 |---:|---|---|---:|---:|---:|---:|---:|---:|---:|
 TEXT
   cat "$WORK/rows"
-} | write_page
+} >"$OUT.md"
 say "written: $OUT.md"
 exit $status

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Measures what the impact adds to a preview and to a delivery: two builds of the server run side by side, in turns.
+"""Measures the preview and the publish of shared settings, both of which compute the impact of the change.
 
-    python3 bench/impact.py SERVER OTHER_SERVER
+    python3 bench/impact.py SERVER
 
-Each has access control, and importers of one shared application. Each importer has its own role and user, and instances
-that follow it by server-sent events. Variables: IMPORTERS (1000), INSTANCES (10000), ROUNDS (10). Prints Markdown.
+The server has access control, and importers of one shared application. Each importer has its own role and user, and
+instances that follow it by server-sent events. Variables: IMPORTERS (1000), INSTANCES (10000), ROUNDS (10).
+Prints Markdown. bench/impact.sh builds the server, and writes this into the page of results.
 """
 
 import base64
@@ -60,7 +61,7 @@ def await_all(selector: selectors.BaseSelector, streams: set[socket.socket], mar
 
 
 def follow(port: int, pipe: Connection) -> None:
-    """Runs in its own process, because two fleets need more file descriptors than one process may have."""
+    """Runs in its own process, so that it reads the streams while the publish is waiting for its response."""
     selector, streams = selectors.DefaultSelector(), []
     for number in range(INSTANCES):
         name = f"app{number % IMPORTERS}"
@@ -132,7 +133,7 @@ class Server:
         mark = f"mark-{number}-end"
         self.edit(PLATFORM, {"Shared1": mark})
         preview, answer = self.preview()
-        assert answer.get("impact", {"instances": INSTANCES})["instances"] == INSTANCES, answer["impact"]
+        assert answer["impact"]["instances"] == INSTANCES, answer["impact"]
         self.fleet.send(mark.encode())
         start = time.monotonic()
         self.publish(PLATFORM)
@@ -180,19 +181,15 @@ def started(program: str) -> Iterator[Server]:
 def main() -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    times: dict[str, tuple[list[float], list[float]]] = defaultdict(lambda: ([], []))
-    with started(sys.argv[1]) as server, started(sys.argv[2]) as other:
-        load = os.getloadavg()[0]
+    times: dict[str, list[float]] = defaultdict(list)
+    with started(sys.argv[1]) as server:
         for number in range(2 * ROUNDS):
-            for side, one in enumerate((server, other)):
-                for name, seconds in one.round(number).items():
-                    times[name][side].append(seconds * 1000)
-    print(f"- load average before and after the rounds: {load:.1f} and {os.getloadavg()[0]:.1f}\n")
-    print("| Median, ms | server | other server | difference |\n|---|---:|---:|---:|")
-    for name, sides in times.items():
+            for name, seconds in server.round(number).items():
+                times[name].append(seconds * 1000)
+    print(f"| {IMPORTERS} importers, {INSTANCES} instances | Median of {ROUNDS} rounds, ms |\n|---|---:|")
+    for name, rounds in times.items():
         # The first half of the rounds warms up.
-        own, others = (statistics.median(side[ROUNDS:]) for side in sides)
-        print(f"| {name} | {own:.0f} | {others:.0f} | {own - others:+.0f} |")
+        print(f"| {name} | {statistics.median(rounds[ROUNDS:]):.0f} |")
 
 
 if __name__ == "__main__":

@@ -7,7 +7,6 @@ CONCORD="${CONCORD:-$ROOT/artifacts/publish/Concord.Server/release_$SYSTEM/conco
 BENCH="${BENCH:-$ROOT/artifacts/publish/Concord.Benchmarks/release_$SYSTEM/concord-bench}"
 WORK="$(mktemp -d "${TMPDIR:-/tmp}/concord-bench.XXXXXX")"
 SERVERS=()
-SCHEME=http
 LOAD_BEFORE="$(cut -d' ' -f1-3 /proc/loadavg)"
 TICKS_BEFORE="$(head -1 /proc/stat)"
 
@@ -42,6 +41,12 @@ build() {
   TICKS_BEFORE="$(head -1 /proc/stat)"
 }
 
+build_simulator() {
+  [ -n "${SKIP_BUILD:-}" ] || dotnet build "$ROOT/tests/Concord.Simulator" -c Release -v q >&2
+}
+
+simulate() { dotnet run --project "$ROOT/tests/Concord.Simulator" -c Release --no-build -- "$@"; }
+
 # Prints a port on which nothing listens at the moment. Linux gives ports from 32768 on to outgoing connections.
 free_port() {
   local port
@@ -61,30 +66,14 @@ wait_port() {
   return 1
 }
 
-# concord_line DIR PORT PEER_PORT, etcd_line DIR PORT PEER_PORT: the command line, one word a line, defaults but for
-# places. Both flush before they answer.
+# concord_line DIR PORT PEER_PORT: the command line of a server with default settings, one word a line.
 concord_line() {
   printf '%s\n' "$CONCORD" --data-dir "$1" --listen-client-urls "http://127.0.0.1:$2" --listen-peer-urls "http://127.0.0.1:$3" --log-level warn
 }
 
 other_line() { CONCORD="$OTHER" concord_line "$@"; }
 
-etcd_line() {
-  printf '%s\n' etcd --data-dir "$1" --listen-client-urls "http://127.0.0.1:$2" --advertise-client-urls "http://127.0.0.1:$2" \
-    --listen-peer-urls "http://127.0.0.1:$3" --initial-advertise-peer-urls "http://127.0.0.1:$3" \
-    --initial-cluster "default=http://127.0.0.1:$3" --quota-backend-bytes 8589934592 --logger zap --log-level error
-}
-
-redis_line() {
-  printf '%s\n' redis-server --port "$2" --bind 127.0.0.1 --dir "$1" --save "" --appendonly yes --appendfsync always
-}
-
-zookeeper_line() {
-  printf '%s\n' "dataDir=$1" "clientPort=$2" clientPortAddress=127.0.0.1 admin.enableServer=false >"$1/zoo.cfg"
-  printf '%s\n' java -Xmx1g -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
-}
-
-# start NAME DIR PORT PEER_PORT: starts it in the background and waits; its process id is in PID.
+# start NAME DIR PORT PEER_PORT: runs the command of NAME_line in the background, and waits for its port. Sets PID.
 start() {
   local line
   mapfile -t line < <("${1}_line" "$2" "$3" "$4")
@@ -105,20 +94,6 @@ stop() {
   SERVERS=("${left[@]}")
 }
 
-# run_workload WORKLOAD:CLIENTS PORT SERVER_PID [OPTION…]
-run_workload() {
-  local what clients="${1#*:}"
-  case "${1%:*}" in
-    fan-out) what=(fan-out --watchers "$clients" --warm-up 0.5) ;;
-    # Each watch has a stream of its own, as in a fleet. Each turn opens them again, and the garbage collector needs
-    # seconds until it has moved their objects.
-    streams) what=(fan-out --watchers "$clients" --streams 0 --warm-up 3) ;;
-    long-put) what=(load --workload put --value-bytes 65536 --clients "$clients" --warm-up 0.5) ;;
-    *) what=(load --workload "${1%:*}" --clients "$clients" --warm-up 0.5) ;;
-  esac
-  "$BENCH" "${what[@]}" --endpoint "$SCHEME://127.0.0.1:$2" --server-pid "$3" "${@:4}" >/dev/null
-}
-
 # The host of a virtual machine can give its processors to others. Such a run is much slower.
 stolen_percent() {
   { echo "$TICKS_BEFORE"; head -1 /proc/stat; } | awk '
@@ -126,13 +101,17 @@ stolen_percent() {
     END { printf "%.1f", all ? 100 * stolen / all : 0 }'
 }
 
-# write_page: replaces the top of $OUT.md with the input. The sections from the first "## " on are not generated, and stay.
-write_page() {
-  local top sections=""
-  top="$(cat)"
-  [ ! -e "$OUT.md" ] || sections="$(sed -n '/^## /,$p' "$OUT.md")"
-  printf '%s\n' "$top" ${sections:+"" "$sections"} >"$OUT.md"
+# write_results PAGE: replaces what follows the heading "Results" in bench/results/PAGE.md with the input.
+write_results() {
+  local page="$ROOT/bench/results/$1.md" method results
+  method="$(sed '/^## Results$/q' "$page")"
+  results="$(cat)"
+  printf '%s\n\n%s\n' "$method" "$results" >"$page"
+  say "written: $page"
 }
+
+# Simulated results depend only on the source, so their pages name no machine.
+version() { echo "- concord: commit $(git -C "$ROOT" rev-parse --short HEAD)"; }
 
 machine() {
   echo "- date: $(date -u +%Y-%m-%dT%H:%MZ)"

@@ -5,6 +5,8 @@
 # The last step compares 5,005 names with --compare-with: five profiles of each application and of 'application'. The
 # server's own Spring port stands in for the Config Server. The goal is a minute too.
 #
+# Writes the results into bench/results/migrate.md.
+#
 # Variables: APPLICATIONS (1000), SKIP_BUILD, CONCORD, CLI.
 . "$(dirname "$0")/lib.sh"
 build_server
@@ -31,11 +33,14 @@ measure() {
   { time "$CLI" "${@:2}" >/dev/null; } 2>&1
 }
 
-echo '| Step | Seconds |'
-echo '|---|---:|'
-measure migrate migrate --from spring "$WORK/repository"
-measure publish config publish --all -m 'Migrate'
-measure 'migrate again' migrate --from spring "$WORK/repository"
-measure compare migrate --from spring "$WORK/repository" --dry-run --compare-with "$OLD" \
-  --profile stage
+{
+  echo '| Step | Seconds |'
+  echo '|---|---:|'
+  measure migrate migrate --from spring "$WORK/repository"
+  measure publish config publish --all -m 'Migrate'
+  measure 'migrate again' migrate --from spring "$WORK/repository"
+  measure compare migrate --from spring "$WORK/repository" --dry-run --compare-with "$OLD" \
+    --profile stage
+} >"$WORK/table"
 [ "$("$CLI" config get service1/prod own:key1 -o value)" = from-shared-prod ]
+{ machine; echo; cat "$WORK/table"; } | write_results migrate

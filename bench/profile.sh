@@ -1,16 +1,15 @@
 #!/bin/bash
 # Shows what the processor time of a put is used for. Linux's perf samples the server under load, and profile.py gives
-# each sample to one part, so the parts add up to the whole. Writes bench/results/profile.md in about two minutes.
+# each sample to one part, so the parts add up to the whole. Prints the table in about two minutes.
 # Needs Python 3, perf (Debian: linux-perf) and the permission to sample the kernel.
 #
-# Variables: WORKLOAD (put), CLIENTS ("1 64 256"), SECONDS_EACH (10), OUT, SKIP_BUILD.
+# Variables: WORKLOAD (put), CLIENTS ("1 64 256"), SECONDS_EACH (10), SKIP_BUILD.
 . "$(dirname "$0")/lib.sh"
 
 need perf linux-perf
 WORKLOAD="${WORKLOAD:-put}"
 CLIENTS="${CLIENTS:-1 64 256}"
 SECONDS_EACH="${SECONDS_EACH:-10}"
-OUT="${OUT:-$ROOT/bench/results/profile}"
 
 build
 # Each column has a new server, because it would otherwise pay for a snapshot of the load before it.
@@ -27,13 +26,10 @@ for clients in $CLIENTS; do
   rm -f "/tmp/perf-$PID.map" "/tmp/perfinfo-$PID.map"
 done
 
-{
-  echo "# The processor time of a $WORKLOAD"
-  echo
-  machine
-  echo "- \`bench/profile.sh\`: 997 samples a second for $SECONDS_EACH s; values of 256 bytes; every write flushed"
-  echo "- microseconds for each call: the share of the samples, times the processor time that the system has counted"
-  echo
-  python3 "$ROOT/bench/profile.py" "$WORK"
-} >"$OUT.md"
-say "written: $OUT.md"
+echo "# The processor time of a $WORKLOAD"
+echo
+machine
+echo "- \`bench/profile.sh\`: 997 samples a second for $SECONDS_EACH s; values of 256 bytes; every write flushed"
+echo "- microseconds for each call: the share of the samples, times the processor time that the system has counted"
+echo
+python3 "$ROOT/bench/profile.py" "$WORK"

@@ -8,21 +8,13 @@ using Concord.Benchmarks.Load;
 var root = new RootCommand("Measures servers that speak the etcd API: Concord and etcd itself, with the same calls.")
 {
     LoadCommand.Create(),
-    ZooKeeperCommand.Create(),
     FleetCommand.Create(),
     BlockingQueriesCommand.Create(),
-    EurekaCommand.Create(),
     FanOutCommand.Create(),
-    LeasesCommand.Create(),
     FillCommand.Create(),
     ConfigPushCommand.Create(),
     RegistryPushCommand.Create(),
-    RegistryHoldCommand.Create(),
     RolloutCommand.Create(),
-    StartCommand.Create(),
-    OutageCommand.Create(),
-    IdleCommand.Create(),
-    DelayCommand.Create(),
     ReportCommand.Create(),
 };
 

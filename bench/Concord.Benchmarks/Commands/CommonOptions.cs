@@ -16,20 +16,6 @@ internal static class CommonOptions
             DefaultValueFactory = _ => "127.0.0.1:2379",
         };
 
-    public static Option<string> EndpointWithoutTls()
-    {
-        var option = Endpoint();
-        option.Description = "The client address of the server, as HOST:PORT.";
-        option.Validators.Add(static result =>
-        {
-            if (result.GetValueOrDefault<string>().StartsWith("https://", StringComparison.Ordinal))
-            {
-                result.AddError("This command does not use TLS. Write --endpoint as HOST:PORT.");
-            }
-        });
-        return option;
-    }
-
     public static Option<int?> ServerPid() =>
         new("--server-pid")
         {

@@ -25,7 +25,6 @@ internal static class FleetCommand
             Description = "Seconds for each step.",
             DefaultValueFactory = _ => 60,
         };
-        var perHost = new Option<int>("--per-host") { Description = "So many share a connection, during a rollout." };
         var command = new Command(
             "fleet",
             "Starts a fleet, changes a setting, and restarts the servers. "
@@ -38,7 +37,6 @@ internal static class FleetCommand
             password,
             signal,
             limit,
-            perHost,
         };
         command.SetAction(
             async (arguments, cancellation) =>
@@ -56,17 +54,6 @@ internal static class FleetCommand
                 {
                     await FleetServer.ShellAsync("set_up", cancellation);
                     var time = TimeSpan.FromSeconds(arguments.GetValue(limit));
-                    if (arguments.GetValue(perHost) is > 0 and var sharing)
-                    {
-                        return await new LargeFleetRun(target.Members, servers, time).RunAsync(
-                            count,
-                            sharing,
-                            cancellation
-                        )
-                            ? 0
-                            : 1;
-                    }
-
                     var run = new FleetRun(
                         [.. Enumerable.Range(0, count).Select(_ => InstanceFor(name, target))],
                         servers,

@@ -30,8 +30,6 @@ internal abstract class Workload(string name, string description)
         new RegisterWorkload(),
         new RenewWorkload(),
         new HeartbeatWorkload(),
-        new GlobalWorkload("global-set", "change of a value that regions share", isRead: false),
-        new GlobalWorkload("global-get", "read of a value that regions share", isRead: true),
     ];
 
     public static Workload Find(string name) =>

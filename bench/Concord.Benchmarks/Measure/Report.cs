@@ -12,9 +12,9 @@ internal static class Report
         var text = new StringBuilder();
         text.AppendLine(
             "| workload | clients | measured | per second | p50 ms | p99 ms | "
-                + "max ms | server µs CPU/op | resident MiB | peak MiB | ms | CPU % | errors |"
+                + "max ms | server µs CPU/op | resident MiB | peak MiB | ms | errors |"
         );
-        text.AppendLine("|---|---:|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|");
+        text.AppendLine("|---|---:|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|");
         foreach (var group in results.GroupBy(result => (result.Workload, result.Clients)))
         {
             foreach (var runs in group.GroupBy(result => result.Label))
@@ -32,7 +32,6 @@ internal static class Report
                     Median(runs, run => run.ServerResidentMebibytes),
                     Peak(runs) is { } peak ? Format(peak) : "",
                     Median(runs, run => run.Milliseconds),
-                    Median(runs, run => run.ProcessorPercent),
                     runs.Sum(run => run.Errors).ToString(CultureInfo.InvariantCulture),
                 ];
                 text.AppendLine($"| {string.Join(" | ", cells)} |");

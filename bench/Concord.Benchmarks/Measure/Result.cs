@@ -43,8 +43,5 @@ internal sealed record Result
     /// <summary>The duration, for a measurement that has only one.</summary>
     public double? Milliseconds { get; init; }
 
-    /// <summary>The share of one processor that an idle server uses.</summary>
-    public double? ProcessorPercent { get; init; }
-
     public DateTimeOffset Time { get; init; }
 }

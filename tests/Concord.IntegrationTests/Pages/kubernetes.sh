@@ -1,4 +1,4 @@
-# A real control plane on loopback, with kubelet.py instead of nodes. Tests and bench/kubernetes.sh source it.
+# A real control plane on loopback, with kubelet.py instead of nodes. Tests source it.
 # shellcheck shell=bash
 
 # start_kubernetes FOLDER PORT PROXY_PORT ETCD_PORT PEER_PORT: writes FOLDER/config, and leaves background jobs.
