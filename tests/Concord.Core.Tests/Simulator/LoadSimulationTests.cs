@@ -4,7 +4,7 @@ using Concord.Simulator.Load;
 namespace Concord.Tests.Simulator;
 
 /// <summary>
-/// Checks the statements of bench/results/balancing.md about the policies, with shorter runs than in its table. The
+/// Checks the order of the policies that bench/results/balancing.md shows, with shorter runs than in its table. The
 /// time is simulated, so the machine does not matter.
 /// </summary>
 public sealed class LoadSimulationTests
