@@ -12,7 +12,7 @@ internal sealed class RoleGrantCommand : CliCommand
     private readonly KeyRangeArguments _range = new();
 
     public RoleGrantCommand()
-        : base("grant", "Let a role read or write keys. For the same keys, the last permission counts.")
+        : base("grant", "Let a role read or write keys. A new permission for the same keys replaces the earlier one.")
     {
         Add(_role);
         Add(_access);

@@ -6,7 +6,10 @@ namespace Concord.Cli.Access;
 
 internal sealed class TrustAddCommand : CliCommand
 {
-    private readonly Argument<string> _name = new("NAME") { Description = "Its clients act as the user jwt:NAME" };
+    private readonly Argument<string> _name = new("NAME")
+    {
+        Description = "The name of the rule. Clients that it accepts act as the user jwt:NAME",
+    };
     private readonly Option<string> _issuer = new("--issuer")
     {
         Description = "The exact claim iss",

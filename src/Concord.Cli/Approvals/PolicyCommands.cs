@@ -77,7 +77,7 @@ internal static class PolicyCommands
             HelpName = "START..END",
             Description =
                 "When nothing is published: '22:00..06:00', 'Fri 16:00..Mon 08:00' or '2027-12-20..2028-01-02'. "
-                + "Repeat it for several windows. Give the present ones too; 'none' clears them",
+                + "Repeat it for several windows. The list replaces the current windows; 'none' clears them",
         };
         private readonly Option<string?> _zone = new("--time-zone")
         {
@@ -94,12 +94,14 @@ internal static class PolicyCommands
         private readonly Option<bool?> _lockOuts = new("--refuse-lock-outs")
         {
             HelpName = "true|false",
-            Description = "Refuse releases after which instances or roles of services may not read their settings",
+            Description =
+                "Refuse releases that would leave an instance or a service's role without the right to read its "
+                + "settings",
         };
 
         private readonly Option<bool> _force = new("--force")
         {
-            Description = "Remove the present approvers or freeze windows that the new list lacks",
+            Description = "Confirm that current approvers or freeze windows are removed if the new list lacks them",
         };
 
         public SetCommand()

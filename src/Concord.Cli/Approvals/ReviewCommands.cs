@@ -19,7 +19,7 @@ internal static class ReviewCommands
             new ActionCommand(ReviewAction.Comment, "Add a comment.", " -m 'Why not 20?'"),
             new ActionCommand(
                 ReviewAction.Approve,
-                "Approve exactly this change. Its authors cannot.",
+                "Approve the change as it is now. Its authors cannot approve it.",
                 " -m 'Looks right'"
             ),
             new ActionCommand(
@@ -203,7 +203,8 @@ internal static class ReviewCommands
         private readonly Option<string?> _plan = new("--plan")
         {
             HelpName = "PLAN",
-            Description = "The plan that 'review show' has printed. Needed if the change was edited after the request",
+            Description =
+                "The id of the plan, as 'review show' prints it. Needed if the change was edited after the request",
         };
         private readonly Option<string?> _strategy = new("--strategy")
         {

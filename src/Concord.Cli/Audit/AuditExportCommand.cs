@@ -7,7 +7,10 @@ internal sealed class AuditExportCommand : CliCommand
     private readonly AuditFilterOptions _filter = new();
 
     public AuditExportCommand()
-        : base("export", "Print entries as JSON, one on each line, oldest first. Filters leave gaps in the chain.")
+        : base(
+            "export",
+            "Print entries as JSON, one on each line, oldest first. With a filter, the exported hash chain has gaps."
+        )
     {
         _filter.AddTo(this);
         Add(new OutputOption(OutputFormat.Json) { Description = "With json, errors are JSON too" });

@@ -17,7 +17,9 @@ internal sealed class AuditVerifyCommand : CliCommand
     private readonly Option<string?> _checkpoint = new("--checkpoint")
     {
         HelpName = "ENTRY:HASH",
-        Description = "What an earlier run has printed. Only this finds a rewritten chain or a removed end",
+        Description =
+            "The checkpoint that an earlier run has printed. Without it, the command cannot detect that the "
+            + "whole log was rewritten, or that its newest entries were removed",
     };
 
     public AuditVerifyCommand()

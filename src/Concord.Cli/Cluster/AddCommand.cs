@@ -14,8 +14,8 @@ internal sealed class AddCommand : CliCommand
     public AddCommand()
         : base(
             "add",
-            "Add a member, and print the command line that starts it. "
-                + "It gets its vote when it has caught up, so the cluster is never weaker."
+            "Add a member, and print the command line that starts it. It becomes a voter only when it has "
+                + "caught up, so fault tolerance never drops."
         )
     {
         Add(_member);

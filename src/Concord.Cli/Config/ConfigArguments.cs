@@ -120,7 +120,7 @@ internal static class ConfigArguments
         new("--label", "-l")
         {
             HelpName = "LABEL=VALUE",
-            Description = "A label of the instance that asks; may be given several times",
+            Description = "Use the settings of an instance with this label; may be given several times",
             AllowMultipleArgumentsPerToken = false,
             CustomParser = result => ParsePairs(result, "LABEL=VALUE"),
         };

@@ -31,7 +31,7 @@ internal sealed class ConfirmOption : Option<string[]>
         };
     }
 
-    public static Option<bool> YesOption() => Question.YesOption("Ask no questions. This confirms no harm");
+    public static Option<bool> YesOption() => Question.YesOption("Ask no questions. This does not replace --confirm");
 
     public IReadOnlyList<string> Words(Invocation call) => call.Parsed.GetValue(this) ?? [];
 

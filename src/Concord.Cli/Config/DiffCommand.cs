@@ -14,7 +14,7 @@ internal sealed class DiffCommand : CliCommand
     private readonly Option<long?> _from = NumberOption.Create(
         "--from",
         "RELEASE",
-        "Compare what was published after this release instead of the drafts"
+        "Instead of the drafts, show the changes that were published since this release"
     );
 
     private readonly Option<long?> _to = NumberOption.Create(

@@ -17,8 +17,8 @@ internal sealed class DraftedKeysOption : Option<string[]>
     {
         HelpName = "KEY…";
         Description =
-            "Only these drafted keys or groups; * stands for any text. The others stay drafted. "
-            + "With a client certificate, the name of a file is its key";
+            "Only these drafted keys or groups; * stands for any text. The others stay drafted. If you use a "
+            + "client certificate, a value that names a file is taken as that certificate's private key";
     }
 
     /// <summary>The word of this option that is the key of a certificate, if the command has both.</summary>

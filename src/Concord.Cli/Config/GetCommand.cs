@@ -15,7 +15,7 @@ internal sealed class GetCommand : CliCommand
     private readonly Option<long?> _release = NumberOption.Create(
         "--release",
         "RELEASE",
-        "Export the state after this release. Default: the newest",
+        "Use the settings as they were when this release was published. Default: the newest",
         min: 1
     );
 

@@ -29,7 +29,10 @@ internal sealed class HistoryCommand : CliCommand
     };
 
     public HistoryCommand()
-        : base("history", "List releases, newest first. An environment has the inherited ones too.")
+        : base(
+            "history",
+            "List releases, newest first. An environment's list includes the releases of its defaults and imports."
+        )
     {
         Add(_scope);
         Add(_limit);

@@ -21,7 +21,7 @@ internal sealed class PublishArguments(string[] harms, bool needsMessage = true,
     private readonly Option<string?> _emergency = new("--emergency")
     {
         HelpName = "REASON",
-        Description = "Skip approvals, freezes and required rollouts. The release stays marked",
+        Description = "Skip approvals, freezes and required rollouts. The history marks the release as an emergency",
     };
 
     /// <summary>For a command that publishes drafts.</summary>

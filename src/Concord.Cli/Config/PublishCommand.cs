@@ -26,7 +26,8 @@ internal sealed class PublishCommand : CliCommand
     private readonly Option<bool> _own = new("--own")
     {
         Description =
-            "If others have drafted changes too, publish nothing and exit with 3, instead of leaving them out",
+            "If others have drafted changes too, publish nothing and exit with 3. By default, only your changes "
+            + "are published",
     };
 
     private readonly AllRegionsOption _allRegions = new();

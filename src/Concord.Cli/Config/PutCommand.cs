@@ -20,7 +20,8 @@ internal sealed class PutCommand : CliCommand
     {
         HelpName = "FILE",
         Description =
-            "The whole document; - is standard input. Drafts by others are kept, and undoing their releases is refused",
+            "The whole document; - is standard input. It is merged with other people's drafts, and refused if "
+            + "it would undo a change that they have published",
     };
 
     private readonly Option<DocumentFormat> _format = DocumentFiles.FormatOption(
@@ -47,7 +48,10 @@ internal sealed class PutCommand : CliCommand
         Description = "Encrypt the values, or all values of the file. KEY=- then reads standard input",
     };
 
-    private readonly Option<bool> _plain = new("--plain") { Description = "The keys are no longer secret" };
+    private readonly Option<bool> _plain = new("--plain")
+    {
+        Description = "Store the values in clear text, even if the keys were secret before",
+    };
 
     public PutCommand()
         : base("put", "Edit a draft. Services see it after 'concord config publish'.")

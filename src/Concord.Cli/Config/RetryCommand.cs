@@ -19,7 +19,9 @@ internal sealed class RetryCommand : CliCommand
 {
     private readonly Argument<string> _scope = new("APP/ENV")
     {
-        Description = "The application and environment. It includes the importers, and 'default' all environments",
+        Description =
+            "The application and environment. Applications that import it are included, and 'default' includes "
+            + "all environments",
     };
 
     private readonly Option<bool> _wait = new("--wait")

@@ -21,7 +21,7 @@ internal sealed class RevertCommand : CliCommand
     private readonly UndoArguments _undo = new();
 
     public RevertCommand()
-        : base("revert", "Take back the keys of one release. Later changes stay.")
+        : base("revert", "Undo the changes of one release, and keep those of later releases.")
     {
         Add(_release);
         Add(_keys);

@@ -16,7 +16,8 @@ internal sealed class RollbackCommand : CliCommand
     private readonly Option<long?> _to = NumberOption.Create(
         "--to",
         "RELEASE",
-        "The release to go back to. Default: undo the newest change, unless it is inherited or a rollback",
+        "The release to go back to. By default the newest change is undone, which is refused if that change is "
+            + "a rollback, or was made in the defaults or an import",
         min: 1
     );
     private readonly UndoArguments _undo = new();

@@ -16,15 +16,16 @@ internal sealed class ShareCommand : CliCommand
         Description = "The importers; * stands for any text",
         Required = true,
     };
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only show whom it concerns" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only show who would be affected" };
     private readonly bool _shares;
 
     public ShareCommand(bool shares)
         : base(
             shares ? "share" : "unshare",
             shares
-                ? "Let the readers of importers get what these import from an application."
-                : "End a share, and show whom that locks out."
+                ? "Let everybody who may read an importing application also get the settings that it imports "
+                    + "from APP."
+                : "End a share, and show who can then no longer read their settings."
         )
     {
         _shares = shares;

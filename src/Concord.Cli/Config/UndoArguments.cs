@@ -16,11 +16,14 @@ internal sealed class UndoArguments
     private readonly ReleaseWait _wait = new();
     private readonly Option<bool> _keepSecrets = new("--keep-secrets")
     {
-        Description = "Also bring back no secret that was removed. Present secrets stay by default",
+        Description =
+            "Do not restore secrets that were removed. Existing secrets keep their values even without this option",
     };
     private readonly Option<bool> _keepFlags = new("--keep-flags")
     {
-        Description = "Change no flag at all. By default, none is switched on",
+        Description =
+            "Leave all feature flags unchanged. By default, changes to flags are undone too, unless that would "
+            + "turn a flag on",
     };
     private readonly Option<bool> _draft = new("--draft")
     {

@@ -23,7 +23,11 @@ internal sealed class UsageCommand : CliCommand
     private readonly Argument<Scope> _scope = ConfigArguments.Scope();
 
     public UsageCommand()
-        : base("usage", "Show which keys instances follow live, read only at start, never read, or miss.")
+        : base(
+            "usage",
+            "Show which keys instances follow live, read only at startup, never read, or ask for although they "
+                + "are not set."
+        )
     {
         (_scope.Arity, _scope.HelpName, _scope.Description) = (ArgumentArity.ExactlyOne, "APP/ENV", "The environment");
         Add(_scope);

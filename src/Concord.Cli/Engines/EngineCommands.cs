@@ -10,7 +10,7 @@ internal static class EngineCommands
     public static CommandGroup Create() =>
         new(
             "engine",
-            "Choose what orders and keeps the data of the cluster: its servers, or a Redis, etcd or ZooKeeper.",
+            "Choose where the cluster stores its data: on its own servers, or in Redis, etcd or ZooKeeper.",
             new EngineStatusCommand(),
             new EngineMoveCommand()
         );
@@ -35,7 +35,7 @@ internal static class EngineCommands
 internal sealed class EngineStatusCommand : CliCommand
 {
     public EngineStatusCommand()
-        : base("status", "Show what orders and keeps the data of the cluster.") => Add(OutputOption.TableOrJson());
+        : base("status", "Show where the cluster stores its data.") => Add(OutputOption.TableOrJson());
 
     public override IReadOnlyList<string> Examples { get; } = ["concord engine status"];
 

@@ -16,7 +16,10 @@ internal sealed class EnvironmentKeysCommand : CliCommand
     private readonly Option<string[]> _remove = new("--remove") { HelpName = "KEY", Description = "Remove a mark" };
 
     public EnvironmentKeysCommand()
-        : base("env-keys", "List or mark the keys that belong to their environment, and are never promoted.")
+        : base(
+            "env-keys",
+            "List or mark the keys that are specific to each environment, which 'concord config promote' never copies."
+        )
     {
         Add(_application);
         Add(_add);

@@ -26,7 +26,8 @@ internal sealed class PromoteCommand : CliCommand
     public PromoteCommand()
         : base(
             "promote",
-            "Draft published values in another environment. Secrets, and flags that are off, stay unless named."
+            "Copy published values into the drafts of another environment. The target's secrets, and its flags "
+                + "that are off, change only if you name them."
         )
     {
         Add(_from);

@@ -14,7 +14,7 @@ internal sealed class RestoreCommand : CliCommand
     private readonly Option<bool> _dryRun = Drafting.DryRunOption();
 
     public RestoreCommand()
-        : base("restore", "Draft what a deleted application or environment had last.")
+        : base("restore", "Recreate the last content of a deleted application or environment as drafts.")
     {
         Add(_scope);
         Add(_force);

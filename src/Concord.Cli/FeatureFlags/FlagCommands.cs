@@ -21,7 +21,7 @@ internal static class FlagCommands
             ),
             new FlagChangeCommand(
                 "off",
-                "Turn a flag off for everybody, and publish that. It keeps its audience.",
+                "Turn a flag off for everybody, and publish that. Its audience is kept for the next 'flag on'.",
                 " -m 'Errors at payment'"
             ),
             new FlagChangeCommand(

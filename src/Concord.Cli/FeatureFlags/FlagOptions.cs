@@ -35,7 +35,9 @@ internal sealed class FlagOptions
     private readonly Option<FlagVariant[]> _variants = new("--variant")
     {
         HelpName = "NAME=PERCENT[:VALUE]",
-        Description = "A variant with its share and its value in JSON or as text; give all of them, or ''",
+        Description =
+            "A variant with its share of the users, and its value as JSON or text. Repeat it for every variant; "
+            + "'' removes all variants",
         CustomParser = static result =>
             [.. result.Tokens.Where(static one => one.Value.Length > 0).Select(one => Variant(result, one.Value))],
     };

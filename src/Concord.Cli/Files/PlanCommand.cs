@@ -18,7 +18,7 @@ internal sealed class PlanCommand : CliCommand
     };
 
     public PlanCommand()
-        : base("plan", "Show what applying a directory would change, and which changes by hand it would overwrite.")
+        : base("plan", "Show what applying a directory would change, and which manual changes it would overwrite.")
     {
         Add(_directory);
         Add(_prune);
@@ -40,7 +40,10 @@ internal sealed class PlanCommand : CliCommand
     ["concord plan ./config --exit-code", "concord plan ./config -o markdown"];
 
     public static Option<bool> PruneOption() =>
-        new("--prune") { Description = "Delete what has no file, in the applications that the directory names" };
+        new("--prune")
+        {
+            Description = "Delete configurations that have no file, in the applications that appear in the directory",
+        };
 
     /// <summary>An error gets the line of its file.</summary>
     public static async Task<ApplyResult> RequestAsync(

@@ -14,8 +14,8 @@ internal sealed class SyncKubernetesCommand : CliCommand
         HelpName = "NAME[=APP[/ENV],…]",
         Description =
             "A namespace to serve; may be given several times. "
-            + $"It signs in as its ServiceAccount {NamespaceSync.Reader}. "
-            + "With a list, it reads only those applications, with this command's credentials",
+            + $"The sync signs in to Concord as its ServiceAccount {NamespaceSync.Reader}. "
+            + "With a list, the sync reads only those applications, and uses this command's credentials instead",
         Required = true,
     };
     private readonly Option<string?> _server = new("--api-server")
@@ -26,7 +26,8 @@ internal sealed class SyncKubernetesCommand : CliCommand
     private readonly Option<string?> _account = new("--service-account-dir")
     {
         HelpName = "DIRECTORY",
-        Description = "Has the files 'token' and 'ca.crt' for an API server with https. Default: those of the pod",
+        Description =
+            "The directory with the files 'token' and 'ca.crt' for an API server with https. Default: that of the pod",
     };
     private readonly Option<string?> _lease = new("--lease")
     {
@@ -36,7 +37,8 @@ internal sealed class SyncKubernetesCommand : CliCommand
     private readonly Option<string?> _cluster = new("--cluster")
     {
         HelpName = "NAME",
-        Description = "Ends the host of each workload, WORKLOAD.NAMESPACE, to tell Kubernetes clusters apart",
+        Description =
+            "A suffix for each workload's host name, WORKLOAD.NAMESPACE, to tell several Kubernetes clusters apart",
     };
     private readonly Option<string?> _metrics = new("--listen-metrics")
     {

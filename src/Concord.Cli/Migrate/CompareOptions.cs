@@ -14,7 +14,8 @@ internal sealed class CompareOptions
         {
             HelpName = "URL",
             Description =
-                "Ask the old server for every name, and compare its answers with Concord's. Credentials come from "
+                "Request every document from the old server, and compare its answers with Concord's. "
+                + "Credentials come from "
                 + $"{OldCredentials.UserVariable}, {OldCredentials.TokenVariable} or {OldCredentials.KeysVariable}",
         };
 

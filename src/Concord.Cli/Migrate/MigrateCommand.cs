@@ -36,7 +36,9 @@ internal sealed class MigrateCommand : CliCommand
     private readonly Option<string?> _environment = new("--environment")
     {
         HelpName = "ENV",
-        Description = "The environment of settings that name none, such as a Nacos namespace. Default: default",
+        Description =
+            "The environment for settings whose export names no environment, such as those of a Nacos "
+            + "namespace. Default: default",
     };
 
     private readonly Option<string[]> _applications = Several(

@@ -23,12 +23,13 @@ internal sealed class InitCommand : CliCommand
 
     private readonly Argument<string> _directory = new("DIRECTORY")
     {
-        Description = "Gets a folder for each member, and the folder admin",
+        Description = "The output directory. It gets a folder for each member, and the folder admin",
     };
 
     private readonly Option<string?> _members = new("--members")
     {
-        Description = "The hosts of a new cluster. Clients use the port 2379 or PORT, and members the next one",
+        Description =
+            "The hosts of a new cluster. Clients connect to PORT (default 2379), and other members to PORT + 1",
         HelpName = "HOST[:PORT],…",
     };
 

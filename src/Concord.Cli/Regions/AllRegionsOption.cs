@@ -11,7 +11,8 @@ internal sealed class AllRegionsOption : Option<bool>
     public AllRegionsOption()
         : base("--all-regions") =>
         Description =
-            "Also make it the release of all regions. Exits with 1 if one refuses it, 5 if one has not answered";
+            "Publish in all regions. Exits with 1 if a region refuses the release, and with 5 if a region has "
+            + "not answered";
 
     /// <summary>Ask before the release is made: this fails without regions, and without the root role.</summary>
     public async Task<bool> IsSetAsync(Invocation call, CancellationToken stop) =>

@@ -19,7 +19,7 @@ internal static class RegionCommands
     public static CommandGroup Create() =>
         new(
             "region",
-            "Name the other clusters that share values with this one. Each region has its own cluster.",
+            "Connect this cluster with the clusters of other regions, so that they share global values.",
             new RegionAddCommand(),
             new RegionListCommand(),
             new PlainCommand(

@@ -21,7 +21,8 @@ internal sealed class ReleaseWait
 
     private readonly Option<TimeSpan?> _timeout = TimeOption.Create(
         "--wait-timeout",
-        "How long --wait waits for answers, without the watch time of programs. Then it exits with 5. Default: 30s"
+        "How long --wait waits for the instances before it exits with 5. The --watch-time of programs under "
+            + "'concord run' is added to it. Default: 30s"
     );
 
     public void AddTo(Command command)

@@ -10,8 +10,9 @@ internal sealed class RolloutArguments
     private readonly Option<string?> _strategy = Text(
         "--strategy",
         "NAME",
-        "canary (10,50,100 with 5m each; the default), restart (the same, after the restarts that canaries need), "
-            + "linear (20% every 5m), all-at-once (watched for 10m) or quick (10,50,100 with 10s each)"
+        "canary (10,50,100 with 5m each; the default), restart (like canary, but it waits until the canaries "
+            + "have restarted), linear (20% every 5m), all-at-once (watched for 10m) or quick (10,50,100 with 10s "
+            + "each)"
     );
     private readonly RolloutSettingsArguments _settings = new();
     private readonly Option<string?> _service = Text(

@@ -30,7 +30,7 @@ internal sealed class RolloutSettingsArguments(bool canClear = false)
     };
     private readonly Option<TimeSpan?> _timeout = TimeOption.Create(
         "--gate-timeout",
-        "How long canaries may take to apply the release, and a gate may have no data. "
+        "How long the canaries may take to apply the release, and how long a gate may go without data. "
             + (canClear ? "0 clears it" : "Default: 2m"),
         canClear
     );

@@ -18,7 +18,9 @@ internal sealed class SecretsListCommand : CliCommand
     private readonly Option<string?> _olderThan = new("--older-than")
     {
         HelpName = "TIME",
-        Description = "Only those set before this age, such as 90d, or time. Those of unknown age are listed too",
+        Description =
+            "Only secrets that were last set longer ago than this, such as 90d, or before this date. Secrets of "
+            + "unknown age are listed too",
     };
 
     public SecretsListCommand()

@@ -15,7 +15,9 @@ internal sealed class SecretsMarkCommand : CliCommand
 
     private readonly Argument<string[]> _keys = new("KEY")
     {
-        Description = "Keys or groups; * stands for any text. A deleted key is encrypted in the history at once",
+        Description =
+            "Keys or groups; * stands for any text. If a key has been deleted, its earlier values are encrypted "
+            + "at once, without a publish",
         Arity = ArgumentArity.OneOrMore,
     };
 

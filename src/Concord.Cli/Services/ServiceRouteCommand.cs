@@ -22,12 +22,12 @@ internal sealed class ServiceRouteCommand : CliCommand
     private readonly Option<string?> _zone = new("--zone")
     {
         HelpName = "ZONE",
-        Description = "The zone of the caller, for own-zone",
+        Description = "The zone of the caller, for routing rules that use own-zone",
     };
     private readonly Option<string?> _region = new("--region")
     {
         HelpName = "REGION",
-        Description = "The region of the caller, for own-region",
+        Description = "The region of the caller, for routing rules that use own-region",
     };
 
     public ServiceRouteCommand()

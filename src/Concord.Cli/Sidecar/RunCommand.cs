@@ -28,12 +28,13 @@ internal sealed class RunCommand : SidecarCommand
     );
     private readonly Option<TimeSpan?> _watchTime = TimeOption.Create(
         "--watch-time",
-        "A failure within this time after --start-time also rejects. Default: 1m",
+        "A program that fails within this time after --start-time also rejects its settings. Default: 1m",
         canBeZero: true
     );
     private readonly Option<TimeSpan?> _stopTime = TimeOption.Create(
         "--stop-time",
-        "The time between SIGTERM and SIGKILL, in a restart and for what a stopped program leaves. Default: 10s"
+        "The time between SIGTERM and SIGKILL, both for a restart and for processes that a stopped program "
+            + "leaves behind. Default: 10s"
     );
     private readonly Option<string?> _register = new("--register")
     {

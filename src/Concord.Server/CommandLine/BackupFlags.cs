@@ -42,8 +42,8 @@ internal static class BackupFlags
         new(
             "restore-from",
             "BACKUP",
-            "Found the cluster with the data of this backup: a file, or s3://BUCKET/PREFIX/NAME. All members need "
-                + "the same one. No effect on a member that has data or joins a cluster",
+            "Create a new cluster with the data of this backup: a file, or s3://BUCKET/PREFIX/NAME. All members "
+                + "need the same one. No effect on a member that has data or joins a cluster",
             o => o.Backups.RestoreFrom,
             static (ref o, text) =>
                 FlagValue.NotEmpty(text, ref o, static (o, v) =>

@@ -40,7 +40,8 @@ internal static class SecretsFlags
         new(
             "secrets-vault-sends-chain",
             "",
-            "Vault sends its intermediate certificates: download none that a certificate names, and never renegotiate",
+            "Set this if Vault sends its whole certificate chain. The server then downloads no intermediate "
+                + "certificates, and refuses TLS renegotiation",
             o => o.Secrets.VaultSendsChain ? "true" : "false",
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>

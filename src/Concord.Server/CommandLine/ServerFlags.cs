@@ -88,8 +88,8 @@ internal static class ServerFlags
         new(
             "initial-root-password-file",
             "FILE",
-            "A new cluster has access control before it serves a client, with this password for root. "
-                + "Give it to all first members. No effect later",
+            "Start a new cluster with access control on, and with the password in this file for root. Give it "
+                + "to all initial members. It has no effect on an existing cluster",
             o => o.InitialRootPasswordFile,
             static (ref o, text) =>
                 FlagValue.NotEmpty(text, ref o, static (o, v) => o with { InitialRootPasswordFile = v })
@@ -97,16 +97,18 @@ internal static class ServerFlags
         new(
             "initial-canary-policy",
             "APP/ENV",
-            "A cluster that --initial-cluster-state auto founds begins with a policy for these environments, such as "
-                + "*/prod: changes need a canary rollout, except 'flag off'. No effect later, or on a restore",
+            "Require a canary rollout for all changes except 'flag off' in these environments, such as */prod. "
+                + "It applies only when --initial-cluster-state auto creates a new cluster that is not restored from "
+                + "a backup",
             o => o.InitialCanaryPolicy,
             CanaryPolicy
         ),
         new(
             "generate-root-password",
             "",
-            "Like --initial-root-password-file, with a random password that the first leader writes to root-password "
-                + "in its data directory. No effect with that flag, --allow-anonymous or --dev",
+            "Like --initial-root-password-file, with a random password that the first leader writes to "
+                + "root-password in its data directory. It is ignored if --initial-root-password-file, "
+                + "--allow-anonymous or --dev is set",
             o => o.GeneratesRootPassword ? "true" : "false",
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>
@@ -119,8 +121,8 @@ internal static class ServerFlags
         new(
             "engine",
             "URL",
-            "A store that orders and keeps the changes of the cluster, instead of the disks of its servers: "
-                + "redis://, redis+sentinel://, etcd:// or zookeeper://, such as redis://127.0.0.1:6379",
+            "An external store that holds the cluster's data, instead of the disks of its servers: redis://, "
+                + "redis+sentinel://, etcd:// or zookeeper://, such as redis://127.0.0.1:6379",
             o => o.Engine?.ToString() ?? "",
             static (ref o, text) => Engine(text, ref o)
         ),
@@ -472,7 +474,8 @@ internal static class ServerFlags
         new(
             "rebalance-rate",
             "N",
-            "Streams a second that this member asks to reconnect if a member has returned and has fewer. 0: none",
+            "How many client streams per second this member asks to reconnect, to even out the load after "
+                + "another member has returned. 0: no rebalancing",
             o => FlagValue.Show(o.RebalanceRate),
             static (ref o, text) =>
                 FlagValue.Number(text, 0, 100_000, ref o, static (o, v) => o with { RebalanceRate = (int)v })

@@ -25,7 +25,7 @@ internal static class StoreFlags
         new(
             "mirror-targets",
             "HOST,…",
-            "Hosts whose stores may hold mirrors; also *.DOMAIN, or a network such as 10.0.0.0/24. "
+            "Hosts of the stores to which mirrors may write; also *.DOMAIN, or a network such as 10.0.0.0/24. "
                 + "Default: all; none if access control is off and other hosts can reach the server",
             o => string.Join(',', o.MirrorTargets),
             Targets

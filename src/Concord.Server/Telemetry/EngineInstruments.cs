@@ -11,7 +11,7 @@ internal static class EngineInstruments
         meter.CreateObservableGauge(
             "concord_engine_up",
             () => Of(keeper, _ => keeper.IsWell ? 1 : 0),
-            description: "Whether the store that orders the changes of the cluster answers and has its data."
+            description: "Whether the engine, the external store of the cluster, answers and still has its data."
         );
         meter.CreateObservableGauge(
             "concord_engine_risks",

@@ -43,7 +43,7 @@ internal static class GossipInstruments
     {
         ByDirection(
             "concord_gossip_packets_total",
-            "Datagrams.",
+            "Gossip datagrams, by direction.",
             static traffic => traffic.PacketsReceived,
             static traffic => traffic.PacketsSent
         );
@@ -55,13 +55,13 @@ internal static class GossipInstruments
         );
         ByDirection(
             "concord_gossip_streams_total",
-            "Connections.",
+            "TCP connections for gossip, by direction.",
             static traffic => traffic.StreamsReceived,
             static traffic => traffic.StreamsSent
         );
         ByDirection(
             "concord_gossip_stream_bytes_total",
-            "Bytes on connections.",
+            "Bytes on the TCP connections for gossip, by direction.",
             static traffic => traffic.StreamBytesReceived,
             static traffic => traffic.StreamBytesSent
         );
@@ -96,7 +96,11 @@ internal static class GossipInstruments
 
     private static void AddProtocol(Meter meter, ServerGossip gossip)
     {
-        Count("concord_gossip_probes_total", "Probes of others.", static counters => counters.Probes);
+        Count(
+            "concord_gossip_probes_total",
+            "Probes that this server has sent to check whether other members are alive.",
+            static counters => counters.Probes
+        );
         Count(
             "concord_gossip_probes_indirect_total",
             "Probes that were repeated through other members.",
@@ -105,9 +109,15 @@ internal static class GossipInstruments
         Count("concord_gossip_probes_failed_total", "Probes that got no answer.", static counters =>
             counters.ProbesFailed
         );
-        Count("concord_gossip_push_pulls_total", "Full exchanges of state.", static counters => counters.PushPullsDone);
-        Count("concord_gossip_push_pulls_failed_total", "Full exchanges that failed.", static counters =>
-            counters.PushPullsFailed
+        Count(
+            "concord_gossip_push_pulls_total",
+            "Exchanges of the whole gossip state with another member.",
+            static counters => counters.PushPullsDone
+        );
+        Count(
+            "concord_gossip_push_pulls_failed_total",
+            "Exchanges of the whole gossip state with another member that failed.",
+            static counters => counters.PushPullsFailed
         );
 
         void Count(string name, string text, Func<GossipCounters, long> value) =>

@@ -22,8 +22,10 @@ internal static class MirrorAndRegionInstruments
         Gauge("concord_regions_failing", "Regions that do not answer this one, or refuse it.", () =>
             RegionHealth.Read(store.View).Failures.Count
         );
-        Gauge("concord_region_releases_refused", "Releases of all regions that this one cannot publish.", () =>
-            RegionHealth.Read(store.View).Refused.Count
+        Gauge(
+            "concord_region_releases_refused",
+            "Releases made with --all-regions that this region cannot publish.",
+            () => RegionHealth.Read(store.View).Refused.Count
         );
 
         void Gauge(string name, string description, Func<long> read) =>

@@ -30,9 +30,14 @@ internal static class ProcessInstruments
             "process_resident_memory_bytes",
             () => Environment.WorkingSet,
             "By",
-            "Memory in use."
+            "Resident memory of the process."
         );
-        meter.CreateObservableGauge("process_virtual_memory_bytes", VirtualBytes, "By", "Addresses in use.");
+        meter.CreateObservableGauge(
+            "process_virtual_memory_bytes",
+            VirtualBytes,
+            "By",
+            "Size of the process's virtual address space."
+        );
         meter.CreateObservableGauge(
             "process_start_time_seconds",
             () => started.Value,
@@ -68,7 +73,7 @@ internal static class ProcessInstruments
             "concord_call_memory_bytes",
             () => calls.Used,
             "By",
-            "Memory of open calls, as it is counted for the limit."
+            "Memory that open calls are counted as using, against concord_call_memory_max_bytes."
         );
         meter.CreateObservableGauge(
             "concord_call_memory_max_bytes",

@@ -29,7 +29,7 @@ internal static class ReplicaInstruments
         Gauge(meter, "etcd_server_has_leader", "Whether this member knows a leader.", () =>
             replica.Status.LeaderId != 0 ? 1 : 0
         );
-        Gauge(meter, "etcd_server_is_leader", "Whether this member leads.", () =>
+        Gauge(meter, "etcd_server_is_leader", "Whether this member is the leader.", () =>
             replica.Status is { LeaderId: not 0 } status && status.LeaderId == status.MemberId ? 1 : 0
         );
         Gauge(meter, "etcd_server_is_learner", "Whether this member has no vote.", () =>
@@ -50,10 +50,10 @@ internal static class ReplicaInstruments
             "The index of the last log entry that this member has applied.",
             () => replica.Status.AppliedIndex
         );
-        Gauge(meter, "etcd_server_proposals_pending", "Commands that wait to be committed.", () =>
+        Gauge(meter, "etcd_server_proposals_pending", "Proposals to the Raft log that wait to be committed.", () =>
             metrics.ProposalsPending.Value
         );
-        Counter(meter, "etcd_server_proposals_failed_total", "Commands that ended without a result.", () =>
+        Counter(meter, "etcd_server_proposals_failed_total", "Proposals to the Raft log that failed.", () =>
             metrics.ProposalsFailed.Value
         );
         Counter(meter, "etcd_server_slow_apply_total", "Batches of entries that took more than 100 ms to apply.", () =>
@@ -185,7 +185,7 @@ internal static class ReplicaInstruments
         Gauge(meter, "etcd_debugging_mvcc_watch_stream_total", "Streams of watches.", () =>
             replica.Watches.State.Streams
         );
-        Gauge(meter, "etcd_debugging_mvcc_watcher_total", "Watches.", () => replica.Watches.Count);
+        Gauge(meter, "etcd_debugging_mvcc_watcher_total", "Open watches.", () => replica.Watches.Count);
         Gauge(meter, "etcd_debugging_mvcc_slow_watcher_total", "Watches that are behind and read history.", () =>
             replica.Watches.State.Behind
         );
