@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Concord.Configuration.Model;
 
 namespace Concord.Cli;
 
@@ -33,7 +34,7 @@ internal static class MeantCommands
         var synonyms = Array.Find(Synonyms, one => one.Contains(word)) ?? [];
         var ranked =
             from command in Below(root)
-            let typos = synonyms.Contains(command.Name) ? 0 : EditDistance.Between(command.Name, word)
+            let typos = synonyms.Contains(command.Name) ? 0 : NearestName.Distance(command.Name, word)
             where typos <= Math.Min(TyposMax, word.Length / 2)
             group command by (typos, IsElsewhere: !parent.Subcommands.Contains(command), command.Name != word) into same
             orderby same.Key

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
+using Concord.Shared.Text;
 
 namespace Concord.Cli;
 
-/// <summary>Options for a time: a number followed by ms, s, m or h. A number alone means seconds.</summary>
+/// <summary>Options for a time: see <see cref="DurationText"/>. A number alone means seconds.</summary>
 internal static class TimeOption
 {
     /// <summary>Null when not given.</summary>
@@ -35,25 +35,8 @@ internal static class TimeOption
     }
 
     /// <summary>Null if the text is no such time.</summary>
-    public static TimeSpan? Read(string text, bool canBeZero)
-    {
-        var (digits, unit) = text switch
-        {
-            [.. var number, 'm', 's'] => (number, TimeSpan.FromMilliseconds(1)),
-            [.. var number, 's'] => (number, TimeSpan.FromSeconds(1)),
-            [.. var number, 'm'] => (number, TimeSpan.FromMinutes(1)),
-            [.. var number, 'h'] => (number, TimeSpan.FromHours(1)),
-            _ => (text, TimeSpan.FromSeconds(1)),
-        };
-        if (
-            double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var count)
-            && (count > 0 || (canBeZero && count == 0))
-            && count * unit <= TimeSpan.FromDays(1)
-        )
-        {
-            return count * unit;
-        }
-
-        return null;
-    }
+    public static TimeSpan? Read(string text, bool canBeZero) =>
+        DurationText.TryParseOrSeconds(text, TimeSpan.FromDays(1), out var time) && (canBeZero || time > TimeSpan.Zero)
+            ? time
+            : null;
 }

@@ -1,3 +1,4 @@
+using Concord.Kernel;
 using Concord.Mvcc;
 
 namespace Concord.Api.Etcd;
@@ -75,16 +76,14 @@ internal static class ProtoPairs
     }
 
     /// <summary>The size of a field with content of this size, including tag and length.</summary>
-    public static int FieldSize(int size) => 1 + VarintSize((ulong)size) + size;
+    public static int FieldSize(int size) => 1 + Varint.SizeOf((ulong)size) + size;
 
-    public static int NumberSize(long value) => value == 0 ? 0 : 1 + VarintSize((ulong)value);
-
-    public static int VarintSize(ulong value) => (70 - System.Numerics.BitOperations.LeadingZeroCount(value | 1)) / 7;
+    public static int NumberSize(long value) => value == 0 ? 0 : 1 + Varint.SizeOf((ulong)value);
 
     public static int WriteLength(Span<byte> span, int at, byte tag, int length)
     {
         span[at] = tag;
-        return WriteVarint(span, at + 1, (ulong)length);
+        return at + 1 + Varint.Write(span[(at + 1)..], (ulong)length);
     }
 
     public static int WriteNumber(Span<byte> span, int at, byte tag, long value)
@@ -95,19 +94,7 @@ internal static class ProtoPairs
         }
 
         span[at] = tag;
-        return WriteVarint(span, at + 1, (ulong)value);
-    }
-
-    public static int WriteVarint(Span<byte> span, int at, ulong value)
-    {
-        while (value >= 0x80)
-        {
-            span[at++] = (byte)(value | 0x80);
-            value >>= 7;
-        }
-
-        span[at++] = (byte)value;
-        return at;
+        return at + 1 + Varint.Write(span[(at + 1)..], (ulong)value);
     }
 
     private static int BytesSize(int length) => length == 0 ? 0 : FieldSize(length);

@@ -34,7 +34,7 @@ public readonly struct RangeAnswerWriter : IAnswerWriter<RangeAnswerWriter, Rang
         for (var i = 0; i < items.Count; i++)
         {
             var pair = PairSize(items[i], answer.KeysOnly);
-            size += 1 + VarintSize((ulong)pair) + pair;
+            size += FieldSize(pair);
         }
 
         return size + EndSize(answer);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Concord.Admission;
 using Concord.Agent.Forwarding;
+using Concord.Shared.Files;
 using Google.Protobuf;
 
 namespace Concord.Agent.Cache;
@@ -89,7 +90,7 @@ internal sealed class AnswerStore
         _encoding = new(options.SaveSecrets);
         _folder = Path.GetFullPath(Path.Combine(options.DataDir, "answers"));
         _log = log;
-        CreateFolder();
+        LocalFiles.CreatePrivateDirectory(_folder);
         foreach (var file in new DirectoryInfo(_folder).EnumerateFiles())
         {
             _files[file.FullName] = file.Exists ? file.Length : 0;
@@ -525,21 +526,17 @@ internal sealed class AnswerStore
             return;
         }
 
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
         // The checksum comes first, so a file that a crash left incomplete is recognised.
-        var fresh = path + ".new";
-        using (var stream = new FileStream(fresh, options))
-        {
-            stream.Write(hash);
-            stream.Write(bytes);
-        }
-
-        File.Move(fresh, path, overwrite: true);
+        LocalFiles.Replace(
+            path,
+            file =>
+            {
+                file.Write(hash);
+                file.Write(bytes);
+            },
+            flush: false,
+            isOnlyWriter: true
+        );
         _files[path] = length;
         _written[path] = hash;
     }
@@ -608,24 +605,9 @@ internal sealed class AnswerStore
     {
         if (!Directory.Exists(_folder))
         {
-            CreateFolder();
+            LocalFiles.CreatePrivateDirectory(_folder);
             _written.Clear();
             _files.Clear();
-        }
-    }
-
-    private void CreateFolder()
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(_folder);
-        }
-        else
-        {
-            Directory.CreateDirectory(
-                _folder,
-                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
-            );
         }
     }
 

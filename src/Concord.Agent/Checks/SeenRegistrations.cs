@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Concord.Checks;
+using Concord.Shared.Files;
 
 namespace Concord.Agent.Checks;
 
@@ -142,11 +143,13 @@ internal sealed class SeenRegistrations
 
         try
         {
-            File.WriteAllBytes(
-                _path + ".new",
-                JsonSerializer.SerializeToUtf8Bytes(entries, SeenRegistrationsJson.Default.IReadOnlyListEntry)
+            LocalFiles.Replace(
+                _path,
+                file => JsonSerializer.Serialize(file, entries, SeenRegistrationsJson.Default.IReadOnlyListEntry),
+                LocalFiles.Unrestricted,
+                flush: false,
+                isOnlyWriter: true
             );
-            File.Move(_path + ".new", _path, overwrite: true);
             _hasFailed = false;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

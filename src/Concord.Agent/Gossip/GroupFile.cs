@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Concord.Gossip;
 using Concord.Members.Wire;
+using Concord.Shared.Files;
 
 namespace Concord.Agent.Gossip;
 
@@ -59,11 +60,13 @@ internal sealed class GroupFile(string path, AgentLog log)
                 group.ClusterId.ToString("x", CultureInfo.InvariantCulture),
                 [.. group.Addresses.Select(static address => address.ToString())]
             );
-            File.WriteAllBytes(
-                path + ".new",
-                JsonSerializer.SerializeToUtf8Bytes(content, GroupFileJson.Default.Content)
+            LocalFiles.Replace(
+                path,
+                file => JsonSerializer.Serialize(file, content, GroupFileJson.Default.Content),
+                LocalFiles.Unrestricted,
+                flush: false,
+                isOnlyWriter: true
             );
-            File.Move(path + ".new", path, overwrite: true);
             _written = group;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

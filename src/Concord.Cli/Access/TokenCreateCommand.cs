@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using Concord.Cli.Output;
+using Concord.Shared.Text;
 
 namespace Concord.Cli.Access;
 
@@ -50,24 +50,12 @@ internal sealed class TokenCreateCommand : CliCommand
     private static TimeSpan? ParseLifetime(ArgumentResult result)
     {
         var text = result.Tokens.Single().Value;
-        var seconds = text.LastOrDefault() switch
+        if (DurationText.TryParse(text, TimeSpan.MaxValue, out var lifetime) && lifetime >= TimeSpan.FromSeconds(1))
         {
-            's' => 1L,
-            'm' => 60,
-            'h' => 3_600,
-            'd' => 86_400,
-            _ => 0,
-        };
-        if (
-            seconds > 0
-            && int.TryParse(text[..^1], CultureInfo.InvariantCulture, out var count)
-            && count is > 0 and <= 10_000_000
-        )
-        {
-            return TimeSpan.FromSeconds(count * seconds);
+            return lifetime;
         }
 
-        result.AddError($"--expires is '{text}': give a positive whole number with d, h, m or s, such as 90d");
+        result.AddError($"--expires is '{text}': give at least a second, with d, h, m or s, such as 90d");
         return null;
     }
 }

@@ -1,3 +1,4 @@
+using Concord.Configuration.Model;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using YamlDotNet.Core;
@@ -87,8 +88,7 @@ internal sealed class YamlValue(Place place)
         }
 
         var shown = ConfigNames.Shorten(word);
-        var nearest = known.MinBy(one => EditDistance.Between(one, shown))!;
-        var guess = EditDistance.Between(nearest, shown) <= 2 ? $"Did you mean '{nearest}'? " : "";
+        var guess = NearestName.Of(word, known) is { } nearest ? $"Did you mean '{nearest}'? " : "";
         throw place.Error($"'{shown}' is not {what}.", $"{guess}Use one of {string.Join(", ", known)}.");
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Concord.Client.Audit;
+using Concord.Shared.Text;
 
 namespace Concord.Cli.Audit;
 
@@ -57,26 +58,17 @@ internal sealed class AuditFilterOptions
             return null;
         }
 
-        var culture = CultureInfo.InvariantCulture;
-        var unitSeconds = text.LastOrDefault() switch
-        {
-            's' => 1L,
-            'm' => 60,
-            'h' => 3600,
-            'd' => 86_400,
-            _ => 0,
-        };
-        if (unitSeconds > 0 && uint.TryParse(text[..^1], NumberStyles.None, culture, out var count))
+        if (DurationText.TryParse(text, TimeSpan.MaxValue, out var age))
         {
             var now = call.Host.Time.GetUtcNow();
-            return now.AddSeconds(-Math.Min(count * unitSeconds, now.ToUnixTimeSeconds() - 1));
+            return now.AddSeconds(-Math.Min(age.TotalSeconds, now.ToUnixTimeSeconds() - 1));
         }
 
         // Without a zone, a time is local, as the table shows it.
         return DateTimeOffset.TryParseExact(
             text.Replace('T', ' '),
             TimeFormats,
-            culture,
+            CultureInfo.InvariantCulture,
             DateTimeStyles.AssumeLocal,
             out var time
         )

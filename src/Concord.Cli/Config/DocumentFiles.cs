@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Unicode;
 using Concord.Client.Configs;
-using Concord.Routing;
+using Concord.Shared.Text;
 
 namespace Concord.Cli.Config;
 

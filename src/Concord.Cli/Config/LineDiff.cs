@@ -1,10 +1,10 @@
 using Concord.Cli.Output;
+using Concord.Documents.Merging;
+using Spectre.Console;
 
 namespace Concord.Cli.Config;
 
-/// <summary>
-/// Compares two texts line by line. Equal lines at the start and the end are left out, except one on each side.
-/// </summary>
+/// <summary>Prints the changed lines of a text, with one unchanged line on each side of a change.</summary>
 internal static class LineDiff
 {
     private const string Margin = "      ";
@@ -12,53 +12,40 @@ internal static class LineDiff
     public static void Write(Screen screen, string oldText, string newText)
     {
         var old = Lines(oldText);
-        var now = Lines(newText);
-        var before = SharedAtStart(old, now);
-        var after = SharedAtEnd(old, now, before);
-
-        if (before > 0)
+        var printed = 0;
+        foreach (var (start, end, added) in SequenceDiff.Of(old, Lines(newText)))
         {
-            screen.Line(Ink.Dim($"{Margin}  {Visible.Of(old[before - 1])}"));
+            if (printed > 0 && start - 1 > printed)
+            {
+                PrintUnchanged("…");
+            }
+
+            if (start > printed)
+            {
+                PrintUnchanged(old[start - 1]);
+            }
+
+            Print(old[start..end], '-', Palette.Removed);
+            Print(added, '+', Palette.Added);
+            if (end < old.Length)
+            {
+                PrintUnchanged(old[end]);
+            }
+
+            printed = end + 1;
         }
 
-        foreach (var line in old[before..(old.Length - after)])
-        {
-            screen.Line(new Ink($"{Margin}- {Visible.Of(line)}", Palette.Removed));
-        }
+        void PrintUnchanged(string line) => screen.Line(Ink.Dim($"{Margin}  {Visible.Of(line)}"));
 
-        foreach (var line in now[before..(now.Length - after)])
+        void Print(IEnumerable<string> lines, char sign, Style style)
         {
-            screen.Line(new Ink($"{Margin}+ {Visible.Of(line)}", Palette.Added));
-        }
-
-        if (after > 0)
-        {
-            screen.Line(Ink.Dim($"{Margin}  {Visible.Of(old[^after])}"));
+            foreach (var line in lines)
+            {
+                screen.Line(new Ink($"{Margin}{sign} {Visible.Of(line)}", style));
+            }
         }
     }
 
     private static string[] Lines(string text) =>
         text.Length == 0 ? [] : text.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n');
-
-    private static int SharedAtStart(string[] old, string[] now)
-    {
-        var count = 0;
-        while (count < old.Length && count < now.Length && old[count] == now[count])
-        {
-            count++;
-        }
-
-        return count;
-    }
-
-    private static int SharedAtEnd(string[] old, string[] now, int sharedAtStart)
-    {
-        var count = 0;
-        while (count < Math.Min(old.Length, now.Length) - sharedAtStart && old[^(count + 1)] == now[^(count + 1)])
-        {
-            count++;
-        }
-
-        return count;
-    }
 }

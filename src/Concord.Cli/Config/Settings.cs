@@ -1,3 +1,5 @@
+using Concord.Configuration.Model;
+
 namespace Concord.Cli.Config;
 
 /// <summary>The settings at and below a key; all when the key is null.</summary>
@@ -36,6 +38,6 @@ internal sealed record Settings(string? Key, IReadOnlyList<KeyValuePair<string, 
             ? $"Did you mean {nearest}?"
             : "Leave KEY out to see all keys.";
 
-        int Distance(string candidate) => EditDistance.Between(candidate.ToLowerInvariant(), key.ToLowerInvariant());
+        int Distance(string candidate) => NearestName.Distance(candidate.ToLowerInvariant(), key.ToLowerInvariant());
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Concord.Client;
+using Concord.Shared.Files;
 
 namespace Concord.Cli.Contexts;
 
@@ -45,7 +46,6 @@ internal sealed record SavedSession(string Id, string User, DateTimeOffset Expir
 internal sealed record ContextFile(int Version, IReadOnlyList<SavedContext> Contexts, string? Current = null)
 {
     private const int KnownVersion = 1;
-    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>It follows only from variables. Null if they name no folder, as in many containers.</summary>
     public static string? PathOf(CliHost host)
@@ -130,35 +130,13 @@ internal sealed record ContextFile(int Version, IReadOnlyList<SavedContext> Cont
     public void Write(CliHost host)
     {
         var path = RequirePath(host);
-        var staged = $"{path}.{Guid.NewGuid():N}";
         try
         {
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (OperatingSystem.IsWindows())
-            {
-                Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            }
-            else
-            {
-                Directory.CreateDirectory(Path.GetDirectoryName(path)!, Private | UnixFileMode.UserExecute);
-                options.UnixCreateMode = Private;
-            }
-
-            using (var file = new FileStream(staged, options))
-            {
-                JsonSerializer.Serialize(file, this, ContextFileJson.Default.ContextFile);
-                file.Flush(flushToDisk: true);
-            }
-
-            File.Move(staged, path, overwrite: true);
+            LocalFiles.CreatePrivateDirectory(Path.GetDirectoryName(path)!);
+            LocalFiles.Replace(path, file => JsonSerializer.Serialize(file, this, ContextFileJson.Default.ContextFile));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            if (File.Exists(staged))
-            {
-                File.Delete(staged);
-            }
-
             throw Unusable(path, error.Message, "Make its folder writable, or set XDG_CONFIG_HOME.");
         }
     }

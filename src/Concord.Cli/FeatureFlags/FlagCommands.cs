@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Cli.FeatureFlags;
 

@@ -6,7 +6,7 @@ using Concord.Cli.Config;
 using Concord.Cli.Errors;
 using Concord.Client.Configs;
 using Concord.Documents.Model;
-using Concord.Routing;
+using Concord.Shared.Text;
 
 namespace Concord.Cli.Files;
 

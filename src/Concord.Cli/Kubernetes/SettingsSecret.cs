@@ -45,7 +45,9 @@ internal static partial class SettingsSecret
         Action<string> warn
     )
     {
-        var references = settings.Settings.Where(static one => Routing.SecretReference.Pattern.IsMatch(one.Value));
+        var references = settings.Settings.Where(static one =>
+            Shared.Conventions.SecretReference.Pattern.IsMatch(one.Value)
+        );
         if (references.FirstOrDefault().Key is { } unresolved)
         {
             throw new CommandException(

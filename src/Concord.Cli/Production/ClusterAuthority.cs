@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Concord.Routing;
+using Concord.Shared.Certificates;
 
 namespace Concord.Cli.Production;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Concord.Shared.Files;
 
 namespace Concord.Cli.Production;
 
@@ -8,8 +9,6 @@ internal sealed record NewFile(string Path, string Text, bool IsSecret = false);
 /// <summary>Writes all of a set of files or none, and never replaces one.</summary>
 internal static class NewFiles
 {
-    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     /// <exception cref="CommandException">One exists, or cannot be written.</exception>
     public static void Write(string root, IReadOnlyList<NewFile> files)
     {
@@ -20,15 +19,8 @@ internal static class NewFiles
             {
                 var path = Path.GetFullPath(Path.Join(root, file.Path));
                 CreateFolder(Path.GetDirectoryName(path)!, undo);
-                var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-                if (!OperatingSystem.IsWindows())
-                {
-                    options.UnixCreateMode = file.IsSecret
-                        ? Private
-                        : Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-                }
-
-                using var stream = new FileStream(path, options);
+                var mode = file.IsSecret ? LocalFiles.Private : LocalFiles.Readable;
+                using var stream = LocalFiles.Create(path, FileMode.CreateNew, mode);
                 undo.Push(() => File.Delete(path));
                 stream.Write(Encoding.UTF8.GetBytes(file.Text));
                 stream.Flush(flushToDisk: true);
@@ -61,15 +53,7 @@ internal static class NewFiles
             CreateFolder(parent, undo);
         }
 
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(path);
-        }
-        else
-        {
-            Directory.CreateDirectory(path, Private | UnixFileMode.UserExecute);
-        }
-
+        LocalFiles.CreatePrivateDirectory(path);
         undo.Push(() => Directory.Delete(path));
     }
 }

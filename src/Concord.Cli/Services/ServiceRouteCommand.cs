@@ -3,7 +3,7 @@ using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Client.Registry;
 using Concord.Client.Routing;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Cli.Services;
 

@@ -1,6 +1,6 @@
 using Concord.Client.Balancing.Routing;
 using Concord.Client.Registry;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Cli.Services;
 

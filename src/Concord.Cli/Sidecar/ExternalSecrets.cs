@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Concord.Client.Subscriptions;
 using Concord.Documents.Editing;
 using Concord.Extensions.References;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Cli.Sidecar;
 

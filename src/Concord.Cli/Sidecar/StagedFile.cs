@@ -1,3 +1,5 @@
+using Concord.Shared.Files;
+
 namespace Concord.Cli.Sidecar;
 
 /// <summary>The next content of a file, in a temporary file until it is installed.</summary>
@@ -88,22 +90,17 @@ internal sealed class StagedFile(string target, byte[] content, bool isPrivate) 
 
     private FileStream Create(bool replaces)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows() && (isPrivate || replaces))
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
+        var mode = isPrivate || replaces ? LocalFiles.Private : LocalFiles.Unrestricted;
         try
         {
-            return new(Path, options);
+            return LocalFiles.Create(Path, FileMode.CreateNew, mode);
         }
         catch (Exception error)
             when (replaces && error is UnauthorizedAccessException or IOException { HResult: ReadOnlyFileSystem })
         {
             _isBesideTarget = false;
             Path = System.IO.Path.Combine(System.IO.Path.GetTempPath(), System.IO.Path.GetFileName(Path));
-            return new(Path, options);
+            return LocalFiles.Create(Path, FileMode.CreateNew, mode);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using Concord.Shared.Files;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Client.Cache;
@@ -77,24 +78,14 @@ internal sealed class LastKnownGoodFile(
     /// <summary>Replaces the file. A failure is logged; the service does not depend on it.</summary>
     public void Write(byte[] content)
     {
-        string? temporary = null;
         try
         {
-            var unique = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4));
-            temporary = $"{Locate()}.{Environment.ProcessId}-{unique}.tmp";
-            Write(
-                temporary,
-                ConfigCacheFormat.Wrap(protector is null ? content : protector.Protect(content), protector is not null)
-            );
-            File.Move(temporary, Path, overwrite: true);
+            var bytes = ConfigCacheFormat.Wrap(protector is null ? content : protector.Protect(content), IsEncrypted);
+            LocalFiles.Replace(Locate(), file => file.Write(bytes));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
             ClientLog.CacheNotWritten(log, Path, error.Message);
-            if (temporary is not null)
-            {
-                DeleteQuietly(temporary);
-            }
         }
     }
 
@@ -105,7 +96,7 @@ internal sealed class LastKnownGoodFile(
         Delete();
     }
 
-    public void Delete() => DeleteQuietly(Path);
+    public void Delete() => LocalFiles.DeleteQuietly(Path);
 
     /// <summary>Logs why the file is not used. Always returns false.</summary>
     public bool Ignore(string reason)
@@ -115,31 +106,5 @@ internal sealed class LastKnownGoodFile(
         return false;
     }
 
-    private static void Write(string path, byte[] content)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        using var file = new FileStream(path, options);
-        file.Write(content);
-        // The flush comes before the rename. Otherwise a crash may leave the new name with old or no content.
-        file.Flush(flushToDisk: true);
-    }
-
     private string Locate() => Path = System.IO.Path.Combine(PrivateDirectory.Prepare(directory), name);
-
-    private static void DeleteQuietly(string path)
-    {
-        try
-        {
-            File.Delete(path);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            // Only a small file is left, and the cause is already logged.
-        }
-    }
 }

@@ -2,7 +2,7 @@ using Concord.Client.Balancing.Following;
 using Concord.Client.Cache;
 using Concord.Client.Configs;
 using Concord.Client.Subscriptions;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Client.Routing;
 

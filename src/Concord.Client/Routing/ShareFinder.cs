@@ -1,5 +1,5 @@
 using Concord.Client.Registry;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Client.Routing;
 

@@ -1,5 +1,5 @@
 using Concord.Client.Subscriptions;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Extensions.Following;
 

@@ -1,6 +1,6 @@
 using Concord.Extensions;
 using Concord.Extensions.Following;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

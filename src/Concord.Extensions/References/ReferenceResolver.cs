@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Extensions.References;
 

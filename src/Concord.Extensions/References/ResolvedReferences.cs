@@ -1,4 +1,4 @@
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Extensions.References;
 

@@ -2,8 +2,8 @@ using System.Runtime.CompilerServices;
 using Concord.Client.Balancing;
 using Concord.Client.Balancing.Following;
 using Concord.Client.Routing;
-using Concord.Routing;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing;
+using Concord.Shared.Routing.Gateway;
 using Yarp.ReverseProxy.Configuration;
 using Yarp.ReverseProxy.Model;
 

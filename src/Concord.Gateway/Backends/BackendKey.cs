@@ -1,4 +1,4 @@
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing.Gateway;
 
 namespace Concord.Gateway.Backends;
 

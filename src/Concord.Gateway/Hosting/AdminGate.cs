@@ -1,6 +1,6 @@
 using System.Net;
 using Concord.Gateway.Admission;
-using Concord.Routing;
+using Concord.Shared.Hosts;
 using Concord.Transport;
 
 namespace Concord.Gateway.Hosting;

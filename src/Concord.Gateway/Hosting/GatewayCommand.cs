@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 using System.Net;
 using Concord.Client;
 using Concord.Client.Configs;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Gateway.Hosting;
 

@@ -3,7 +3,7 @@ using Concord.Admission;
 using Concord.Client;
 using Concord.Client.Balancing.Following;
 using Concord.Gateway.Admission;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Gateway.Hosting;
 

@@ -1,5 +1,5 @@
 using Concord.Client.Routing;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Gateway.Proxying;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Concord.Gateway.Backends;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing.Gateway;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
 using Yarp.ReverseProxy.Configuration;

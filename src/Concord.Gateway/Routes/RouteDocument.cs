@@ -1,5 +1,5 @@
-using Concord.Routing;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing;
+using Concord.Shared.Routing.Gateway;
 using Microsoft.Extensions.Options;
 
 namespace Concord.Gateway.Routes;

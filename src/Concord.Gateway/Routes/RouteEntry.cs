@@ -1,6 +1,6 @@
 using Concord.Gateway.Backends;
 using Concord.Gateway.Proxying;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing.Gateway;
 
 namespace Concord.Gateway.Routes;
 

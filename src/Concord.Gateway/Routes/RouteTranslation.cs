@@ -1,7 +1,7 @@
 using System.Net;
 using Concord.Gateway.Backends;
 using Concord.Gateway.Proxying;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing.Gateway;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Yarp.ReverseProxy.Configuration;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Concord.Gateway.Admission;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing.Gateway;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Yarp.ReverseProxy.Configuration;
 

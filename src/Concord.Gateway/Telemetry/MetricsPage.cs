@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using Concord.Admission;
 using Concord.Client;
 using Concord.Gateway.Admission;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing.Gateway;
 using Prometheus;
 
 namespace Concord.Gateway.Telemetry;

@@ -4,6 +4,7 @@ using Concord.AccessControl;
 using Concord.Mvcc.Auth;
 using Concord.Server.Administration;
 using Concord.Settings;
+using Concord.Shared.Files;
 using Concord.Storage;
 
 namespace Concord.Server.Bootstrap;
@@ -46,15 +47,9 @@ internal static class InitialRoot
     public static string GeneratedHash(ServerOptions options)
     {
         var password = RandomNumberGenerator.GetHexString(32, lowercase: true);
-        var creation = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            creation.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
         try
         {
-            using var file = new FileStream(Path.Combine(options.DataDir, GeneratedFile), creation);
+            using var file = LocalFiles.Create(Path.Combine(options.DataDir, GeneratedFile), FileMode.Create);
             file.Write(Encoding.ASCII.GetBytes($"{password}\n"));
             file.Flush(flushToDisk: true);
         }

@@ -1,5 +1,6 @@
 using Concord.Backups;
 using Concord.Settings;
+using Concord.Shared.Text;
 
 namespace Concord.Server.CommandLine;
 
@@ -83,7 +84,7 @@ internal static class BackupFlags
 
     private static string? Interval(ref ServerOptions options, string text)
     {
-        if (!GoDuration.TryRead(text, TimeSpan.FromHours(1000), out var time) || time < TimeSpan.FromSeconds(1))
+        if (!DurationText.TryParse(text, TimeSpan.FromHours(1000), out var time) || time < TimeSpan.FromSeconds(1))
         {
             return $"'{text}' is not a duration from 1s to 1000h; write it like 15m or 24h";
         }

@@ -3,6 +3,7 @@ using System.Net;
 using Concord.AccessControl;
 using Concord.Checks;
 using Concord.Settings;
+using Concord.Shared.Text;
 
 namespace Concord.Server.CommandLine;
 
@@ -131,7 +132,7 @@ internal static class FlagValue
         Func<ServerOptions, TimeSpan, ServerOptions> set
     ) =>
         Number(
-            GoDuration.TryRead(text, TimeSpan.FromMilliseconds(int.MaxValue), out var time) ? Show(time) : text,
+            DurationText.TryParse(text, TimeSpan.FromMilliseconds(int.MaxValue), out var time) ? Show(time) : text,
             min,
             max,
             ref options,
@@ -152,7 +153,7 @@ internal static class FlagValue
     {
         if (
             text.StartsWith('-')
-            || (GoDuration.TryRead(text, TimeSpan.MaxValue, out var time) && time == TimeSpan.Zero)
+            || (DurationText.TryParse(text, TimeSpan.MaxValue, out var time) && time == TimeSpan.Zero)
             || text == "0"
         )
         {

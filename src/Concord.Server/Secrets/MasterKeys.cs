@@ -1,6 +1,7 @@
 using System.Text;
 using Concord.Configuration.Encryption;
 using Concord.Settings;
+using Concord.Shared.Files;
 using Concord.Store;
 
 namespace Concord.Server.Secrets;
@@ -111,13 +112,7 @@ internal static class MasterKeys
         {
             if (!File.Exists(path))
             {
-                var creation = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-                if (!OperatingSystem.IsWindows())
-                {
-                    creation.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-                }
-
-                using var file = new FileStream(path, creation);
+                using var file = LocalFiles.Create(path, FileMode.CreateNew);
                 file.Write(Encoding.UTF8.GetBytes(LocalMasterKey.Generate() + "\n"));
                 file.Flush(flushToDisk: true);
             }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Concord.Kernel;
 
 namespace Concord.Gossip;
 
@@ -29,22 +30,9 @@ internal ref struct PacketReader(ReadOnlySpan<byte> source)
 
     public ulong Number()
     {
-        ulong value = 0;
-        for (int shift = 0; shift < 64; shift += 7)
+        if (!Failed && Varint.TryRead(_source, ref _position, out ulong value))
         {
-            byte next = Byte();
-            bool tooLarge = shift == 63 && next > 1;
-            bool notShortest = next == 0 && shift > 0;
-            if (Failed || tooLarge || notShortest)
-            {
-                break;
-            }
-
-            value |= (ulong)(next & 0x7F) << shift;
-            if (next < 0x80)
-            {
-                return value;
-            }
+            return value;
         }
 
         Failed = true;

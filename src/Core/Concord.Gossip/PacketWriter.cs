@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Concord.Kernel;
 
 namespace Concord.Gossip;
 
@@ -11,7 +12,7 @@ internal ref struct PacketWriter(Span<byte> destination)
 
     public int Written { get; private set; }
 
-    public static int SizeOf(ulong value) => (70 - System.Numerics.BitOperations.LeadingZeroCount(value | 1)) / 7;
+    public static int SizeOf(ulong value) => Varint.SizeOf(value);
 
     public static int SizeOf(string text)
     {
@@ -27,16 +28,7 @@ internal ref struct PacketWriter(Span<byte> destination)
 
     public void Flag(bool value) => Byte(value ? (byte)1 : (byte)0);
 
-    /// <summary>Little-endian base 128.</summary>
-    public void Number(ulong value)
-    {
-        for (; value >= 0x80; value >>= 7)
-        {
-            Byte((byte)(value | 0x80));
-        }
-
-        Byte((byte)value);
-    }
+    public void Number(ulong value) => Written += Varint.Write(_destination[Written..], value);
 
     public void Fixed32(uint value)
     {

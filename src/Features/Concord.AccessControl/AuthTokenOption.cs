@@ -1,4 +1,4 @@
-using Concord.Settings;
+using Concord.Shared.Text;
 
 namespace Concord.AccessControl;
 
@@ -80,7 +80,7 @@ public sealed record AuthTokenOption(string SignMethod, string PublicKeyFile, st
     }
 
     private static TimeSpan Duration(string text) =>
-        GoDuration.TryRead(text, LongestTtl, out var ttl) && ttl >= TimeSpan.FromSeconds(1)
+        DurationText.TryParse(text, LongestTtl, out var ttl) && ttl >= TimeSpan.FromSeconds(1)
             ? ttl
             : throw new AuthTokenOptionException(
                 $"'{text}' is not a time to live from 1s to {LongestTtl.TotalHours}h; "

@@ -3,7 +3,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Protocol;
-using Concord.Routing;
+using Concord.Shared.Certificates;
 
 namespace Concord.Connectors;
 

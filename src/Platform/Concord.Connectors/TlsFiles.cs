@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Concord.Routing;
+using Concord.Shared.Certificates;
 
 namespace Concord.Connectors;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Concord.Shared.Text;
 
 namespace Concord.Settings;
 
@@ -48,7 +49,7 @@ public sealed record AutoCompaction(TimeSpan Period, long Revisions)
 
         if (
             isNumber
-            || !GoDuration.TryRead(retention, PeriodMax, out var period)
+            || !DurationText.TryParse(retention, PeriodMax, out var period)
             || (period != TimeSpan.Zero && (period < PeriodMin || period > PeriodMax))
         )
         {

@@ -151,12 +151,12 @@ public sealed class TerminalTests : CliTests
     [Theory]
     [InlineData("", "", 0)]
     [InlineData("abc", "abc", 0)]
-    [InlineData("abc", "acb", 2)]
+    [InlineData("abc", "acb", 1)]
     [InlineData("kitten", "sitting", 3)]
     [InlineData("", "abc", 3)]
     public void Distance_of_two_words(string left, string right, int distance)
     {
-        Assert.Equal(distance, Concord.Cli.EditDistance.Between(left, right));
-        Assert.Equal(distance, Concord.Cli.EditDistance.Between(right, left));
+        Assert.Equal(distance, Concord.Configuration.Model.NearestName.Distance(left, right));
+        Assert.Equal(distance, Concord.Configuration.Model.NearestName.Distance(right, left));
     }
 }

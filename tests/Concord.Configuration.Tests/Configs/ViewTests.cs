@@ -232,7 +232,7 @@ public sealed class ViewTests
         var (prefix, rest) = (new string('p', 440), string.Concat(Enumerable.Repeat(":a", 29)));
         var settings = Enumerable.Range(0, 100).ToDictionary(i => $"{prefix}:{i}{rest}", static _ => "1");
         var before = GC.GetAllocatedBytesForCurrentThread();
-        var root = Concord.Routing.DocumentNode.FromSettings(settings);
+        var root = Concord.Shared.Routing.DocumentNode.FromSettings(settings);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100 * 30 * 600);
         Assert.Equal(settings.Keys, root.Leaves().Select(static leaf => leaf.Node.Path));
     }

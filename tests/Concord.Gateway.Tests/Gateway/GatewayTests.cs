@@ -3,7 +3,7 @@ using System.Net.WebSockets;
 using System.Text;
 using Concord.Gateway.Routes;
 using Concord.Protocol.Etcd;
-using Concord.Routing;
+using Concord.Shared.Routing;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
 using Google.Protobuf;

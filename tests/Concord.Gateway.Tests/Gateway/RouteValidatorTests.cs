@@ -1,7 +1,7 @@
 using Concord.Gateway.Admission;
 using Concord.Gateway.Proxying;
 using Concord.Gateway.Routes;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing.Gateway;
 using Concord.Tests.Configs.Rest;
 using Microsoft.Extensions.DependencyInjection;
 using Yarp.ReverseProxy.Forwarder;

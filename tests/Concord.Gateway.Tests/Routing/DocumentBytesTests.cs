@@ -1,5 +1,5 @@
 using System.Text;
-using Concord.Routing;
+using Concord.Shared.Text;
 
 namespace Concord.Tests.Routing;
 

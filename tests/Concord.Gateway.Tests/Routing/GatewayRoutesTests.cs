@@ -1,5 +1,5 @@
-using Concord.Routing;
-using Concord.Routing.Gateway;
+using Concord.Shared.Routing;
+using Concord.Shared.Routing.Gateway;
 
 namespace Concord.Tests.Routing;
 

@@ -1,4 +1,4 @@
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Tests.Routing;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using Concord.Client;
-using Concord.Routing;
+using Concord.Shared.Routing;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
 

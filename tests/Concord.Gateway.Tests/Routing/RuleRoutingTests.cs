@@ -2,7 +2,7 @@ using Concord.Client.Balancing;
 using Concord.Client.Balancing.Routing;
 using Concord.Client.Registry;
 using Concord.Client.Routing;
-using Concord.Routing;
+using Concord.Shared.Routing;
 using Concord.Tests.Client.Balancing;
 
 namespace Concord.Tests.Routing;

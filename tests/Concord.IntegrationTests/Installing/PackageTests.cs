@@ -14,7 +14,7 @@ public sealed partial class PackageTests
         "Concord.Extensions",
         "Concord.Extensions.AspNetCore",
         "Concord.Protocol",
-        "Concord.Routing",
+        "Concord.Shared",
         "concord",
         "concord-server",
     ];

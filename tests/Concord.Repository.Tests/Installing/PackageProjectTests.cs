@@ -19,7 +19,7 @@ public sealed class PackageProjectTests
                 "Concord.Extensions",
                 "Concord.Extensions.AspNetCore",
                 "Concord.Protocol",
-                "Concord.Routing",
+                "Concord.Shared",
                 "Concord.Server",
             ],
             Packages().Select(row => row.Data)

@@ -5,7 +5,7 @@ namespace Concord.Tests.Rules;
 /// <summary>The direction of references that ARCHITECTURE.md describes, between projects and between folders.</summary>
 public sealed partial class LayerTests
 {
-    private static readonly string[] SharedWithClients = ["Concord.Protocol", "Concord.Routing"];
+    private static readonly string[] SharedWithClients = ["Concord.Protocol", "Concord.Shared"];
 
     [Theory]
     [InlineData("Core", "Core")]

@@ -25,7 +25,7 @@ public sealed class AutoCompactionTests
     [Theory]
     [InlineData("periodic", "soon")]
     [InlineData("periodic", "-1h")]
-    [InlineData("periodic", "1d")]
+    [InlineData("periodic", "1w")]
     [InlineData("periodic", "h")]
     [InlineData("periodic", "1h2")]
     [InlineData("periodic", "10ms")]

@@ -181,7 +181,7 @@ public sealed class EtcdFlagsTests
     [Theory]
     [InlineData("5 s")]
     [InlineData("99ms")]
-    [InlineData("5d")]
+    [InlineData("5w")]
     [InlineData("")]
     public void Other_times_are_refused(string text) =>
         Assert.Contains(

@@ -276,6 +276,21 @@ public sealed class ServerTlsTests : IDisposable
     }
 
     [Fact]
+    public void A_list_with_a_changed_byte_is_read_or_refused_as_damaged()
+    {
+        var der = _authority.Revoke(_authority.Issue("bad"));
+        for (var seed = 0; seed < 1_000; seed++)
+        {
+            var (random, file) = (new Random(seed), der.ToArray());
+            file[random.Next(file.Length)] = (byte)random.Next(256);
+
+            var error = Record.Exception(() => RevocationList.Parse(file));
+
+            Assert.True(error is null or System.Security.Cryptography.CryptographicException, $"seed {seed}: {error}");
+        }
+    }
+
+    [Fact]
     public void A_list_in_DER_that_would_be_skipped_is_an_error()
     {
         var der = _authority.Revoke();

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Concord.Documents.Model;
-using Concord.Settings;
+using Concord.Shared.Text;
 using Concord.Store;
 
 namespace Concord.Api.Compatible.Consul;
@@ -66,7 +66,7 @@ internal sealed class ConsulQuery
     /// <summary>Null for none and for zero, which both mean the default.</summary>
     public static TimeSpan? Duration(string? text, string field) =>
         text is null or "" or "0" ? null
-        : GoDuration.TryRead(text, TimeSpan.FromDays(3650), out var time) ? (time == TimeSpan.Zero ? null : time)
+        : DurationText.TryParse(text, TimeSpan.FromDays(3650), out var time) ? (time == TimeSpan.Zero ? null : time)
         : throw AdapterErrors.Invalid(
             $"'{ConfigNames.Shorten(text)}' is not a duration for '{field}'.",
             field,

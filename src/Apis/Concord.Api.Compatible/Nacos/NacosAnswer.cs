@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Concord.Api.Compatible.Nacos.Wire;
 using Concord.Http.Grpc;
+using Concord.Kernel;
 using Google.Protobuf;
 
 namespace Concord.Api.Compatible.Nacos;
@@ -51,14 +52,7 @@ internal sealed class NacosAnswer(string type, JsonObject body, byte[]? content 
     {
         var bytes = output.GetSpan(FieldBytes(length) - length);
         bytes[0] = (byte)WireFormat.MakeTag(number, WireFormat.WireType.LengthDelimited);
-        var at = 1;
-        for (; length > 0x7f; length >>= 7)
-        {
-            bytes[at++] = (byte)(length | 0x80);
-        }
-
-        bytes[at++] = (byte)length;
-        output.Advance(at);
+        output.Advance(1 + Varint.Write(bytes[1..], (ulong)length));
     }
 
     private void WriteJson(IBufferWriter<byte> output)

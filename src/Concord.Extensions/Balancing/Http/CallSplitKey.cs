@@ -1,6 +1,6 @@
 using Concord.Client.Balancing;
 using Concord.Client.Routing;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Extensions.Balancing.Http;
 

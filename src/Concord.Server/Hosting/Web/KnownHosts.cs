@@ -1,7 +1,7 @@
 using System.Net;
-using Concord.Routing;
 using Concord.Server.CommandLine;
 using Concord.Settings;
+using Concord.Shared.Hosts;
 
 namespace Concord.Server.Hosting.Web;
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Concord.Kernel;
 using Concord.Mvcc.Audit;
 using Concord.Mvcc.Auth;
 
@@ -234,7 +235,7 @@ internal struct CommandReader(ReadOnlyMemory<byte> data)
 
     private ulong Unsigned()
     {
-        var length = Varint.TryRead(_rest.Span, out var value);
+        var length = Varint.Read(_rest.Span, out var value);
         if (length == 0)
         {
             throw Truncated();

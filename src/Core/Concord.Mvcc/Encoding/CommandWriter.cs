@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Concord.Kernel;
 using Concord.Mvcc.Audit;
 using Concord.Mvcc.Auth;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
+using Concord.Kernel;
 using Concord.Mvcc.Auth;
-using Concord.Mvcc.Encoding;
 using Concord.Mvcc.Snapshots;
 
 namespace Concord.Mvcc;

@@ -1,4 +1,4 @@
-using Concord.Mvcc.Encoding;
+using Concord.Kernel;
 
 namespace Concord.Mvcc.Snapshots;
 
@@ -28,7 +28,7 @@ internal ref struct SnapshotFields(ReadOnlySpan<byte> input)
     public ulong Unsigned()
     {
         var value = 0UL;
-        var length = IsComplete ? Varint.TryRead(_input[Consumed..], out value) : 0;
+        var length = IsComplete ? Varint.Read(_input[Consumed..], out value) : 0;
         IsComplete = length > 0;
         Consumed += length;
         return value;

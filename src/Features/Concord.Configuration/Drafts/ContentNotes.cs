@@ -1,6 +1,6 @@
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Drafts;
 

@@ -4,7 +4,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Configuration.Drafts;
 

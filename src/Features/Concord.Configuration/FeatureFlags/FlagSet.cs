@@ -4,7 +4,7 @@ using Concord.Configuration.Resolution;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 using Microsoft.Extensions.Caching.Memory;
 
 namespace Concord.Configuration.FeatureFlags;

@@ -3,7 +3,7 @@ using Concord.Documents.Editing;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.FeatureFlags;
 

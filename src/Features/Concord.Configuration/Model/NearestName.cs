@@ -47,7 +47,7 @@ public static class NearestName
     /// Optimal string alignment distance: insert, delete, replace, swap of neighbours. Stops at
     /// <paramref name="limit"/>.
     /// </summary>
-    internal static int Distance(string a, string b, int limit)
+    public static int Distance(string a, string b, int limit = int.MaxValue)
     {
         if (Math.Abs(a.Length - b.Length) >= limit)
         {

@@ -7,7 +7,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Overview;
 

@@ -6,7 +6,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 using Cell = Concord.Protocol.V1.SearchFlagsResponse.Types.Cell;
 using Row = Concord.Protocol.V1.SearchFlagsResponse.Types.Row;
 

@@ -6,7 +6,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Releases;
 

@@ -2,7 +2,7 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Releases;
 

@@ -3,7 +3,7 @@ using Concord.Configuration.FeatureFlags;
 using Concord.Configuration.Model;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Releases;
 

@@ -5,7 +5,7 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Documents.Schemas;
 using Concord.Protocol.V1;
-using Concord.Routing;
+using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Releases;
 

@@ -4,7 +4,7 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Configuration.Releases;
 

@@ -1,7 +1,7 @@
 using Concord.Configuration.Model;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Routing;
+using Concord.Shared.Routing;
 
 namespace Concord.Configuration.Resolution;
 

@@ -9,7 +9,7 @@ public static class ConfigLimits
     /// The size of one document, in UTF-8. The number and its reason are defined elsewhere, because the command line
     /// uses the number too.
     /// </summary>
-    public const int DocumentBytes = Concord.Routing.DocumentBytes.TextMax;
+    public const int DocumentBytes = Concord.Shared.Text.DocumentBytes.TextMax;
 
     /// <summary>The JSON body of a REST request. It has room for the values of a whole document.</summary>
     public const int BodyBytes = 1024 * 1024;

@@ -1,7 +1,8 @@
 using System.Numerics;
 using System.Text;
 using Concord.Documents.Foreign;
-using Concord.Routing;
+using Concord.Shared.Conventions;
+using Concord.Shared.Routing;
 
 namespace Concord.Documents.Model;
 

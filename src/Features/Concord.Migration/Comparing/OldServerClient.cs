@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Concord.Migration.Input;
 using Concord.Migration.Model;
-using Concord.Routing;
+using Concord.Shared.Text;
 
 namespace Concord.Migration.Comparing;
 

@@ -1,7 +1,7 @@
 using System.Text.Unicode;
 using Concord.Documents.Formats;
 using Concord.Migration.Model;
-using Concord.Routing;
+using Concord.Shared.Text;
 
 namespace Concord.Migration.Input;
 

@@ -2,16 +2,17 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Org.BouncyCastle.Asn1.X509;
 
 namespace Concord.Http.Tls;
 
 /// <summary>
-/// A list of revoked certificates (RFC 5280, section 5). .NET can create such lists and download them, but not read
-/// them from a file. The signature is not checked: anybody who can write the file can also replace the server's key.
+/// A list of revoked certificates (RFC 5280, section 5). The signature is not checked: anybody who can write the file
+/// can also replace the server's key. BouncyCastle decodes each list, but its <c>X509CrlParser</c> does not split the
+/// file, because it silently skips a list that is indented or follows a line break in DER.
 /// </summary>
 internal sealed class RevocationList
 {
-    private const string AuthorityKeyOid = "2.5.29.35";
     private const byte SequenceTag = 0x30;
     private const byte ObjectIdentifierTag = 0x06;
 
@@ -43,7 +44,7 @@ internal sealed class RevocationList
                 while (derBytes < content.Length && content[derBytes] == SequenceTag)
                 {
                     var one = lists.ReadEncodedValue();
-                    list.Add(one);
+                    list.Add(one.ToArray());
                     derBytes += one.Length;
                 }
             }
@@ -56,8 +57,9 @@ internal sealed class RevocationList
                 }
             }
         }
-        catch (AsnContentException error)
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
+            // BouncyCastle reports damaged content with many types of exceptions.
             throw new CryptographicException($"it holds no list of revoked certificates: {error.Message}", error);
         }
 
@@ -95,76 +97,28 @@ internal sealed class RevocationList
             || (key is { } id && _byKey.Contains((Convert.ToHexString(id.Span), serial)));
     }
 
-    private void Add(ReadOnlyMemory<byte> der)
+    private void Add(byte[] der)
     {
-        var list = new AsnReader(
-            new AsnReader(der, AsnEncodingRules.DER).ReadSequence().ReadEncodedValue(),
-            AsnEncodingRules.DER
-        ).ReadSequence();
-        if (list.PeekTag().HasSameClassAndValue(Asn1Tag.Integer))
-        {
-            list.ReadIntegerBytes();
-        }
-
-        list.ReadSequence();
-        var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
-        ReadTime(list);
-        if (IsTime(list) && ReadTime(list) is var next && !(next > NextUpdate))
+        var list = CertificateList.GetInstance(der).TbsCertList;
+        if (list.NextUpdate?.ToDateTime() is { } next && !(next > NextUpdate))
         {
             NextUpdate = next;
         }
 
-        List<string> serials = [];
-        if (list.HasData && list.PeekTag().HasSameClassAndValue(Asn1Tag.Sequence))
+        var issuer = new X500DistinguishedName(list.Issuer.GetEncoded()).Name;
+        var key = AuthorityKeyIdentifier.FromExtensions(list.Extensions)?.KeyIdentifier?.GetOctets();
+        foreach (var entry in list.GetRevokedCertificateEnumeration())
         {
-            for (var entries = list.ReadSequence(); entries.HasData; )
+            var serial = Number(entry.UserCertificate.Value.ToByteArray());
+            _byName.Add((issuer, serial));
+            if (key is not null)
             {
-                serials.Add(Number(entries.ReadSequence().ReadIntegerBytes().Span));
+                _byKey.Add((Convert.ToHexString(key), serial));
             }
-        }
-
-        _byName.UnionWith(serials.Select(serial => (issuer, serial)));
-        if (list.HasData && KeyId(list.ReadSequence(new(TagClass.ContextSpecific, 0)).ReadSequence()) is { } key)
-        {
-            _byKey.UnionWith(serials.Select(serial => (key, serial)));
         }
 
         _lists++;
     }
-
-    /// <summary>The id of the key that has signed a list, or null if the list does not name it.</summary>
-    private static string? KeyId(AsnReader extensions)
-    {
-        while (extensions.HasData)
-        {
-            var extension = extensions.ReadSequence();
-            if (extension.ReadObjectIdentifier() != AuthorityKeyOid)
-            {
-                continue;
-            }
-
-            if (extension.PeekTag().HasSameClassAndValue(Asn1Tag.Boolean))
-            {
-                extension.ReadBoolean();
-            }
-
-            return new X509AuthorityKeyIdentifierExtension(extension.ReadOctetString()).KeyIdentifier is { } id
-                ? Convert.ToHexString(id.Span)
-                : null;
-        }
-
-        return null;
-    }
-
-    private static bool IsTime(AsnReader reader) =>
-        reader.HasData
-        && (
-            reader.PeekTag().HasSameClassAndValue(Asn1Tag.UtcTime)
-            || reader.PeekTag().HasSameClassAndValue(Asn1Tag.GeneralizedTime)
-        );
-
-    private static DateTimeOffset ReadTime(AsnReader reader) =>
-        reader.PeekTag().HasSameClassAndValue(Asn1Tag.UtcTime) ? reader.ReadUtcTime() : reader.ReadGeneralizedTime();
 
     /// <summary>Removes zeros at the start, because not all programs write them.</summary>
     private static string Number(ReadOnlySpan<byte> bigEndian) => Convert.ToHexString(bigEndian.TrimStart((byte)0));

@@ -2,7 +2,8 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Concord.Routing;
+using Concord.Shared.Certificates;
+using Concord.Shared.Files;
 
 namespace Concord.Http.Tls;
 
@@ -78,12 +79,9 @@ public sealed class SelfSignedCertificate(
         var request = NewCertificates.ForServer("O=Concord, CN=concord-server", key, _hosts);
         var from = time.GetUtcNow() - NewCertificates.Backdating;
         using var certificate = NewCertificates.Sign(request, request.SubjectName, key, from, from.AddYears(years));
-        Write(KeyFile, key.ExportPkcs8PrivateKeyPem(), UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        Write(
-            CertificateFile,
-            certificate.ExportCertificatePem(),
-            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead
-        );
+        LocalFiles.Replace(KeyFile, file => file.Write(Encoding.UTF8.GetBytes(key.ExportPkcs8PrivateKeyPem())));
+        var pem = Encoding.UTF8.GetBytes(certificate.ExportCertificatePem());
+        LocalFiles.Replace(CertificateFile, file => file.Write(pem), LocalFiles.Readable);
     }
 
     /// <summary>
@@ -102,34 +100,6 @@ public sealed class SelfSignedCertificate(
             CreateDirectory(parent);
         }
 
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(path);
-        }
-        else
-        {
-            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-    }
-
-    private static void Write(string path, string text, UnixFileMode mode)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = mode;
-        }
-
-        var temporary = path + ".new";
-        File.Delete(temporary);
-        using (var file = new FileStream(temporary, options))
-        {
-            file.Write(Encoding.UTF8.GetBytes(text));
-
-            // Otherwise a power failure could leave an empty file under the final name.
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(temporary, path, overwrite: true);
+        LocalFiles.CreatePrivateDirectory(path);
     }
 }

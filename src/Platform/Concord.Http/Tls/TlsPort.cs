@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Concord.Routing;
 using Concord.Settings;
+using Concord.Shared.Certificates;
 
 namespace Concord.Http.Tls;
 

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Concord.Shared.Files;
 using Concord.Storage;
 
 namespace Concord.Members.Keys;
@@ -53,26 +54,14 @@ public sealed class KeyringFile(string path)
     public void Write(GossipKeys keys)
     {
         ArgumentNullException.ThrowIfNull(keys);
-        string fresh = path + ".new";
+        string[] texts = [.. keys.All.Select(static key => key.Text)];
         try
         {
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            }
-
-            using (var stream = new FileStream(fresh, options))
-            {
-                JsonSerializer.Serialize(
-                    stream,
-                    [.. keys.All.Select(static key => key.Text)],
-                    KeyringJson.Default.StringArray
-                );
-                stream.Flush(flushToDisk: true);
-            }
-
-            File.Move(fresh, path, overwrite: true);
+            LocalFiles.Replace(
+                path,
+                file => JsonSerializer.Serialize(file, texts, KeyringJson.Default.StringArray),
+                isOnlyWriter: true
+            );
 
             // The caller may remove the old key next. A member that lost the new one could then not join again.
             string directory = new FileInfo(path).DirectoryName!;

@@ -71,7 +71,7 @@ internal static class ConfigRequests
         };
         var bytes = await RestRequests.BytesAsync(
             request,
-            Concord.Routing.DocumentBytes.EncodedMax,
+            Concord.Shared.Text.DocumentBytes.EncodedMax,
             DocumentTree.DocumentField,
             cancellation
         );
@@ -82,13 +82,13 @@ internal static class ConfigRequests
                 : null;
             return ConfigDocument.From(
                 kind,
-                Concord.Routing.DocumentBytes.Decode(bytes.Span, kind.Word(), charset)
+                Concord.Shared.Text.DocumentBytes.Decode(bytes.Span, kind.Word(), charset)
             ) with
             {
                 KeepsReferences = keeps,
             };
         }
-        catch (Concord.Routing.DocumentEncodingException e)
+        catch (Concord.Shared.Text.DocumentEncodingException e)
         {
             throw new ConfigException(
                 new ConfigError(

@@ -8,6 +8,7 @@ using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Concord.Http.Calls;
 using Concord.Http.Grpc;
+using Concord.Kernel;
 using Concord.Protocol.V1;
 using Concord.Store;
 using Google.Protobuf;
@@ -254,21 +255,11 @@ internal static class WatchFrame
         BinaryPrimitives.WriteInt32BigEndian(head[1..], numberBytes + eventBytes);
         if (numberBytes > 0)
         {
-            WriteNumber(head.Slice(LeanCall.PrefixBytes, numberBytes), subscription);
+            // Negative numbers take ten bytes in a varint: they are sign-extended to 64 bits.
+            head[LeanCall.PrefixBytes] = SubscriptionTag;
+            Varint.Write(head[(LeanCall.PrefixBytes + 1)..], unchecked((ulong)(long)subscription));
         }
 
         output.Advance(LeanCall.PrefixBytes + numberBytes);
-    }
-
-    private static void WriteNumber(Span<byte> field, int subscription)
-    {
-        field[0] = SubscriptionTag;
-
-        // Negative numbers take ten bytes in a varint: they are sign-extended to 64 bits.
-        var rest = unchecked((ulong)(long)subscription);
-        for (var i = 1; i < field.Length; i++, rest >>= 7)
-        {
-            field[i] = (byte)((rest & 0x7f) | (i + 1 < field.Length ? 0x80u : 0));
-        }
     }
 }

@@ -5,6 +5,7 @@ using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Push;
 using Concord.Registry.Views;
+using Concord.Shared.Text;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 
@@ -527,17 +528,8 @@ internal static class RegistryRest
             return TimeSpan.Zero;
         }
 
-        var (digits, unit) = text switch
-        {
-            _ when text.EndsWith("ms", StringComparison.Ordinal) => (text[..^2], 0.001),
-            _ when text.EndsWith('s') => (text[..^1], 1),
-            _ when text.EndsWith('m') => (text[..^1], 60),
-            _ => (text, 1.0),
-        };
-        return
-            int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number * unit <= RegistryLimits.WaitSecondsMax
-            ? TimeSpan.FromSeconds(number * unit)
+        return DurationText.TryParseOrSeconds(text, TimeSpan.FromSeconds(RegistryLimits.WaitSecondsMax), out var time)
+            ? time
             : throw new RegistryException(
                 RegistryErrorCode.InvalidRequest,
                 $"'{ConfigNames.Shorten(text)}' is not a valid duration.",
