@@ -1,7 +1,7 @@
 using System.Globalization;
 using Concord.Shared.Text;
 
-namespace Concord.Tests;
+namespace Concord.Tests.Configs;
 
 public sealed class DurationTextTests
 {

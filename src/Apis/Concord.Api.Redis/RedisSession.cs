@@ -44,7 +44,7 @@ internal sealed class RedisSession(
     private readonly HashSet<long> _listed = [];
 
     /// <summary>The state that a transaction reads. Null outside of a transaction.</summary>
-    private KeySpaceView? _pinned;
+    private KeySpaceView? _heldView;
 
     /// <summary>The client was allowed to read before.</summary>
     private ITimer? _expiry;
@@ -112,7 +112,7 @@ internal sealed class RedisSession(
 
     public WorkDeadline Deadline => _permit?.Deadline ?? NoDeadline;
 
-    private KeySpaceView View => _pinned ?? redisPort.View();
+    private KeySpaceView View => _heldView ?? redisPort.View();
 
     /// <summary>Answers one command.</summary>
     public ValueTask RunAsync(Arguments arguments)
@@ -205,7 +205,7 @@ internal sealed class RedisSession(
             return;
         }
 
-        _pinned = redisPort.View();
+        _heldView = redisPort.View();
         var since = outbox.Time.GetTimestamp();
         try
         {
@@ -252,13 +252,13 @@ internal sealed class RedisSession(
                     answer = await WithPermitAsync(() => RunOrGiveWay(command, new(arguments))).ConfigureAwait(false);
                 }
 
-                await WaitPinnedAsync(answer).ConfigureAwait(false);
-                await WaitPinnedAsync(outbox.MakeRoomAsync()).ConfigureAwait(false);
+                await WaitHoldingViewAsync(answer).ConfigureAwait(false);
+                await WaitHoldingViewAsync(outbox.MakeRoomAsync()).ConfigureAwait(false);
             }
         }
         finally
         {
-            _pinned = null;
+            _heldView = null;
             Tracking.Caching = null;
         }
 
@@ -554,9 +554,9 @@ internal sealed class RedisSession(
         // A client that has closed its side may still read, as netcat does. It is dropped only from a backlog.
         var cancellation = redisPort.Resolving.HasFreePermit ? CancellationToken.None : Gone;
         var acquiring = redisPort.Resolving.AcquireAsync(caller.Address, cancellation).AsTask();
-        if (_pinned is not null)
+        if (_heldView is not null)
         {
-            await WaitPinnedAsync(new(acquiring)).ConfigureAwait(false);
+            await WaitHoldingViewAsync(new(acquiring)).ConfigureAwait(false);
         }
 
         using var permit = await acquiring.ConfigureAwait(false);
@@ -585,7 +585,7 @@ internal sealed class RedisSession(
     }
 
     /// <summary>Waits for a write of a transaction. A command has read the state before its write waits.</summary>
-    private async ValueTask WaitPinnedAsync(ValueTask write)
+    private async ValueTask WaitHoldingViewAsync(ValueTask write)
     {
         var task = write.AsTask();
         while (!task.IsCompleted)
@@ -605,14 +605,14 @@ internal sealed class RedisSession(
     private void LeaveCompactedState()
     {
         var present = redisPort.View();
-        if (_pinned is not { } pinned || pinned.CompactedRevision == present.CompactedRevision)
+        if (_heldView is not { } held || held.CompactedRevision == present.CompactedRevision)
         {
             return;
         }
 
         var isSame =
-            RightsVersion.Of(pinned) == RightsVersion.Of(present) && SourceVersion.OfAll(pinned).IsCurrent(present);
-        _pinned = isSame ? present : null;
+            RightsVersion.Of(held) == RightsVersion.Of(present) && SourceVersion.OfAll(held).IsCurrent(present);
+        _heldView = isSame ? present : null;
         if (!isSame)
         {
             outbox.End();
@@ -663,7 +663,7 @@ internal sealed class RedisSession(
             TellOld(null);
         }
 
-        if (_pinned is not null && !redisPort.Hashes.IsUnchanged(key, _pinned, redisPort.View()))
+        if (_heldView is not null && !redisPort.Hashes.IsUnchanged(key, _heldView, redisPort.View()))
         {
             // The transaction reads a state that was old before the key was remembered, so no later release would
             // invalidate the copy.

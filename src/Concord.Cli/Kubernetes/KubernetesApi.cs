@@ -20,7 +20,7 @@ internal sealed class KubernetesException(HttpStatusCode? status, string message
 /// <summary>Calls to the API server. Each failure is a <see cref="KubernetesException"/>. Thread-safe.</summary>
 internal sealed class KubernetesApi : IDisposable
 {
-    /// <summary>A page is in memory as a whole, and an object with 100 pins has 25 KiB.</summary>
+    /// <summary>A page is in memory as a whole, and an object with 100 release references has 25 KiB.</summary>
     private const int PageItems = 15;
 
     private const int WatchSeconds = 300;

@@ -5,13 +5,13 @@ namespace Concord.Cli.Kubernetes;
 
 /// <summary>
 /// The copy of the manifest that an apply on the client leaves. Argo CD drops empty lists from a manifest, but not
-/// from this copy. So it would expect such a list to go with all its pins, and sync for ever.
+/// from this copy. So it would expect such a list to go with all its release references, and sync for ever.
 /// </summary>
 internal static class LastApplied
 {
     public const string Annotation = "kubectl.kubernetes.io/last-applied-configuration";
 
-    /// <returns>The copy without the empty lists that pins can fill. Null if it has none.</returns>
+    /// <returns>The copy without the empty lists that release references can fill. Null if it has none.</returns>
     public static string? WithoutEmptyLists(string? text, WorkloadKind kind)
     {
         try

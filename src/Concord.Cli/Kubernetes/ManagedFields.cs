@@ -3,15 +3,17 @@ using System.Text.Json.Nodes;
 namespace Concord.Cli.Kubernetes;
 
 /// <summary>
-/// The sync stays an owner of what was once its pin. A claim to <c>envFrom</c> would block an apply, and one to an
-/// <c>env</c> entry would keep that entry after the manifest has dropped it.
+/// The sync stays an owner of what was once its release reference. A claim to <c>envFrom</c> would block an apply, and
+/// one to an <c>env</c> entry would keep that entry after the manifest has dropped it.
 /// </summary>
 internal static class ManagedFields
 {
     /// <returns>The managed fields without those claims. Null if there are none.</returns>
     public static string? Release(JsonNode? managedFields, WorkloadKind kind, JsonNode pod)
     {
-        var pins = PodTemplate.PinsOf(pod).ToLookup(static pin => (pin.Container, pin.List), static pin => pin.Name);
+        var references = PodTemplate
+            .ReleaseReferencesOf(pod)
+            .ToLookup(static reference => (reference.Container, reference.List), static reference => reference.Name);
         var entries = managedFields?.AsArray().OfType<JsonNode>() ?? [];
         var isChanged = false;
         foreach (var entry in entries.Where(static one => one.Text("manager") == SettingsSecret.Manager))
@@ -26,9 +28,9 @@ internal static class ManagedFields
                     continue;
                 }
 
-                isChanged |= !pins.Contains((name, "envFrom")) && claims.AsObject().Remove("f:envFrom");
+                isChanged |= !references.Contains((name, "envFrom")) && claims.AsObject().Remove("f:envFrom");
                 var variables = container.Items("env").Select(static one => one.Text("name"));
-                foreach (var own in variables.Except(pins[(name, "env")]))
+                foreach (var own in variables.Except(references[(name, "env")]))
                 {
                     isChanged |= claims["f:env"]?.AsObject().Remove(KeyOf(own)) == true;
                 }

@@ -22,12 +22,12 @@ internal static class ManifestRules
             Containers = options.Containers.Length == 0 ? readers : options.Containers,
             AvoidsEnv = metadata.Items("managedFields").Any(static one => one.Text("manager") == Flux),
         };
-        var arePinned =
+        var allowReferences =
             options is { File: null, AvoidsEnv: false }
-            && uses.All(one => one.CanBePinned && options.Chooses(one.Container));
+            && uses.All(one => one.AllowsReferences && options.Chooses(one.Container));
         return workload with
         {
-            Options = options with { IsInPlace = uses.Length > 0 && !arePinned },
+            Options = options with { IsInPlace = uses.Length > 0 && !allowReferences },
             Uses = uses,
             NamesSecret =
                 uses.Length > 0 && uses.All(static one => one.Waits) && options.Containers.All(readers.Contains),
@@ -46,8 +46,8 @@ internal static class ManifestRules
         if (options.File is not { } file)
         {
             return options.AvoidsEnv && !readsSecret && container.Items("envFrom").Any()
-                ? $"Flux owns the envFrom of the container {name}, and may delete a workload whose env has pins. "
-                    + $"Name a Secret in {Domain}secret, and add it to that envFrom."
+                ? $"Flux owns the envFrom of the container {name}, and may delete a workload whose env has "
+                    + $"release references. Name a Secret in {Domain}secret, and add it to that envFrom."
                 : null;
         }
 

@@ -6,15 +6,16 @@ namespace Concord.Cli.Kubernetes;
 
 /// <summary>One entry of the sync in a list of a container.</summary>
 /// <param name="Detail">The key, the prefix or the stamp.</param>
-internal sealed record Pin(string Container, string List, string Name, string Secret, string Detail = "");
+internal sealed record ReleaseReference(string Container, string List, string Name, string Secret, string Detail = "");
 
 /// <summary>
-/// A pod template, divided into the manifest's part and the sync's pins. Pins are entries of lists that Kubernetes
-/// merges by name, so an apply neither removes them nor conflicts with them.
+/// A pod template, divided into the manifest's part and the sync's release references. These are entries of lists that
+/// Kubernetes merges by name, so an apply neither removes them nor conflicts with them.
 /// </summary>
-/// <param name="Manifest">The template without pins. JSON text is several times smaller than its nodes.</param>
-/// <param name="Fingerprint">Of the pins. Their order counts only where a variable needs it.</param>
-internal sealed record PodTemplate(string Manifest, SecretReference Pinned, string Fingerprint)
+/// <param name="Manifest">The template without release references. JSON text is several times smaller than its
+/// nodes.</param>
+/// <param name="Fingerprint">Of the release references. Their order counts only where a variable needs it.</param>
+internal sealed record PodTemplate(string Manifest, SecretReference Referenced, string Fingerprint)
 {
     /// <summary>An entry costs about 300 bytes with its managed fields, and etcd takes 1.5 MiB for an object.</summary>
     public const int VariablesMax = 2500;
@@ -49,20 +50,20 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
         return new(template.ToJsonString(), SecretReference.Of(spec), FingerprintOf(spec));
     }
 
-    public static IEnumerable<Pin> PinsOf(JsonNode spec) =>
+    public static IEnumerable<ReleaseReference> ReleaseReferencesOf(JsonNode spec) =>
         from container in ContainersOf(spec)
         from list in Lists
         from item in container.Items(list)
         let secret = SecretOf(list, item)
         where secret is not null
         select list == "volumeMounts"
-            ? new Pin(
+            ? new ReleaseReference(
                 container.Text("name"),
                 list,
                 item.Text("mountPath"),
                 (spec.Items("volumes").FirstOrDefault(IsVolume)?["secret"]).Text("secretName")
             )
-            : new Pin(
+            : new ReleaseReference(
                 container.Text("name"),
                 list,
                 item.Text("name"),
@@ -75,24 +76,24 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
     public bool HasManifestOf(PodTemplate other) =>
         JsonNode.DeepEquals(JsonNode.Parse(Manifest), JsonNode.Parse(other.Manifest));
 
-    /// <summary>Whether exactly the chosen containers have all of <see cref="Pinned"/>.</summary>
+    /// <summary>Whether exactly the chosen containers have all of <see cref="Referenced"/>.</summary>
     /// <param name="keys">Those of its Secret.</param>
     /// <param name="stamp">That of the fixed Secret.</param>
     public bool IsComplete(string[] keys, WorkloadOptions options, string stamp = "") =>
-        Fingerprint == FingerprintOf(SpecWith(Pinned, keys, options, stamp)) || KeepsEnvFrom(options);
+        Fingerprint == FingerprintOf(SpecWith(Referenced, keys, options, stamp)) || KeepsEnvFrom(options);
 
     /// <summary>
-    /// The entry of 0.4 stays as long as no manifest wants its list. Pins would make Kubernetes refuse manifests that
-    /// it took before: those that add an <c>env</c> entry with the name of a setting.
+    /// The entry of 0.4 stays as long as no manifest wants its list. Release references would make Kubernetes refuse
+    /// manifests that it took before: those that add an <c>env</c> entry with the name of a setting.
     /// </summary>
     public bool KeepsEnvFrom(WorkloadOptions options)
     {
-        if (options.Secret is not null || Pinned is not { File: null, Secret: not "" })
+        if (options.Secret is not null || Referenced is not { File: null, Secret: not "" })
         {
             return false;
         }
 
-        var former = SpecWith(Pinned, null, options);
+        var former = SpecWith(Referenced, null, options);
         return Fingerprint == FingerprintOf(former) && ContainersOf(former).All(static one => !SharesEnvFrom(one));
 
         static bool SharesEnvFrom(JsonNode container) =>
@@ -114,7 +115,7 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
         return hidden.Distinct();
     }
 
-    /// <summary>The manifest's pod spec with pins.</summary>
+    /// <summary>The manifest's pod spec with release references.</summary>
     /// <param name="keys">Those of the Secret. Null: one entry in <c>envFrom</c> stands for all.</param>
     /// <param name="stamp">That of the fixed Secret.</param>
     public JsonNode SpecWith(SecretReference reference, string[]? keys, WorkloadOptions options, string stamp = "")
@@ -192,7 +193,7 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
     private static void AddVariables(JsonNode container, string secret, OrderedDictionary<string, string> variables)
     {
         var own = container.Items("env").ToList();
-        var pins = variables
+        var references = variables
             .ExceptBy(own.Select(static one => one.Text("name")), static one => one.Key)
             .Select(variable => new JsonObject
             {
@@ -203,7 +204,7 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
                 },
             })
             .DefaultIfEmpty(new() { ["name"] = Marker, ["value"] = secret });
-        container["env"] = new JsonArray([.. pins, .. own.Select(static one => one.DeepClone())]);
+        container["env"] = new JsonArray([.. references, .. own.Select(static one => one.DeepClone())]);
     }
 
     /// <summary>A subPath leaves the other files of the directory visible.</summary>
@@ -235,7 +236,7 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
         return SettingsSecret.IsName(name) ? name : null;
     }
 
-    private static JsonObject Without(JsonNode parent, string[] lists, Func<string, JsonNode, bool> isPin)
+    private static JsonObject Without(JsonNode parent, string[] lists, Func<string, JsonNode, bool> isReference)
     {
         var copy = new JsonObject();
         foreach (var (field, value) in parent.AsObject())
@@ -244,7 +245,7 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
             {
                 copy[field] = value?.DeepClone();
             }
-            else if (parent.Items(field).Where(item => !isPin(field, item)).ToList() is [_, ..] kept)
+            else if (parent.Items(field).Where(item => !isReference(field, item)).ToList() is [_, ..] kept)
             {
                 copy[field] = new JsonArray([.. kept.Select(static item => item.DeepClone())]);
             }
@@ -253,8 +254,10 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
         return copy;
     }
 
-    /// <summary>The pins that follow a <c>$(NAME)</c> for them. An apply may put a new entry first.</summary>
-    private static IEnumerable<string> LatePinsOf(JsonNode spec) =>
+    /// <summary>
+    /// The release references that follow a <c>$(NAME)</c> for them. An apply may put a new entry first.
+    /// </summary>
+    private static IEnumerable<string> LateReferencesOf(JsonNode spec) =>
         from container in ContainersOf(spec)
         from entry in container.Items("env").Index()
         let value = entry.Item.Text("value")
@@ -265,9 +268,11 @@ internal sealed record PodTemplate(string Manifest, SecretReference Pinned, stri
 
     private static string FingerprintOf(JsonNode spec)
     {
-        var pins = PinsOf(spec)
-            .Select(static pin => $"{pin.Container} {pin.List} {pin.Name} {pin.Secret} {pin.Detail}");
-        var text = string.Join('\n', pins.Concat(LatePinsOf(spec)).Order(StringComparer.Ordinal));
+        var references = ReleaseReferencesOf(spec)
+            .Select(static reference =>
+                $"{reference.Container} {reference.List} {reference.Name} {reference.Secret} {reference.Detail}"
+            );
+        var text = string.Join('\n', references.Concat(LateReferencesOf(spec)).Order(StringComparer.Ordinal));
         return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 }

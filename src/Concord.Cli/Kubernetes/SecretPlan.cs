@@ -5,15 +5,18 @@ namespace Concord.Cli.Kubernetes;
 internal sealed record FixedContent(SecretReference Source, string KeyList, string Stamp = "");
 
 /// <summary>
-/// How the fixed Secret and the pins together give new pods exactly the target, while old pods keep what they have.
-/// It is pure.
+/// How the fixed Secret and the release references together give new pods exactly the target, while old pods keep what
+/// they have. It is pure.
 /// </summary>
-/// <param name="Fixed">Null leaves the fixed Secret as it is. It must be written before the pins.</param>
-/// <param name="Pins">Null leaves the template as it is.</param>
-internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
+/// <param name="Fixed">Null leaves the fixed Secret as it is. It must be written before the release references.</param>
+/// <param name="References">Null leaves the template as it is.</param>
+internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? References)
 {
-    /// <summary>The version that a template without pins has through the fixed Secret.</summary>
-    public static SecretReference Unpinned(Workload workload, IReadOnlyDictionary<string, StoredSecret> secrets)
+    /// <summary>The version that a template without release references has through the fixed Secret.</summary>
+    public static SecretReference ThroughFixedSecret(
+        Workload workload,
+        IReadOnlyDictionary<string, StoredSecret> secrets
+    )
     {
         if (
             workload is not { NamesSecret: true, Options.Secret: { } name }
@@ -39,7 +42,8 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
         && stored.KeyList == KeyListOf(workload, version, secrets);
 
     /// <param name="state">The Secret of its target must exist.</param>
-    /// <param name="pods">As Kubernetes has them: one without pins has no <see cref="Pod.Secret"/>.</param>
+    /// <param name="pods">As Kubernetes has them: one without release references has no <see
+    /// cref="Pod.Secret"/>.</param>
     /// <param name="ownsSecret">Whether the workload writes a fixed Secret.</param>
     public static SecretPlan Of(
         Workload workload,
@@ -50,15 +54,16 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
     )
     {
         var target = state.Target!;
-        var pins = workload.Reference == target ? null : target;
+        var references = workload.Reference == target ? null : target;
         var stored = secrets.GetValueOrDefault(workload.Options!.Secret ?? "");
-        var hasUnpinned = workload.NamesSecret && pods.Any(static pod => pod is { IsReady: true, Secret: "" });
-        var isFresh = stored is null && !hasUnpinned;
+        var hasPodsWithoutReferences =
+            workload.NamesSecret && pods.Any(static pod => pod is { IsReady: true, Secret: "" });
+        var isFresh = stored is null && !hasPodsWithoutReferences;
         if (workload.Options.IsInPlaceFor(target))
         {
             if (Holds(workload, target, secrets))
             {
-                return new(null, pins);
+                return new(null, references);
             }
 
             // The marker needs the new stamp, which the watch brings for the next step.
@@ -68,38 +73,45 @@ internal sealed record SecretPlan(FixedContent? Fixed, SecretReference? Pins)
 
         if (!ownsSecret || StableOf(workload, state) is not { } stable || !secrets.ContainsKey(stable.Secret))
         {
-            return new(null, pins);
+            return new(null, references);
         }
 
         var all = KeyListOf(workload, stable, secrets);
-        // A pin cannot unset a variable, so a key that the target removes must leave the fixed Secret.
+        // A release reference cannot unset a variable, so a key that the target removes must leave the fixed Secret.
         var keys =
             stable == target || stable.File is not null
                 ? all
                 : StoredSecret.ListOf(secrets[stable.Secret].Keys().Intersect(secrets[target.Secret].Keys()));
         var isSameSource = stored?.Source == stable.Secret && stored.Owner == workload.Uid && stored.Stamp == "";
-        if (workload.Template!.Pinned == SecretReference.None && !isSameSource && !isFresh)
+        if (workload.Template!.Referenced == SecretReference.None && !isSameSource && !isFresh)
         {
             // Other values in the fixed Secret would replace no pod.
             return new(null, target);
         }
 
-        if (keys != all && stored?.KeyList == all && hasUnpinned && workload.Rolls && !pods.Any(IsCrashing))
+        if (
+            keys != all
+            && stored?.KeyList == all
+            && hasPodsWithoutReferences
+            && workload.Rolls
+            && !pods.Any(IsCrashing)
+        )
         {
-            // Pods without pins would lose the key at their next restart, so they are replaced first.
-            return new(null, workload.Template.Pinned == stable ? null : stable);
+            // Pods without release references would lose the key at their next restart, so they are replaced first.
+            return new(null, workload.Template.Referenced == stable ? null : stable);
         }
 
         var content = isSameSource && stored!.KeyList == keys ? null : new FixedContent(stable, keys);
-        // New pods start with a fresh Secret, and after a rejection the old ones stay. Neither needs pins.
-        var needsNoPins =
-            workload.NamesSecret && stable == target && (isFresh || (hasUnpinned && state.Good == target));
-        if (pins is null || !needsNoPins)
+        // New pods start with a fresh Secret, and after a rejection the old ones stay. Neither needs release
+        // references.
+        var needsNoReferences =
+            workload.NamesSecret && stable == target && (isFresh || (hasPodsWithoutReferences && state.Good == target));
+        if (references is null || !needsNoReferences)
         {
-            return new(content, pins);
+            return new(content, references);
         }
 
-        return new(content, workload.Template.Pinned == SecretReference.None ? null : SecretReference.None);
+        return new(content, workload.Template.Referenced == SecretReference.None ? null : SecretReference.None);
 
         static bool IsCrashing(Pod pod) => pod.Crashes;
     }

@@ -6,13 +6,14 @@ namespace Concord.Cli.Kubernetes;
 /// <param name="Prefixes">Those of its <c>envFrom</c> entries, in their order.</param>
 /// <param name="RequiredKeys">It cannot start without them.</param>
 /// <param name="Waits">It cannot start without the Secret.</param>
-/// <param name="CanBePinned">Pins in front of its <c>env</c> would hide all that it reads, and nothing else.</param>
+/// <param name="AllowsReferences">Release references in front of its <c>env</c> would hide all that it reads, and
+/// nothing else.</param>
 internal sealed record SecretUse(
     string Container,
     string[] Prefixes,
     string[] RequiredKeys,
     bool Waits,
-    bool CanBePinned
+    bool AllowsReferences
 )
 {
     /// <summary>One for each container that reads the Secret.</summary>
@@ -44,7 +45,9 @@ internal sealed record SecretUse(
             [.. whole.Select(static one => one.Text("prefix"))],
             [.. required.Select(static one => one.Text("key"))],
             Waits: whole.Select(static one => one["secretRef"]).Concat(keys).Concat(volumes).Any(IsRequired),
-            CanBePinned: keys.Count + volumes.Count == 0 && whole.Count == sources.Count && !ReadsHiddenValue(entries)
+            AllowsReferences: keys.Count + volumes.Count == 0
+                && whole.Count == sources.Count
+                && !ReadsHiddenValue(entries)
         );
 
         bool IsFixed(JsonNode? source) =>
@@ -54,8 +57,8 @@ internal sealed record SecretUse(
     private static bool IsRequired(JsonNode? source) => (bool?)source!["optional"] != true;
 
     /// <summary>
-    /// The name of an own entry gets no pin. Yet the value from <c>envFrom</c> counts if that entry is optional, and
-    /// for each <c>$(NAME)</c> up to that entry.
+    /// The name of an own entry gets no release reference. Yet the value from <c>envFrom</c> counts if that entry is
+    /// optional, and for each <c>$(NAME)</c> up to that entry.
     /// </summary>
     private static bool ReadsHiddenValue(List<JsonNode> entries) =>
         entries

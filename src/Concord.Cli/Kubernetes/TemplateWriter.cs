@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace Concord.Cli.Kubernetes;
 
-/// <summary>Writes the pins, the state and the fixed Secret of one workload.</summary>
+/// <summary>Writes the release references, the state and the fixed Secret of one workload.</summary>
 internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, WorkloadEvents events)
 {
     private readonly FixedSecret _fixed = new(api, space);
@@ -21,14 +21,14 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
     public Workload Resolve(Workload workload, IReadOnlyDictionary<string, StoredSecret> secrets)
     {
         var (template, options) = (workload.Template!, workload.Options!);
-        if (template.Pinned == SecretReference.None)
+        if (template.Referenced == SecretReference.None)
         {
-            return workload with { Reference = SecretPlan.Unpinned(workload, secrets) };
+            return workload with { Reference = SecretPlan.ThroughFixedSecret(workload, secrets) };
         }
 
         if (
-            secrets.GetValueOrDefault(template.Pinned.Secret) is not { } pinned
-            || (options.IsInPlaceFor(template.Pinned) && !SecretPlan.Holds(workload, template.Pinned, secrets))
+            secrets.GetValueOrDefault(template.Referenced.Secret) is not { } referenced
+            || (options.IsInPlaceFor(template.Referenced) && !SecretPlan.Holds(workload, template.Referenced, secrets))
         )
         {
             return workload with { Reference = null };
@@ -39,12 +39,12 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
             $"{options.Secret} {options.File} {options.AvoidsEnv} {stamp} {string.Join(' ', options.Containers)}";
         if (_checked.Template != template || _checked.Choice != choice)
         {
-            _checked = (template, choice, template.IsComplete(pinned.Keys(), options, stamp));
+            _checked = (template, choice, template.IsComplete(referenced.Keys(), options, stamp));
         }
 
         return workload with
         {
-            Reference = _checked.IsComplete ? template.Pinned : null,
+            Reference = _checked.IsComplete ? template.Referenced : null,
         };
     }
 
@@ -70,16 +70,16 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
             catch (KubernetesException error)
                 when (error.Status == HttpStatusCode.Forbidden || state.Target == state.Good)
             {
-                // Neither a narrow Role nor a quota may stop what pins alone can do.
+                // Neither a narrow Role nor a quota may stop what release references alone can do.
                 Failure = ExceptionDispatchInfo.Capture(error);
-                var canPin = state.Target != workload.Reference && PinsSuffice(workload, state, seen.Secrets);
-                plan = new(null, canPin ? state.Target : null);
+                var canRefer = state.Target != workload.Reference && ReferencesSuffice(workload, state, seen.Secrets);
+                plan = new(null, canRefer ? state.Target : null);
             }
         }
 
-        if (plan.Pins is not null || state != workload.State || workload.TidiedManifest is not null)
+        if (plan.References is not null || state != workload.State || workload.TidiedManifest is not null)
         {
-            await PatchAsync(workload, state, plan.Pins, seen, stop);
+            await PatchAsync(workload, state, plan.References, seen, stop);
             return false;
         }
 
@@ -94,8 +94,8 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
     private static string StampOf(WorkloadOptions options, IReadOnlyDictionary<string, StoredSecret> secrets) =>
         secrets.GetValueOrDefault(options.Secret ?? "")?.Stamp ?? "";
 
-    /// <summary>A pin cannot unset a key of the fixed Secret. That must not stop the way back.</summary>
-    private static bool PinsSuffice(
+    /// <summary>A release reference cannot unset a key of the fixed Secret. That must not stop the way back.</summary>
+    private static bool ReferencesSuffice(
         Workload workload,
         SyncState state,
         IReadOnlyDictionary<string, StoredSecret> secrets
@@ -111,21 +111,21 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
     private async Task PatchAsync(
         Workload workload,
         SyncState state,
-        SecretReference? pins,
+        SecretReference? references,
         NamespaceContent seen,
         CancellationToken stop
     )
     {
         var patch = new JsonObject();
-        var keys = pins is null ? [] : seen.Secrets.GetValueOrDefault(pins.Secret)?.Keys() ?? [];
-        if (pins is not null)
+        var keys = references is null ? [] : seen.Secrets.GetValueOrDefault(references.Secret)?.Keys() ?? [];
+        if (references is not null)
         {
             var template = workload.Kind.TemplatePath!.Aggregate<string, JsonNode>(patch, static (node, field) =>
                 node[field] = new JsonObject()
             );
             var (present, options) = (workload.Template!, workload.Options!);
             template["spec"] = present.SpecWith(
-                pins,
+                references,
                 present.KeepsEnvFrom(options) ? null : keys,
                 options,
                 StampOf(options, seen.Secrets)
@@ -141,12 +141,15 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
         await SendAsync(workload, patch, "annotations", annotations, stop);
         if (workload.TidiedManifest is not null)
         {
-            events.Note(workload, "Removed empty lists from the last applied manifest, so that diffs keep the pins.");
+            events.Note(
+                workload,
+                "Removed empty lists from the last applied manifest, so that diffs keep the release references."
+            );
         }
 
-        if (pins is not null)
+        if (references is not null)
         {
-            var isWanted = (pins == SecretReference.None ? state.Target : pins) == state.Wanted!.Reference;
+            var isWanted = (references == SecretReference.None ? state.Target : references) == state.Wanted!.Reference;
             events.Note(
                 workload,
                 $"The pods get {(isWanted ? $"release {state.Wanted.Release}" : "their earlier settings")}."
@@ -154,7 +157,7 @@ internal sealed class TemplateWriter(KubernetesApi api, NamespaceGrant space, Wo
         }
 
         if (
-            pins is { File: null }
+            references is { File: null }
             && string.Join(", ", workload.Template!.Hidden(keys, workload.Options!)) is [_, ..] hidden
         )
         {

@@ -21,7 +21,9 @@ internal sealed record Workload(WorkloadKind Kind, string Name, string Uid, stri
     /// <summary>The containers that read the fixed Secret.</summary>
     public SecretUse[] Uses { get; init; } = [];
 
-    /// <summary>All containers that get the settings name the fixed Secret, so they need no pins to have it.</summary>
+    /// <summary>
+    /// All containers that get the settings name the fixed Secret, so they need no release references to have it.
+    /// </summary>
     public bool NamesSecret { get; init; }
 
     /// <summary>

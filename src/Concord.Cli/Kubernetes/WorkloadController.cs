@@ -81,7 +81,7 @@ internal sealed class WorkloadController(TimeSpan startTime)
             };
         }
 
-        // With a fixed Secret, a template without pins does not mean that the pods have no settings.
+        // With a fixed Secret, a template without release references does not mean that the pods have no settings.
         return state.Good == SecretReference.None && workload.Options!.Secret is not null
             ? state with
             {

@@ -42,7 +42,7 @@ internal sealed class WorkloadHistory(KubernetesApi api, NamespaceGrant space, W
 
     /// <summary>
     /// Deletes the revisions that differ from the present one only in their settings. An undo to one of them would
-    /// change nothing, because the sync pins the present settings again.
+    /// change nothing, because the sync refers to the present settings again.
     /// </summary>
     public async Task PruneAsync(Workload workload, CancellationToken stop)
     {

@@ -38,14 +38,14 @@ internal sealed record WorkloadOptions(
     ];
 
     /// <summary>
-    /// Pins cannot stand for what the manifest reads from the fixed Secret. So that Secret gets each release itself,
-    /// and a marker makes Kubernetes replace the pods.
+    /// Release references cannot stand for what the manifest reads from the fixed Secret. So that Secret gets each
+    /// release itself, and a marker makes Kubernetes replace the pods.
     /// </summary>
     public bool IsInPlace { get; init; }
 
     /// <summary>
-    /// Flux applies the manifest. A new <c>env</c> entry would be merged with the pin of its name, which is invalid,
-    /// and with <c>force</c> Flux deletes an object whose dry run is invalid.
+    /// Flux applies the manifest. A new <c>env</c> entry would be merged with the release reference of its name, which
+    /// is invalid, and with <c>force</c> Flux deletes an object whose dry run is invalid.
     /// </summary>
     public bool AvoidsEnv { get; init; }
 

@@ -168,10 +168,11 @@ internal sealed class WorkloadSync : IAsyncDisposable
         CancellationToken stop
     )
     {
-        // In a template without pins, the pods have what the fixed Secret has.
-        var unpinned = workload.Template!.Pinned == SecretReference.None ? workload.Reference!.Secret : "";
+        // In a template without release references, the pods have what the fixed Secret has.
+        var throughFixedSecret =
+            workload.Template!.Referenced == SecretReference.None ? workload.Reference!.Secret : "";
         var pods = seen.PodsOf(workload)
-            .Select(pod => pod.Secret == "" ? pod with { Secret = unpinned } : pod)
+            .Select(pod => pod.Secret == "" ? pod with { Secret = throughFixedSecret } : pod)
             .ToList();
         var bySecret = pods.ToLookup(static pod => pod.Secret);
         SyncState state;
@@ -197,7 +198,7 @@ internal sealed class WorkloadSync : IAsyncDisposable
             );
         }
 
-        // The pins need the keys of a new Secret, which the watch brings for the next step.
+        // The release references need the keys of a new Secret, which the watch brings for the next step.
         var isReady = state.Target is not null && !IsMissing(state.Target);
         var isSettled = isReady && await _writer.WriteAsync(workload, state, seen, stop);
         if (isSettled)

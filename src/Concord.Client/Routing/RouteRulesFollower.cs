@@ -15,7 +15,7 @@ public sealed class RouteRulesFollower : IAsyncDisposable
     private readonly ConfigSubscription _subscription;
     private readonly Lock _roomGate = new();
     private InstanceRoom? _room;
-    private volatile Known _known = new(null, RouteRules.None);
+    private volatile ParsedRules _parsed = new(null, RouteRules.None);
 
     /// <param name="room">For the rules of all services. Each has its own copy of the rules for all.</param>
     internal RouteRulesFollower(
@@ -54,13 +54,13 @@ public sealed class RouteRulesFollower : IAsyncDisposable
     {
         get
         {
-            var known = _known;
-            if (_subscription.Current is { } snapshot && snapshot != known.Snapshot)
+            var parsed = _parsed;
+            if (_subscription.Current is { } snapshot && snapshot != parsed.Snapshot)
             {
-                _known = known = new(snapshot, Read(snapshot).Rules);
+                _parsed = parsed = new(snapshot, Read(snapshot).Rules);
             }
 
-            return known.Rules;
+            return parsed.Rules;
         }
     }
 
@@ -108,5 +108,5 @@ public sealed class RouteRulesFollower : IAsyncDisposable
         }
     }
 
-    private sealed record Known(SettingsSnapshot? Snapshot, RouteRules Rules);
+    private sealed record ParsedRules(SettingsSnapshot? Snapshot, RouteRules Rules);
 }

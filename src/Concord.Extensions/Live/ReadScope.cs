@@ -35,7 +35,7 @@ internal static class ReadScope
             return candidate.Data;
         }
 
-        return _recording is { Count: > 0 } recording ? recording.Peek().Pin(follower) : follower.Data;
+        return _recording is { Count: > 0 } recording ? recording.Peek().SnapshotOf(follower) : follower.Data;
     }
 
     public static void NoteKey(ConfigFollower follower, string key)

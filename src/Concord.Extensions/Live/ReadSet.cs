@@ -10,7 +10,7 @@ internal sealed class ReadSet
 {
     private readonly HashSet<(ConfigFollower Follower, string Key)> _keys = new(Comparer);
     private readonly HashSet<(ConfigFollower, string)> _sections = new(Comparer);
-    private readonly Dictionary<ConfigFollower, FollowedData> _pinned = [];
+    private readonly Dictionary<ConfigFollower, FollowedData> _snapshots = [];
 
     /// <summary>The settings of the last object that was made for this one.</summary>
     private Dictionary<ConfigFollower, FollowedData>? _sources;
@@ -24,11 +24,11 @@ internal sealed class ReadSet
     /// <summary>
     /// The settings that this object is made from. They are those of its first read, so it never mixes two releases.
     /// </summary>
-    public FollowedData Pin(ConfigFollower follower)
+    public FollowedData SnapshotOf(ConfigFollower follower)
     {
-        if (!_pinned.TryGetValue(follower, out var data))
+        if (!_snapshots.TryGetValue(follower, out var data))
         {
-            _pinned.Add(follower, data = follower.Data);
+            _snapshots.Add(follower, data = follower.Data);
         }
 
         return data;
@@ -41,7 +41,7 @@ internal sealed class ReadSet
     public IEnumerable<string> KeysOf(ConfigFollower follower) =>
         _keys.Where(read => read.Follower == follower).Select(static read => read.Key);
 
-    public void NoteSourcesOf(ReadSet inner) => _sources = inner._pinned;
+    public void NoteSourcesOf(ReadSet inner) => _sources = inner._snapshots;
 
     /// <summary>Tells each follower that an object keeps what it has read.</summary>
     /// <param name="first">The reads of that object. These may be those of a later copy.</param>

@@ -31,7 +31,9 @@ internal static class LocalFiles
             ? Directory.CreateDirectory(path)
             : Directory.CreateDirectory(path, Private | UnixFileMode.UserExecute);
 
-    /// <summary>Writes a temporary file and renames it, so that readers find either the old or the new content.</summary>
+    /// <summary>
+    /// Writes a temporary file and renames it, so that readers find either the old or the new content.
+    /// </summary>
     /// <param name="flush">Without a flush, a power failure can leave an empty or incomplete file.</param>
     /// <param name="isOnlyWriter">The temporary file can then have a fixed name, so crashes leave at most one.</param>
     public static void Replace(

@@ -47,7 +47,7 @@ public sealed class FixedSecretTests
     [Theory]
     [InlineData("empty", "/config")]
     [InlineData("map", "/conf")]
-    public void A_file_is_pinned_from_the_start_and_an_init_container_gets_the_secret(string volume, string path)
+    public void A_file_is_referenced_from_the_start_and_an_init_container_gets_the_secret(string volume, string path)
     {
         var workload = WithFile(volume, path) with { Reference = SecretReference.None };
         var version = new SecretReference("web-concord-0123456789ab", "/config/app.json");
@@ -61,7 +61,7 @@ public sealed class FixedSecretTests
         var spec = workload.Template!.SpecWith(version, [], workload.Options!);
         Assert.Equal(
             [("main", "volumeMounts"), ("copy", "env")],
-            PodTemplate.PinsOf(spec).Select(one => (one.Container, one.List))
+            PodTemplate.ReleaseReferencesOf(spec).Select(one => (one.Container, one.List))
         );
         Assert.Equal(version, SecretReference.Of(spec));
     }
@@ -73,7 +73,7 @@ public sealed class FixedSecretTests
         false
     )]
     [InlineData("""[{ "secretRef": { "name": "fixed" } }, { "configMapRef": { "name": "own" } }]""", true)]
-    public void A_staged_release_enters_it_only_if_pins_cannot_stand_for_it(string sources, bool enters)
+    public void A_staged_release_enters_it_only_if_release_references_cannot_stand_for_it(string sources, bool enters)
     {
         var pod = $$"""{ "containers": [{ "name": "main", "envFrom": {{sources}} }] }""";
         var (stable, staged) = (new SecretReference("v1"), new SecretReference("v2"));

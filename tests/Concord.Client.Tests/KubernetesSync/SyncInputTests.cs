@@ -70,11 +70,11 @@ public sealed class SyncInputTests
     [InlineData(null, 500, "env", 500)]
     [InlineData(null, PodTemplate.VariablesMax + 1, "envFrom", 1)]
     [InlineData("/app/settings.json", 1, "volumeMounts", 1)]
-    public void Pins_reach_only_the_chosen_containers_and_leave_the_manifest_alone(
+    public void Release_references_reach_only_the_chosen_containers_and_leave_the_manifest_alone(
         string? file,
         int count,
         string list,
-        int pins
+        int references
     )
     {
         var workload = With("concord/containers", "main");
@@ -83,14 +83,14 @@ public sealed class SyncInputTests
 
         var spec = workload.Template!.SpecWith(reference, keys, workload.Options!);
 
-        var pinned = PodTemplate.Of(new JsonObject { ["spec"] = spec });
+        var referenced = PodTemplate.Of(new JsonObject { ["spec"] = spec });
         Assert.Equal(
-            Enumerable.Repeat(("main", list), pins),
-            PodTemplate.PinsOf(spec).Select(one => (one.Container, one.List))
+            Enumerable.Repeat(("main", list), references),
+            PodTemplate.ReleaseReferencesOf(spec).Select(one => (one.Container, one.List))
         );
-        Assert.Equal((workload.Template.Manifest, reference), (pinned.Manifest, pinned.Pinned));
-        Assert.True(pinned.IsComplete(keys, workload.Options!));
-        Assert.False(pinned.IsComplete(keys, workload.Options! with { Containers = [] }));
+        Assert.Equal((workload.Template.Manifest, reference), (referenced.Manifest, referenced.Referenced));
+        Assert.True(referenced.IsComplete(keys, workload.Options!));
+        Assert.False(referenced.IsComplete(keys, workload.Options! with { Containers = [] }));
         Assert.InRange(spec.ToJsonString().Length, 0, 64 << 10);
     }
 
@@ -98,14 +98,17 @@ public sealed class SyncInputTests
     [InlineData("http://$(Host)/", false)]
     [InlineData("http://$(Other)/", true)]
     [InlineData("Host", true)]
-    public void Pins_are_written_again_if_an_apply_puts_a_reference_before_them(string value, bool isComplete)
+    public void Release_references_are_written_again_if_an_apply_puts_a_reference_before_them(
+        string value,
+        bool isComplete
+    )
     {
         var workload = With("concord/containers", "main");
         var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), ["Host"], workload.Options!);
         spec["containers"]![0]!["env"]!.AsArray().Insert(0, new JsonObject { ["name"] = "Url", ["value"] = value });
 
         var applied = PodTemplate.Of(new JsonObject { ["spec"] = spec });
-        var repaired = applied.SpecWith(applied.Pinned, ["Host"], workload.Options!);
+        var repaired = applied.SpecWith(applied.Referenced, ["Host"], workload.Options!);
 
         Assert.Equal(isComplete, applied.IsComplete(["Host"], workload.Options!));
         Assert.Equal(["Host", "Url"], repaired["containers"]![0].Items("env").Select(one => one.Text("name")));
@@ -113,7 +116,7 @@ public sealed class SyncInputTests
     }
 
     [Fact]
-    public void An_own_entry_is_named_and_loses_the_claim_of_its_former_pin()
+    public void An_own_entry_is_named_and_loses_the_claim_of_its_former_release_reference()
     {
         var own = JsonNode.Parse("""{ "spec": { "containers": [{ "name": "main", "env": [{ "name": "A" }] }] } }""")!;
         var template = PodTemplate.Of(own);
@@ -193,7 +196,7 @@ public sealed class SyncInputTests
 
         var spec = workload.Template!.SpecWith(new("web-concord-0123456789ab"), ["A"], workload.Options!);
 
-        Assert.Equal((list, null), (Assert.Single(PodTemplate.PinsOf(spec)).List, workload.Refusal));
+        Assert.Equal((list, null), (Assert.Single(PodTemplate.ReleaseReferencesOf(spec)).List, workload.Refusal));
     }
 
     [Theory]
@@ -202,7 +205,10 @@ public sealed class SyncInputTests
     [InlineData("""{"containers":[{"env":[{"name":"A"}]}]}""", null)]
     [InlineData("""{"containers":7}""", null)]
     [InlineData("no JSON", null)]
-    public void The_last_applied_manifest_loses_the_empty_lists_that_pins_can_fill(string spec, string? expected)
+    public void The_last_applied_manifest_loses_the_empty_lists_that_release_references_can_fill(
+        string spec,
+        string? expected
+    )
     {
         var tidied = With(LastApplied.Annotation, Manifest(spec)).TidiedManifest;
 

@@ -199,7 +199,7 @@ public sealed class WorkloadControllerTests
     }
 
     [Fact]
-    public void A_template_that_loses_its_pins_is_no_longer_applied()
+    public void A_template_that_loses_its_release_references_is_no_longer_applied()
     {
         _workload = _workload with { Reference = null };
 

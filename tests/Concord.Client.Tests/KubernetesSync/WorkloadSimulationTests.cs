@@ -14,7 +14,7 @@ public sealed class WorkloadSimulationTests
         }
     }
 
-    private sealed record Revision(SecretReference Pinned, string Image, string RestartedAt);
+    private sealed record Revision(SecretReference Referenced, string Image, string RestartedAt);
 
     private sealed class Simulation(int seed)
     {
@@ -73,9 +73,9 @@ public sealed class WorkloadSimulationTests
                     _staged = null;
                     break;
                 case 4:
-                    // An apply on the client with an empty 'env' removes the pins.
-                    var pinned = _random.Next(2) == 0 ? _template.Pinned : SecretReference.None;
-                    Change(_template with { Image = $"image-{_second}", Pinned = pinned });
+                    // An apply on the client with an empty 'env' removes the release references.
+                    var referenced = _random.Next(2) == 0 ? _template.Referenced : SecretReference.None;
+                    Change(_template with { Image = $"image-{_second}", Referenced = referenced });
                     break;
                 case 5 when _history.Count > 0:
                     Undo();
@@ -142,8 +142,8 @@ public sealed class WorkloadSimulationTests
             }
             else if (_secrets.TryGetValue(Fixed, out var stored))
             {
-                var source = _template.Pinned == SecretReference.None ? stored.Source : _template.Pinned.Secret;
-                if (_template.Pinned == SecretReference.None || _secrets.ContainsKey(source))
+                var source = _template.Referenced == SecretReference.None ? stored.Source : _template.Referenced.Secret;
+                if (_template.Referenced == SecretReference.None || _secrets.ContainsKey(source))
                 {
                     _pods.Add((_template, source));
                 }
@@ -156,7 +156,7 @@ public sealed class WorkloadSimulationTests
             {
                 Options = new(new("web", "prod"), null, false, "", [], [], TimeSpan.FromSeconds(60), Fixed),
                 State = _state,
-                Template = new("", _template.Pinned, ""),
+                Template = new("", _template.Referenced, ""),
                 NamesSecret = true,
                 Images = _template.Image,
                 RestartedAt = _template.RestartedAt,
@@ -164,14 +164,15 @@ public sealed class WorkloadSimulationTests
                 Rolls = true,
                 IsRolledOut = _pods is [var only] && only.Template == _template && !_failing.Contains(only.Values),
             };
-            var unpinned = _template.Pinned == SecretReference.None ? SecretPlan.Unpinned(workload, _secrets) : null;
-            workload = workload with { Reference = unpinned ?? _template.Pinned };
+            var throughFixedSecret =
+                _template.Referenced == SecretReference.None ? SecretPlan.ThroughFixedSecret(workload, _secrets) : null;
+            workload = workload with { Reference = throughFixedSecret ?? _template.Referenced };
             var pods = _pods.ConvertAll(one =>
             {
                 var fails = _failing.Contains(one.Values);
-                return new Pod("p", "", "", one.Template.Pinned.Secret, !fails, fails, "");
+                return new Pod("p", "", "", one.Template.Referenced.Secret, !fails, fails, "");
             });
-            var bySecret = pods.ToLookup(pod => pod.Secret == "" ? unpinned?.Secret ?? "" : pod.Secret);
+            var bySecret = pods.ToLookup(pod => pod.Secret == "" ? throughFixedSecret?.Secret ?? "" : pod.Secret);
             var state = _controller.Next(
                 workload,
                 Offered,
@@ -193,15 +194,15 @@ public sealed class WorkloadSimulationTests
                 _secrets[Fixed] = new("", content.KeyList, "", "uid", content.Source.Secret);
             }
 
-            if (plan.Pins is { } pins)
+            if (plan.References is { } references)
             {
-                var keys = _keys[(pins == SecretReference.None ? state.Target : pins).Secret].Split(' ');
+                var keys = _keys[(references == SecretReference.None ? state.Target : references).Secret].Split(' ');
                 Check(!_secrets[Fixed].Keys().Except(keys).Any(), "a removed key is gone");
                 Check(
-                    pins == Offered.Reference || pins == state.Good || pins.Secret == "",
-                    "no other release is pinned"
+                    references == Offered.Reference || references == state.Good || references.Secret == "",
+                    "no other release is referenced"
                 );
-                Change(_template with { Pinned = pins });
+                Change(_template with { Referenced = references });
             }
 
             _state = SyncState.Parse(state.ToJson());

@@ -148,9 +148,9 @@ internal sealed class ModelNamespace
         foreach (var (next, live, last) in ContainersOf(spec).Zip(ContainersOf(Spec), ContainersOf(_manifest)))
         {
             var own = next.Items("env").Concat(last.Items("env")).Select(static one => one.Text("name")).ToList();
-            foreach (var pin in live.Items("env").Where(one => !own.Contains(one.Text("name"))))
+            foreach (var reference in live.Items("env").Where(one => !own.Contains(one.Text("name"))))
             {
-                next["env"]!.AsArray().Add(pin.DeepClone());
+                next["env"]!.AsArray().Add(reference.DeepClone());
             }
         }
 

@@ -73,13 +73,13 @@ public sealed class ConfigReaderTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_cache_evicts_the_least_recently_used_views_and_no_pinned_one()
+    public async Task The_cache_evicts_the_least_recently_used_views_and_no_held_one()
     {
         await _centre.ReleaseAsync("orders/default", "a=1");
         var budget = new MemoryBudget(30_000);
         var resolver = new ViewResolver(new(budget.Open("")));
-        var (pinned, used, unused) = (Get("e1"), Get("e2"), Get("e3"));
-        resolver.Cache.Pin(pinned);
+        var (held, used, unused) = (Get("e1"), Get("e2"), Get("e3"));
+        resolver.Cache.Hold(held);
 
         for (var i = 4; i < 50; i++)
         {
@@ -87,7 +87,7 @@ public sealed class ConfigReaderTests : IAsyncDisposable
             Assert.Same(used, Get("e2"));
         }
 
-        Assert.Same(pinned, Get("e1"));
+        Assert.Same(held, Get("e1"));
         Assert.NotSame(unused, Get("e3"));
         Assert.InRange(budget.Used, budget.Limit / 2, budget.Limit);
 

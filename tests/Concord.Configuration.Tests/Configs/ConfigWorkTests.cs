@@ -246,7 +246,7 @@ public sealed class ConfigWorkTests
     public void An_error_about_an_unknown_name_does_not_keep_all_known_names()
     {
         Assert.Equal("name-100", NearestName.Of("name-10", Names()));
-        Assert.Equal(string.Join(", ", Enumerable.Range(100, 20).Select(Name)), Known.FirstOf(Names()));
+        Assert.Equal(string.Join(", ", Enumerable.Range(100, 20).Select(Name)), Existence.FirstOf(Names()));
 
         static string Name(int number) => $"name-{number}";
 

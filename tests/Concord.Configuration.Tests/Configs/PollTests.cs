@@ -167,7 +167,7 @@ public sealed class PollTests : IAsyncLifetime
     public void Invented_names_cannot_fill_the_memory()
     {
         List<string> dropped = [];
-        var table = new Lingering<string>(_centre.Time, dropped.Add);
+        var table = new RecentSubscribers<string>(_centre.Time, dropped.Add);
         foreach (var name in (string[])["a", "b"])
         {
             table.Keep(new("", name, Query.Key), name, Concord.Admission.ProcessLimits.MemoryBytes / 20, First.Linger);

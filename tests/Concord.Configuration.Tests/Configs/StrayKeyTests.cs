@@ -77,7 +77,7 @@ public sealed class StrayKeyTests
             );
             Assert.Single((await centre.Reader.SearchAsync("a", 0, default)).Found);
             ConfigErrors.Of(
-                () => Known.RequireApplication(centre.Store.State(), "order", ""),
+                () => Existence.RequireApplication(centre.Store.State(), "order", ""),
                 ConfigErrorCode.UnknownApplication,
                 "application"
             );

@@ -144,7 +144,7 @@ with_kubectl() {
   eventually settled true
   runs '.variables.Own == "setting"'
   own='' one_revision apply d
-  # The manifest takes the name of a pinned setting, as the reference says.
+  # The manifest takes the name of a setting with a release reference, as the reference says.
   kubectl set env -n "$space" deployment/web Own=manifest --field-manager concord-sync
   apply e
   eventually runs '.image == "e" and .variables.Own == "manifest"'
@@ -176,7 +176,7 @@ from_0_4() {
   started 'all(.variables.Password == "one")'
 }
 
-# Flux' applies, of a manifest whose reads of the fixed Secret no pin could stand for.
+# Flux' applies, of a manifest whose reads of the fixed Secret no release reference could stand for.
 with_flux() {
   space=flux
   local renamed='{ name: Renamed, valueFrom: { secretKeyRef: { name: web-settings, key: Mode } } }'

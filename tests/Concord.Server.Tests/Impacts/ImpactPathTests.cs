@@ -23,7 +23,7 @@ public sealed class ImpactPathTests : ImpactFleet
     private const string Publish = "config publish --all";
 
     private const string LockedOut = "They will get no new settings, and cannot start.";
-    private const string Pinned = "1 instance on a fixed release cannot get this change: job.";
+    private const string OnFixedRelease = "1 instance on a fixed release cannot get this change: job.";
     private const string NoCanary = "A rollout cannot choose 1 instance without a name or a report: starting.";
     private const string Program = "This restarts 1 program under 'concord run': box.";
     private const string Workload = "This restarts the pods of 1 Kubernetes workload: web.team.";
@@ -37,7 +37,7 @@ public sealed class ImpactPathTests : ImpactFleet
             [
                 "The change reaches 5 connected instances.",
                 "Lock-out: 1 connected instance of the user narrow may not read shop/prod. " + LockedOut,
-                Pinned,
+                OnFixedRelease,
                 NoCanary,
                 Program,
                 Workload,
@@ -52,7 +52,7 @@ public sealed class ImpactPathTests : ImpactFleet
             [
                 "The change reaches 5 connected instances.",
                 "Lock-out: 1 connected instance of the user narrow may not read shop/prod. " + LockedOut,
-                Pinned,
+                OnFixedRelease,
                 NoCanary,
                 "Db:Host needs a restart of 2 instances.",
                 Program,
@@ -70,7 +70,7 @@ public sealed class ImpactPathTests : ImpactFleet
                 "Lock-out: 5 connected instances of the users narrow, shop, and services with the roles narrow, shop "
                     + "may not read mail/default. "
                     + LockedOut,
-                Pinned,
+                OnFixedRelease,
             ],
             Harms: ["lock-out"],
             NotBy: ["flag", "promote"]
@@ -84,7 +84,7 @@ public sealed class ImpactPathTests : ImpactFleet
                 "Lock-out: 5 connected instances of the users narrow, shop, and services with the roles narrow, shop "
                     + "may not read the secrets of platform/default. "
                     + LockedOut,
-                Pinned,
+                OnFixedRelease,
             ],
             Harms: ["lock-out"],
             NotBy: ["flag", "promote", "files"]
@@ -95,7 +95,7 @@ public sealed class ImpactPathTests : ImpactFleet
             Lines:
             [
                 "The change reaches 5 connected instances.",
-                Pinned,
+                OnFixedRelease,
                 NoCanary,
                 Program,
                 Workload,
@@ -111,7 +111,7 @@ public sealed class ImpactPathTests : ImpactFleet
             [
                 "The change reaches 4 connected instances.",
                 "This deletes settings that are in use by 4 connected instances: box, service, starting, web.team.",
-                Pinned,
+                OnFixedRelease,
                 NoCanary,
                 Program,
                 Workload,

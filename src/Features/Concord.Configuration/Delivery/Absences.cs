@@ -18,7 +18,7 @@ internal sealed class Absences(ConfigStore store, TimeProvider time, InstanceCha
 
     private static readonly TimeSpan ListedFor = TimeSpan.FromMinutes(10);
 
-    private readonly Lingering<ConnectedInstance> _entries = new(time, _ => news.Tell());
+    private readonly RecentSubscribers<ConnectedInstance> _entries = new(time, _ => news.Tell());
 
     private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 

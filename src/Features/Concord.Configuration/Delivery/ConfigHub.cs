@@ -86,12 +86,12 @@ public sealed class ConfigHub : IDisposable
     internal CatchUpBreaker CatchUp { get; }
 
     /// <summary>The answered polls whose instances are expected back.</summary>
-    internal Lingering<ViewSubscription> Polls { get; }
+    internal RecentSubscribers<ViewSubscription> Polls { get; }
 
     internal Absences Absent { get; }
 
     /// <summary>The instances that read without subscribing.</summary>
-    internal Lingering<ConnectedInstance> Reads { get; }
+    internal RecentSubscribers<ConnectedInstance> Reads { get; }
 
     /// <summary>Gets each view that cannot be resolved, with the reason.</summary>
     internal Action<ViewKey, Exception>? Failed { get; set; }

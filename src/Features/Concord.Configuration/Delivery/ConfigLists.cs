@@ -68,16 +68,16 @@ internal static class ConfigLists
         state.Rights.RequireSome(application, environment);
         if (environment is null)
         {
-            Known.RequireApplication(state, application, "");
+            Existence.RequireApplication(state, application, "");
         }
         else
         {
-            Known.RequireEnvironment(state, application, environment, "");
+            Existence.RequireEnvironment(state, application, environment, "");
         }
 
         if (release != 0)
         {
-            Known.RequireRelease(state, release, "release");
+            Existence.RequireRelease(state, release, "release");
             state = state.After(release);
         }
 

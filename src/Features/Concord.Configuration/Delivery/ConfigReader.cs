@@ -240,9 +240,9 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
         {
             throw StoreFailures.BehindClient();
         }
-        catch (ConfigException e) when (isNewest == false && Known.NeedsNewestState(e.Error))
+        catch (ConfigException e) when (isNewest == false && Existence.NeedsNewestState(e.Error))
         {
-            throw Known.Uncertain(query.Key, e.Error);
+            throw Existence.Uncertain(query.Key, e.Error);
         }
         catch (ConfigException e) when (e.Error.Code == ConfigErrorCode.PermissionDenied && query.Instance is { } named)
         {
@@ -299,7 +299,7 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
 
     private ResolvedView Inspect(ConfigState state, ConfigQuery query)
     {
-        Known.RequireView(state, query.Key, "view");
+        Existence.RequireView(state, query.Key, "view");
         return hub.Resolver.Inspect(state, new(state, query));
     }
 
@@ -315,10 +315,10 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
             return await store.RunAsync(WorkClass.ConfigRead, read, cancellation);
         }
         catch (ConfigException e)
-            when (!isNewest && store.Context?.IsForPage != true && Known.NeedsNewestState(e.Error))
+            when (!isNewest && store.Context?.IsForPage != true && Existence.NeedsNewestState(e.Error))
         {
             // A page says itself that its server has no leader.
-            throw Known.Uncertain(query.Key, e.Error);
+            throw Existence.Uncertain(query.Key, e.Error);
         }
     }
 

@@ -40,7 +40,7 @@ public static class ImpactMessages
             StoppedMirrors = Message(impact.StoppedMirrors),
             Unconfirmed = { impact.Unconfirmed },
             WithoutCanary = Message(impact.WithoutCanary),
-            Pinned = Message(impact.Pinned),
+            Pinned = Message(impact.OnFixedRelease),
             Silent = { impact.Silent },
             Incomplete = impact.Incomplete,
             Lines = { impact.Lines.Select(Message) },

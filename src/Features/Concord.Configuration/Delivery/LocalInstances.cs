@@ -31,11 +31,11 @@ public static class LocalInstances
 
         if (environment is null)
         {
-            Known.RequireApplication(state, application, "");
+            Existence.RequireApplication(state, application, "");
         }
         else
         {
-            Known.RequireServed(state, application, environment);
+            Existence.RequireServed(state, application, environment);
         }
 
         return found;

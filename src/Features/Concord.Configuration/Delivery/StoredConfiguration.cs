@@ -31,7 +31,7 @@ public sealed record StoredConfiguration(long Release, ConfigDocument? Document,
         var draft = state.Rights.MayReadDraft(path) ? state.Draft(path) : null;
         if (head is null && draft is null)
         {
-            throw Known.Configuration(state, path, "id");
+            throw Existence.UnknownConfiguration(state, path, "id");
         }
 
         if (release == 0)
@@ -44,7 +44,7 @@ public sealed record StoredConfiguration(long Release, ConfigDocument? Document,
             );
         }
 
-        Known.RequireRelease(state, release, "release");
+        Existence.RequireRelease(state, release, "release");
         var (touched, document) = state.At(path, release);
         return touched == 0
             ? throw new ConfigException(

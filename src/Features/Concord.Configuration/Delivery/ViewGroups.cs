@@ -265,7 +265,7 @@ internal sealed class ViewGroups(
             _memory.Charge(view, memory, isRefresh);
         }
 
-        resolver.Cache.Pin(view);
+        resolver.Cache.Hold(view);
         return _groups[view] = new(view, memory);
     }
 

@@ -52,7 +52,7 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
                 if (document is null && state.Head(path) is not { Removed: false })
                 {
                     throw state.Head(path) is null && state.Draft(path) is null
-                        ? Known.Configuration(state, path, "id")
+                        ? Existence.UnknownConfiguration(state, path, "id")
                         : NothingToPublish.Error(
                             $"{path} is not published, so there is nothing to remove.",
                             "Discard its draft instead."
@@ -212,7 +212,9 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
 
         if (draft is null)
         {
-            return state.Head(path) is null ? throw Known.Configuration(state, path, "id") : new(false, null, []);
+            return state.Head(path) is null
+                ? throw Existence.UnknownConfiguration(state, path, "id")
+                : new(false, null, []);
         }
 
         var key = ConfigKeys.Draft(path);

@@ -129,7 +129,7 @@ public sealed class ConfigScopes(ConfigStore store)
     private static IReadOnlyList<string> KeysOf(ConfigState state, string application)
     {
         state.Rights.RequireSome(application, null);
-        Known.RequireApplication(state, application, "");
+        Existence.RequireApplication(state, application, "");
         return EnvironmentKeys.Of(state, application).Keys;
     }
 

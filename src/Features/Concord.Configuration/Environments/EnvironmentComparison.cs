@@ -109,7 +109,7 @@ public sealed record EnvironmentComparison(
             .ToList();
         return only is null ? names
             : names.Contains(only) || scopes.Count == 0 ? [only]
-            : throw Known.Configuration(
+            : throw Existence.UnknownConfiguration(
                 state,
                 new(scopes[0].Application, scopes[0].Environment, only, Labels.Empty),
                 ""
@@ -143,7 +143,7 @@ public sealed record EnvironmentComparison(
         // The defaults serve any name, so a misspelt one would seem to be an environment.
         if (!layers.Layers.Any(static one => one.Kind == LayerKind.ImportedEnvironment))
         {
-            Known.RequireEnvironment(state, scope.Application, scope.Environment, "columns");
+            Existence.RequireEnvironment(state, scope.Application, scope.Environment, "columns");
         }
 
         return new(scope, layers.Release, IsRestricted: false, layers.Selectors.Count > 0);

@@ -115,7 +115,7 @@ internal sealed class Promotion(DraftBatch batch, PromotionRequest request, bool
     {
         environment = _state.Spelled(request.Application, environment);
         _state.Rights.RequireSome(request.Application, environment);
-        Known.RequireEnvironment(_state, request.Application, environment, field);
+        Existence.RequireEnvironment(_state, request.Application, environment, field);
         return new(request.Application, environment);
     }
 

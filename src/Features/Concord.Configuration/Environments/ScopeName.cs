@@ -27,10 +27,10 @@ public readonly record struct ScopeName(string Application, string? Environment)
     /// <exception cref="ConfigException">It never existed.</exception>
     internal List<PublishedHead> Heads(ConfigState state)
     {
-        Known.RequireApplication(state, Application, "scope");
+        Existence.RequireApplication(state, Application, "scope");
         if (Environment is not null)
         {
-            Known.RequireEnvironment(state, Application, Environment, "scope");
+            Existence.RequireEnvironment(state, Application, Environment, "scope");
         }
 
         return [.. state.AllHeads(Application, Environment)];

@@ -50,7 +50,7 @@ public sealed record ChangeImpact
 
     public Tally WithoutCanary { get; init; } = Tally.None;
 
-    public Tally Pinned { get; init; } = Tally.None;
+    public Tally OnFixedRelease { get; init; } = Tally.None;
 
     public IReadOnlyList<string> Silent { get; init; } = [];
 
@@ -81,7 +81,7 @@ public sealed record ChangeImpact
             DeletedFor = DeletedFor.WithoutNames(),
             StoppedMirrors = StoppedMirrors.WithoutNames(),
             WithoutCanary = WithoutCanary.WithoutNames(),
-            Pinned = Pinned.WithoutNames(),
+            OnFixedRelease = OnFixedRelease.WithoutNames(),
             Lines = [],
         };
 }

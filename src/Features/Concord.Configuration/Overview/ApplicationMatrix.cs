@@ -20,7 +20,7 @@ internal sealed class ApplicationMatrix(
 
     public ListMatrixResponse Read(FleetInstances instances, ListMatrixRequest request)
     {
-        var matches = Asked.Words(request.Text, "text");
+        var matches = OverviewFields.Words(request.Text, "text");
         var all =
             from application in state.VisibleApplications(request.After)
             let environments = ConfigLists
@@ -31,7 +31,7 @@ internal sealed class ApplicationMatrix(
                 .ToList()
             where environments.Count > 0
             select new ApplicationEntry(application, environments);
-        var (rows, next) = new Page(Asked.Limit(request.Limit, 100, 500), "").Of(all, static one => one.Name);
+        var (rows, next) = new Page(OverviewFields.Limit(request.Limit, 100, 500), "").Of(all, static one => one.Name);
         var fleet = new FleetSnapshot(state, instances, rows.Select(static one => one.Name).ToHashSet().Contains);
         return new()
         {

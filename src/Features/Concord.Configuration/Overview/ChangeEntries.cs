@@ -44,8 +44,8 @@ internal static class ChangeEntries
             State = rollout.IsWaiting ? "waiting" : rollout.State.ToString().ToLowerInvariant(),
             TimeUnixMs = rollout.IsActive ? rollout.StartedUnixMs : rollout.EndedUnixMs,
             Author = rollout.Author,
-            Message = Asked.Cut(rollout.Message),
-            Detail = Asked.Cut(rollout.IsActive ? $"{step} {rollout.Reason}".TrimEnd() : rollout.Reason),
+            Message = OverviewFields.Cut(rollout.Message),
+            Detail = OverviewFields.Cut(rollout.IsActive ? $"{step} {rollout.Reason}".TrimEnd() : rollout.Reason),
             Instances = !rollout.IsActive
                 ? null
                 : new()
@@ -86,8 +86,8 @@ internal static class ChangeEntries
             {
                 view.Record.Timeline.Take(1).Select(static one => one.Actor.Author).Except([step.Actor.Author]),
             },
-            Message = Asked.Cut(view.Record.Message),
-            Detail = Asked.Cut(step.Comment),
+            Message = OverviewFields.Cut(view.Record.Message),
+            Detail = OverviewFields.Cut(step.Comment),
         }.In(
             from target in view.Record.Targets
             where view.State.Rights.MayReadSome(target.Application, target.Environment)

@@ -34,17 +34,17 @@ internal sealed class ChangeFeed(
     private const int FlagDocumentsMax = 3;
 
     private readonly Reach _reach = Reach.Of(state, request.Application, request.Environment);
-    private readonly Func<string, bool> _isAuthor = Asked.Words(request.Author, "author");
-    private readonly Func<string, bool> _isMessage = Asked.Words(request.Text, "text");
+    private readonly Func<string, bool> _isAuthor = OverviewFields.Words(request.Author, "author");
+    private readonly Func<string, bool> _isMessage = OverviewFields.Words(request.Text, "text");
     private readonly Func<string, bool>? _isKey =
-        request.Key.Length == 0 ? null : WithDots(Asked.Words(request.Key, "key"));
+        request.Key.Length == 0 ? null : WithDots(OverviewFields.Words(request.Key, "key"));
     private readonly List<(ChangeEntry Entry, List<ConfigPath> Paths)> _delivered = [];
     private long _cost;
     private bool _isPastSince;
 
     public ListChangesResponse Read()
     {
-        var (limit, page) = (Asked.Limit(request.Limit, 50, 200), new ListChangesResponse());
+        var (limit, page) = (OverviewFields.Limit(request.Limit, 50, 200), new ListChangesResponse());
         var (release, before) = Cursor();
         var others = new PriorityQueue<Func<ChangeEntry?>, long>([
             .. Written(RolloutKeys.AllRecords, before, Completion),
@@ -172,7 +172,7 @@ internal sealed class ChangeFeed(
         entry.Rejections.AddRange(
             from finding in state.Outcome(number)?.Rejections ?? []
             let shown = ConfigRollouts.Visible(state.Rights, finding)
-            select new InstanceFinding { Instance = shown.Instance, Reason = Asked.Cut(shown.Reason) }
+            select new InstanceFinding { Instance = shown.Instance, Reason = OverviewFields.Cut(shown.Reason) }
         );
         return entry.In(paths);
     }
@@ -186,9 +186,9 @@ internal sealed class ChangeFeed(
                 : "release",
             Number = record.Number,
             Author = record.Author,
-            Message = Asked.Cut(record.Message),
+            Message = OverviewFields.Cut(record.Message),
             IsEmergency = record.Clearance?.Emergency is { Length: > 0 },
-            Detail = Asked.Cut(
+            Detail = OverviewFields.Cut(
                 record.Clearance switch
                 {
                     { Emergency: { Length: > 0 } reason } => reason,

@@ -40,11 +40,11 @@ public sealed class ConfigRetries(ConfigStore store, FleetInstances fleet)
         store.Require(Feature.Retries);
         if (environment == ConfigNames.DefaultEnvironment)
         {
-            Known.RequireApplication(state, application, "");
+            Existence.RequireApplication(state, application, "");
         }
         else
         {
-            Known.RequireServed(state, application, environment);
+            Existence.RequireServed(state, application, environment);
         }
 
         // A marker alone would list the application for ever.

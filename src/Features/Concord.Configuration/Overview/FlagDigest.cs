@@ -30,8 +30,8 @@ internal sealed record FlagDigest(IReadOnlyList<ViewAccess> Access, IReadOnlyLis
                 {
                     Id = Messages.Id(path),
                     Name = name,
-                    Before = Asked.Cut(words.Before),
-                    After = Asked.Cut(words.After),
+                    Before = OverviewFields.Cut(words.Before),
+                    After = OverviewFields.Cut(words.After),
                 };
             return new([.. views.OfType<ResolvedView>().Select(static view => view.Access)], [.. texts]);
         }

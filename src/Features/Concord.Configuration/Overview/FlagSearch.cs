@@ -53,7 +53,7 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
 
     public SearchFlagsResponse Read(SearchFlagsRequest request, DateTimeOffset now)
     {
-        var matches = Asked.Words(request.Text, "text");
+        var matches = OverviewFields.Words(request.Text, "text");
         var first = request.After.Split(' ')[0];
         var all = state
             .Items(ConfigKeys.AllHeads)
@@ -67,7 +67,7 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
             .Where(MayMatch)
             .SelectMany(documents => RowsOf(documents.Key))
             .Where(row => matches($"{row.Application} {row.Name} {row.Description} {row.Owner}"));
-        var page = new Page(Asked.Limit(request.Limit, 100, 500), request.After);
+        var page = new Page(OverviewFields.Limit(request.Limit, 100, 500), request.After);
         var (rows, next) = page.Of(all, static row => $"{row.Application} {row.Name}");
         var ages = new FlagAges(state);
         foreach (var row in rows)
@@ -120,8 +120,8 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
             {
                 Application = application,
                 Name = same.Key,
-                Description = Asked.Cut(same.Max(static one => one.Flag.Description)!),
-                Owner = Asked.Cut(same.Max(static one => one.Flag.Owner)!),
+                Description = OverviewFields.Cut(same.Max(static one => one.Flag.Description)!),
+                Owner = OverviewFields.Cut(same.Max(static one => one.Flag.Owner)!),
                 Cells = { same.Select(static one => one.Cell) },
             });
 
@@ -156,7 +156,7 @@ internal sealed class FlagSearch(ConfigState state, ViewResolver resolver)
                 {
                     Environment = environment,
                     Enabled = isOn,
-                    Audience = Asked.Cut(info.Audience),
+                    Audience = OverviewFields.Cut(info.Audience),
                     Exceptions =
                     {
                         others

@@ -29,7 +29,7 @@ internal static class FleetList
     )
     {
         var (application, environment, _) = Reach.Of(state, request.Application, request.Environment);
-        var (matches, limit) = (Asked.Words(request.Text, "text"), Page.From(request.Limit, "").Limit);
+        var (matches, limit) = (OverviewFields.Words(request.Text, "text"), Page.From(request.Limit, "").Limit);
         if (application.Length > 0)
         {
             state.Rights.RequireSome(
@@ -101,7 +101,7 @@ internal static class FleetList
             return [.. wanted.Select(static one => new Row(one, FleetSnapshot.StateOf(one)))];
         }
 
-        var paths = Known.RequireRecord(state, release, "release").Items.Select(static item => item.ConfigPath);
+        var paths = Existence.RequireRecord(state, release, "release").Items.Select(static item => item.ConfigPath);
         var isWanted = wanted.ToHashSet<ConnectedInstance>(ReferenceEqualityComparer.Instance);
         return
         [
@@ -181,11 +181,11 @@ internal static class FleetList
     {
         if (environment.Length == 0)
         {
-            Known.RequireApplication(state, application, "");
+            Existence.RequireApplication(state, application, "");
         }
         else
         {
-            Known.RequireServed(state, application, state.Spelled(application, environment));
+            Existence.RequireServed(state, application, state.Spelled(application, environment));
         }
     }
 

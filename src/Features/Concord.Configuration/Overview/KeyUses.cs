@@ -24,7 +24,7 @@ internal sealed class KeyUses(ConfigState state, FindUsesRequest request)
         var environment = Reach.Of(state, "", request.Environment).Environment;
         RequestText.CheckLength(request.Key, ConfigLimits.KeyCharacters, "key");
         state.Rights.RequireSome(_provider, null);
-        Known.RequireApplication(state, _provider, "application");
+        Existence.RequireApplication(state, _provider, "application");
 
         // Without a key, the application's own environments are no answer.
         var users = state
@@ -36,7 +36,7 @@ internal sealed class KeyUses(ConfigState state, FindUsesRequest request)
             .ToLookup(name => state.Rights.MayReadSome(name, null));
         _isRestricted =
             users.Contains(false) && state.Importing(_provider).Any(list => !state.Rights.MayRead(list.Path));
-        var page = new Page(Asked.Limit(request.Limit, 100, 500), request.After);
+        var page = new Page(OverviewFields.Limit(request.Limit, 100, 500), request.After);
         var (names, next) = page.Of(users[true], static name => name);
         var fleet = new FleetSnapshot(state, instances, names.ToHashSet().Contains);
         var uses =
@@ -109,7 +109,7 @@ internal sealed class KeyUses(ConfigState state, FindUsesRequest request)
             use.Source = Messages.Id(layers.FindLast(head => KeysOf(head).Count > 0)!.Path);
             if (provided.FirstOrDefault(IsAskedKey) is { } single)
             {
-                use.Value = Asked.Cut(ResolvedView.Of(state, key).Settings.Find(single)?.Value ?? "");
+                use.Value = OverviewFields.Cut(ResolvedView.Of(state, key).Settings.Find(single)?.Value ?? "");
             }
         }
 

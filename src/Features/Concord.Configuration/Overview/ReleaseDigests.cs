@@ -97,8 +97,8 @@ public sealed class ReleaseDigests
                     Messages.Change(
                         one with
                         {
-                            Old = one.Old is null ? null : Asked.Cut(one.Old),
-                            New = one.New is null ? null : Asked.Cut(one.New),
+                            Old = one.Old is null ? null : OverviewFields.Cut(one.Old),
+                            New = one.New is null ? null : OverviewFields.Cut(one.New),
                             ByElement = null,
                         }
                     )

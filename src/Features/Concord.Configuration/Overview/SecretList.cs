@@ -18,7 +18,9 @@ internal static class SecretList
             .Where(head => string.CompareOrdinal(head.Path.Text, request.After) > 0 && state.Rights.MayRead(head.Path))
             .OrderBy(static head => head.Path.Text, StringComparer.Ordinal)
             .Where(head => !head.Removed && SecretMask.IsIn(state.Document(head)?.Content));
-        var (heads, next) = new Page(Asked.Limit(request.Limit, 100, 500), "").Of(all, static head => head.Path.Text);
+        var (heads, next) = new Page(OverviewFields.Limit(request.Limit, 100, 500), "").Of(all, static head =>
+            head.Path.Text
+        );
         var ages = new SecretAges(state, new(state));
         var secrets =
             from head in heads

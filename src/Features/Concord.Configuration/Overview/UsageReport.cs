@@ -31,7 +31,7 @@ internal sealed class UsageReport(ConfigState state, ViewResolver resolver)
         var application = ConfigNames.Application(request.Application, "application");
         var environment = state.Spelled(application, ConfigNames.Environment(request.Environment, "environment"));
         state.Rights.RequireSome(application, environment);
-        Known.RequireServed(state, application, environment);
+        Existence.RequireServed(state, application, environment);
         var fleet = new FleetSnapshot(state, instances, name => name == application);
         var connected = fleet
             .In(application, environment, withImporters: false)

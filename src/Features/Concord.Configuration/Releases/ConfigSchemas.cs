@@ -85,7 +85,7 @@ public sealed class ConfigSchemas(ConfigStore store)
             (state, name) =>
             {
                 // A misspelt name has no settings, so it would pass.
-                Known.RequireApplication(state, name, "");
+                Existence.RequireApplication(state, name, "");
                 return Check(state, name, content is null ? Get(state, name).Compile() : ConfigSchema.Parse(content));
             },
             cancellation

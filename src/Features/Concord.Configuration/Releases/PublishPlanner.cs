@@ -134,7 +134,7 @@ internal static class PublishPlanner
             ? null
             : new ConfigPath(target.Application, target.Environment, target.Name, target.Selector);
         throw path is not null && state.Head(path) is null
-            ? Known.Configuration(state, path, "targets")
+            ? Existence.UnknownConfiguration(state, path, "targets")
             : NothingToPublish.Error(
                 $"{target} has no draft.",
                 $"Edit it first, such as 'concord config put {target} KEY=VALUE'."

@@ -108,7 +108,7 @@ public sealed class ReleaseHistory(ConfigStore store)
         long number
     )
     {
-        var record = Visible(state, Known.RequireRecord(state, number, "number"));
+        var record = Visible(state, Existence.RequireRecord(state, number, "number"));
         var comparable = record
             .Items.Where(item => IsKept(item, number) && IsKept(item, item.PreviousRelease))
             .ToList();
@@ -159,7 +159,7 @@ public sealed class ReleaseHistory(ConfigStore store)
         {
             if (number != 0)
             {
-                Known.RequireRelease(state, number, field);
+                Existence.RequireRelease(state, number, field);
             }
         }
 
@@ -228,7 +228,7 @@ public sealed class ReleaseHistory(ConfigStore store)
         application = ConfigNames.Application(application, "application");
         environment = state.Spelled(application, ConfigNames.Environment(environment, "environment"));
         state.Rights.RequireSome(application, environment);
-        Known.RequireEnvironment(state, application, environment, "");
+        Existence.RequireEnvironment(state, application, environment, "");
         return new(application, environment);
     }
 
@@ -252,11 +252,11 @@ public sealed class ReleaseHistory(ConfigStore store)
         state.Rights.RequireSome(app, env);
         if (env is not null)
         {
-            Known.RequireEnvironment(state, app, env, "");
+            Existence.RequireEnvironment(state, app, env, "");
             return state.Newest(ConfigKeys.HistoryBefore(app, env, before), most).Select(ConfigKeys.NumberOf).ToList();
         }
 
-        Known.RequireApplication(state, app, "");
+        Existence.RequireApplication(state, app, "");
         return state
             .Environments(app)
             .SelectMany(one =>

@@ -22,7 +22,7 @@ internal static class RollbackPlanner
     public static ChangeSet Plan(ConfigState state, long toRelease, IReadOnlyList<ReleaseTarget> targets, Actor actor)
     {
         var (last, _) = state.LastRelease();
-        Known.RequireRelease(state, toRelease, "to_release");
+        Existence.RequireRelease(state, toRelease, "to_release");
         if (targets.Count == 0)
         {
             targets = TouchedSince(state, toRelease, last);
@@ -81,7 +81,7 @@ internal static class RollbackPlanner
             var record =
                 state.HistoryRevision == 0
                     ? state.Release(number)?.Record
-                    : Known.RequireRecord(state, number, "to_release");
+                    : Existence.RequireRecord(state, number, "to_release");
             foreach (var path in record?.Items.Select(static item => item.ConfigPath) ?? [])
             {
                 touched.Add((path.Application, path.Environment));

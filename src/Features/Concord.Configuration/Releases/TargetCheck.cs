@@ -31,7 +31,7 @@ internal static class TargetCheck
 
         foreach (var target in targets)
         {
-            Known.RequireEnvironment(state, target.Application, target.Environment, "targets");
+            Existence.RequireEnvironment(state, target.Application, target.Environment, "targets");
             var actual = state.LastRelease(target.Application, target.Environment);
             if (
                 target.ExpectedRelease is { } expected

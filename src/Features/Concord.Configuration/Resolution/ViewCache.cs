@@ -7,14 +7,14 @@ namespace Concord.Configuration.Resolution;
 
 /// <summary>
 /// The newest resolution of each view. When the memory is used up, the least recently used views are evicted. Views
-/// with subscribers are pinned, and count for those subscribers instead. Thread-safe.
+/// with subscribers are held, and count for those subscribers instead. Thread-safe.
 /// </summary>
 internal sealed class ViewCache(MemoryAccount memory)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<ViewKey, LinkedListNode<CachedView>> _views = [];
 
-    /// <summary>The views that are not pinned, least recently used first.</summary>
+    /// <summary>The views that are not held, least recently used first.</summary>
     private readonly LinkedList<CachedView> _evictable = new();
 
     /// <summary>By the key without labels: the newest selection, which tells the labels that matter.</summary>
@@ -70,7 +70,7 @@ internal sealed class ViewCache(MemoryAccount memory)
     }
 
     /// <summary>Keeps a view until <see cref="Remove(CachedView)"/>, or until a newer resolution is added.</summary>
-    public void Pin(CachedView view)
+    public void Hold(CachedView view)
     {
         lock (_lock)
         {

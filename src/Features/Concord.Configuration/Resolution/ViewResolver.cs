@@ -36,7 +36,7 @@ internal sealed class ViewResolver(ViewCache cache)
     /// <exception cref="ConfigException">There is no such view, or the caller may not read it.</exception>
     public CachedView Get(ConfigState state, ConfigQuery query, string field, bool mayBeWithdrawn = false)
     {
-        Known.RequireView(state, query.Key, field, mayBeWithdrawn);
+        Existence.RequireView(state, query.Key, field, mayBeWithdrawn);
         return Resolve(state, new(state, query));
     }
 
@@ -149,7 +149,7 @@ internal sealed class ViewResolver(ViewCache cache)
     /// <summary>Null also for a view with missing configurations, because only the store can explain those.</summary>
     private static CachedView? Authorized(CachedView? view, ConfigRights rights)
     {
-        if (view is null || !Known.TryRequireView(view.Selection, rights))
+        if (view is null || !Existence.TryRequireView(view.Selection, rights))
         {
             return null;
         }

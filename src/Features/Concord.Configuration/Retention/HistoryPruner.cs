@@ -100,13 +100,13 @@ public sealed class HistoryPruner(ConfigStore store, FleetInstances fleet)
         if (request.Environment.Length == 0)
         {
             state.Rights.Require(ConfigurationRight.Owner, application, "*");
-            Known.RequireApplication(state, application, "");
+            Existence.RequireApplication(state, application, "");
             return Environments(application);
         }
 
         var environment = state.Spelled(application, ConfigNames.Environment(request.Environment, "environment"));
         state.Rights.Require(ConfigurationRight.Owner, application, environment);
-        Known.RequireEnvironment(state, application, environment, "");
+        Existence.RequireEnvironment(state, application, environment, "");
         return [new(application, environment)];
 
         IEnumerable<Scope> Environments(string name) => state.Environments(name).Select(one => new Scope(name, one));

@@ -47,8 +47,8 @@ public sealed class PinnedReleases(ConfigStore store)
         if (request.Pinned)
         {
             store.Require(Feature.Pinning);
-            Known.RequireServed(state, application, environment);
-            Known.RequireRelease(state, release, "release");
+            Existence.RequireServed(state, application, environment);
+            Existence.RequireRelease(state, release, "release");
 
             // This throws if a part of the view is pruned already.
             ViewLayers.Of(state, new(application, environment, [path.Name], Labels.Empty, release));

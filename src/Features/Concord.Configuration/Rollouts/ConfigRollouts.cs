@@ -216,7 +216,7 @@ public sealed class ConfigRollouts(
             store.Require(Feature.ReleaseOutcomes);
             RequireVisible(
                 state,
-                Known.RequireRecord(state, release, "release").Items.Select(static one => one.ConfigPath)
+                Existence.RequireRecord(state, release, "release").Items.Select(static one => one.ConfigPath)
             );
             return state.Rights;
         }

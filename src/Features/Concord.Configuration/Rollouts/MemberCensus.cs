@@ -50,7 +50,7 @@ internal sealed class MemberCensus(ConfigStore store, ConfigHub hub, long releas
 
     private MemberList Scan(ConfigState state)
     {
-        var paths = Known
+        var paths = Existence
             .RequireRecord(state, release, "release")
             .Items.Select(static item => item.ConfigPath)
             .ToList();

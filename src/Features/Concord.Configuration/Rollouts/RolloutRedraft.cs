@@ -35,7 +35,7 @@ public static class RolloutRedraft
 
             using var batch = new DraftBatch(store, state, author);
             var drafted = new List<ConfigPath>();
-            foreach (var item in Known.RequireRecord(state, release, "release").Items)
+            foreach (var item in Existence.RequireRecord(state, release, "release").Items)
             {
                 var path = item.ConfigPath;
                 state.Rights.RequireRead(path);

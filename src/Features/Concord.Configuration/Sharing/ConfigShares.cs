@@ -112,7 +112,7 @@ public sealed class ConfigShares(ConfigStore store, ConfigStore server, FleetIns
 
     private static Shares Add(ConfigState state, Shares shares, Share share)
     {
-        Known.RequireApplication(state, share.Application, "");
+        Existence.RequireApplication(state, share.Application, "");
         if (shares.All.Any(one => IsSame(one, share)))
         {
             return shares;

@@ -137,7 +137,7 @@ public sealed class ConfigUndo(ConfigReleases releases)
             var targets = state.Spelled(order.Targets);
             var named =
                 order.Revert != 0 && targets.Count == 0
-                    ? Known.RequireRecord(state, order.Revert, "release").Items.Select(static one => one.ConfigPath)
+                    ? Existence.RequireRecord(state, order.Revert, "release").Items.Select(static one => one.ConfigPath)
                     : targets.SelectMany(one =>
                         state
                             .Heads(one.Application, one.Environment)

@@ -29,7 +29,7 @@ internal sealed class RevertPlanner(ConfigState state, IReadOnlyList<string> key
             TargetCheck.Require(targets, state);
         }
 
-        var record = Known.RequireRecord(state, release, "release");
+        var record = Existence.RequireRecord(state, release, "release");
         var items = record
             .Items.Where(item => targets.Count == 0 || targets.Any(one => one.Includes(item.ConfigPath)))
             .ToList();
@@ -90,7 +90,7 @@ internal sealed class RevertPlanner(ConfigState state, IReadOnlyList<string> key
         {
             { IsActive: true } => throw RolloutPolicy.Busy(rollout.Release, ""),
             { State: RolloutState.Aborted } => throw UndoTarget.Aborted(rollout),
-            { CompletedBy: > 0 } => Known.RequireRecord(state, rollout.CompletedBy, "release"),
+            { CompletedBy: > 0 } => Existence.RequireRecord(state, rollout.CompletedBy, "release"),
             _ => record,
         };
     }

@@ -21,7 +21,7 @@ internal sealed class SharedHistory(TimeProvider time) : IDisposable
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
-    private Dictionary<WatchFilter, Known> _ranges = [];
+    private Dictionary<WatchFilter, CachedChanges> _ranges = [];
     private ITimer? _expiry;
     private long _compactedRevision;
     private long _bytes;
@@ -46,15 +46,15 @@ internal sealed class SharedHistory(TimeProvider time) : IDisposable
         var end = view.Revision + 1;
         lock (_lock)
         {
-            if (view.CompactedRevision != _compactedRevision || !_ranges.TryGetValue(KeyOf(range), out var known))
+            if (view.CompactedRevision != _compactedRevision || !_ranges.TryGetValue(KeyOf(range), out var cached))
             {
                 return (from, end);
             }
 
-            var (next, gapEnd) = known.GapAfter(from, end);
-            for (int i = known.IndexOf(from), last = known.IndexOf(next); i < last; i++)
+            var (next, gapEnd) = cached.GapAfter(from, end);
+            for (int i = cached.IndexOf(from), last = cached.IndexOf(next); i < last; i++)
             {
-                var change = known.Changes[i];
+                var change = cached.Changes[i];
                 if (IsFull(changes, bytes) && change.ModRevision != changes[^1].ModRevision)
                 {
                     return (change.ModRevision, change.ModRevision);
@@ -87,12 +87,12 @@ internal sealed class SharedHistory(TimeProvider time) : IDisposable
                 return;
             }
 
-            if (!_ranges.TryGetValue(KeyOf(range), out var known))
+            if (!_ranges.TryGetValue(KeyOf(range), out var cached))
             {
-                _ranges[KeyOf(range)] = known = new();
+                _ranges[KeyOf(range)] = cached = new();
             }
 
-            known.Add(from, next, changes);
+            cached.Add(from, next, changes);
             _bytes += total;
             _expiry ??= time.CreateTimer(_ => Clear(), null, Lifetime, Timeout.InfiniteTimeSpan);
         }
@@ -115,7 +115,7 @@ internal sealed class SharedHistory(TimeProvider time) : IDisposable
         changes.Count >= WatchHistory.ChangesMax || bytes >= WatchHistory.BytesMax;
 
     /// <summary>The changes of one range in some intervals of revisions.</summary>
-    private sealed class Known
+    private sealed class CachedChanges
     {
         /// <summary>They neither overlap nor touch. Watches read on to the present, so few remain.</summary>
         private readonly List<(long From, long Next)> _intervals = new(1);

@@ -19,7 +19,7 @@ internal sealed class ImpactAnalysis(ChangeContext context)
 
     /// <summary>Those that get the change, and whether the caller may list them.</summary>
     private readonly List<(CountedInstance Instance, bool IsListed)> _served = [];
-    private readonly List<(string Id, bool IsListed)> _pinned = [];
+    private readonly List<(string Id, bool IsListed)> _onFixedRelease = [];
     private readonly Deletions _deletions = new(context);
     private readonly HashSet<MirroredView> _stoppedMirrors = [];
     private bool _hasGaps;
@@ -86,7 +86,7 @@ internal sealed class ImpactAnalysis(ChangeContext context)
                     .Where(static one => !one.Instance.CanBeCanary)
                     .Select(static one => (one.Instance.Id, one.IsListed))
             ),
-            Pinned = Tally.Of(_pinned),
+            OnFixedRelease = Tally.Of(_onFixedRelease),
             DeletedFor = _deletions.Followers,
             StoppedMirrors = Tally.Of(_stoppedMirrors.Select(one => (one.Name, context.Before.Rights.IsRoot))),
             Unconfirmed = context.Request is { DryRun: true, IsKillSwitch: false }
@@ -276,7 +276,7 @@ internal sealed class ImpactAnalysis(ChangeContext context)
 
         if (ReachedViews.IsReached(context, context.Followed.Newest(family.Key)))
         {
-            _pinned.AddRange(family.Select(one => (one.Id, MayList(family.Key))));
+            _onFixedRelease.AddRange(family.Select(one => (one.Id, MayList(family.Key))));
         }
     }
 

@@ -135,12 +135,12 @@ internal static class ImpactText
 
     private static IEnumerable<ImpactLine> Excluded(ChangeImpact impact, ChangeContext context)
     {
-        if (impact.Pinned is { Count: > 0 } pinned)
+        if (impact.OnFixedRelease is { Count: > 0 } instances)
         {
             yield return new(
                 "pinned",
                 context.Change.TurnsFlagOff,
-                $"{Counted(pinned.Count, "instance")} on a fixed release cannot get this change{Listed(pinned)}."
+                $"{Counted(instances.Count, "instance")} on a fixed release cannot get this change{Listed(instances)}."
             );
         }
 

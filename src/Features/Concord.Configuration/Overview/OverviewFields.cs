@@ -4,7 +4,7 @@ using Concord.Documents.Model;
 namespace Concord.Configuration.Overview;
 
 /// <summary>Checks the fields that the requests have in common.</summary>
-internal static class Asked
+internal static class OverviewFields
 {
     private const int ValueCharacters = 200;
 

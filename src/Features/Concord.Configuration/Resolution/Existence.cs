@@ -6,7 +6,7 @@ using Concord.Shared.Routing;
 namespace Concord.Configuration.Resolution;
 
 /// <summary>Refuses names that do not exist, and suggests the name that was probably meant.</summary>
-internal static class Known
+internal static class Existence
 {
     private const int NamesListed = 20;
 
@@ -92,7 +92,7 @@ internal static class Known
             );
     }
 
-    public static ConfigException Configuration(ConfigState state, ConfigPath path, string field)
+    public static ConfigException UnknownConfiguration(ConfigState state, ConfigPath path, string field)
     {
         RequireEnvironment(state, path.Application, path.Environment, field);
 

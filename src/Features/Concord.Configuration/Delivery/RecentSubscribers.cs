@@ -9,7 +9,7 @@ internal readonly record struct SubscriberKey(string User, string Instance, View
 /// <summary>Keeps instances listed between their requests. Thread-safe.</summary>
 /// <param name="dropped">Gets each item that expires, is replaced or does not fit.</param>
 /// <param name="expired">Gets an item that expires, while it is still listed.</param>
-internal sealed class Lingering<T>(TimeProvider time, Action<T> dropped, Action<T>? expired = null)
+internal sealed class RecentSubscribers<T>(TimeProvider time, Action<T> dropped, Action<T>? expired = null)
     where T : class
 {
     /// <summary>
