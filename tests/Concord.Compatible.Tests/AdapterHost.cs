@@ -32,7 +32,7 @@ internal sealed class AdapterHost(TestCluster cluster) : IAsyncDisposable
         var replicas = Enumerable.Range(0, members).Select(member => host.Server(member).Replica).ToList();
         var defers = host.Server().Services.GetRequiredService<ServerOptions>().DefersNewFeatures;
         await Wait.UntilAsync(
-            () => defers || replicas.All(static one => one.Has(Feature.AdapterRegistration)),
+            () => defers || replicas.All(static one => one.Has(Feature.NacosTokens)),
             "the members know each other"
         );
         if (secure)

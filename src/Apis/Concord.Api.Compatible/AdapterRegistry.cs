@@ -27,12 +27,8 @@ internal sealed class AdapterRegistry(
 
     public string Environment(string? named) => string.IsNullOrEmpty(named) ? options.Environment : named;
 
-    public async Task RegisterAsync(RequestContext request, Registration registration, int ttlSeconds = 0)
-    {
-        // An older member would drop the source when it changes the instance's state.
-        store.Require(Feature.AdapterRegistration);
-        await Writer(request).RegisterAsync(registration, 0, ttlSeconds, request.Cancellation);
-    }
+    public Task RegisterAsync(RequestContext request, Registration registration, int ttlSeconds = 0) =>
+        Writer(request).RegisterAsync(registration, 0, ttlSeconds, request.Cancellation);
 
     /// <summary>Begins or ends a maintenance that ends with the instance.</summary>
     /// <param name="mayBeOwn">The right to register the instance is enough.</param>

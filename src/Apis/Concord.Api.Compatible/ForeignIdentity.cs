@@ -52,7 +52,7 @@ internal sealed record ForeignIdentity(string Api, string Name, string Id, strin
 
     public RegistryInstance? FindIn(RegistryState state) => state.Instance(Service, IdIn(state));
 
-    /// <summary>Earlier versions stored no scope. Between APIs, only named environments count.</summary>
+    /// <summary>A stored source may have no scope. Between APIs, only named environments count.</summary>
     private bool IsOfOtherScope(RegistryInstance? instance) =>
         instance?.Record.Source is { } source && source.Api == Api
             ? source.Scope is { } scope

@@ -48,18 +48,6 @@ internal sealed class AuthService(
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
     {
         var (view, _, _) = await ReadAsCallerAsync(context).ConfigureAwait(false);
-
-        // Earlier agents take an answer as proof that they are root, and would keep cached answers after a loss of
-        // rights. Only the name of their gRPC library tells them from other clients. The JSON gateway uses it too.
-        var http = context.GetHttpContext();
-        if (
-            !ForwardedClient.IsWithin(http)
-            && http.Request.Headers.UserAgent.ToString().StartsWith("grpc-dotnet/", StringComparison.Ordinal)
-        )
-        {
-            view.RequireRoot(context);
-        }
-
         return new()
         {
             Header = store.Header(view.Revision),

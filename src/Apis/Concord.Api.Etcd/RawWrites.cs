@@ -1,6 +1,5 @@
 using System.Text;
 using Concord.AccessControl;
-using Concord.Connectors;
 using Concord.Http.InProcess;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
@@ -58,50 +57,12 @@ internal static class RawWrites
             : range.Contains(AuthNames.Reserved.Start.Span) || AuthNames.Reserved.Contains(range.Start.Span);
 
     private static AuditEvent EventOf(List<Operation> writes, Caller? caller, HttpContext? http) =>
-        (OfClientCommand(writes) ?? OfKeys(writes)) with
+        OfKeys(writes) with
         {
             User = caller?.User ?? "",
             Address = http is null ? "" : ForwardedClient.AddressOf(http),
             Options = new(IsRawWrite: true),
         };
-
-    /// <summary>Earlier versions of the commands for mirrors and engines write keys.</summary>
-    private static AuditEvent? OfClientCommand(List<Operation> writes)
-    {
-        if (
-            !writes.TrueForAll(IsSingle)
-            || writes.FindAll(static one => !IsBelow(MirrorRecords.StatePrefix, one)) is not [var write]
-        )
-        {
-            return null;
-        }
-
-        if (
-            write is PutOperation move
-            && KeysOf(move) == EngineRecords.MoveKey
-            && EngineRecords.DecodeMove(move.Value.Span) is { } wish
-        )
-        {
-            return new("engine.move", wish.Url.Length > 0 ? MirrorStores.Show(wish.Url) : "the servers");
-        }
-
-        if (!IsBelow(MirrorRecords.Prefix, write))
-        {
-            return null;
-        }
-
-        var name = KeysOf(write)[MirrorRecords.Prefix.Length..];
-        return write is not PutOperation put ? new("mirror.remove", name)
-            : MirrorRecords.DecodeRecord(put.Value.Span) is { } mirror
-                ? new("mirror.set", name)
-                {
-                    Detail = $"{mirror.Application}/{mirror.Environment} to {MirrorStores.Show(mirror.Url)}",
-                }
-            : null;
-    }
-
-    private static bool IsBelow(string prefix, Operation write) =>
-        KeysOf(write).StartsWith(prefix, StringComparison.Ordinal);
 
     private static AuditEvent OfKeys(List<Operation> writes)
     {
@@ -111,8 +72,6 @@ internal static class RawWrites
             ? new(puts == 1 ? "kv.put" : "kv.delete", keys)
             : new("kv.transaction", keys) { Detail = $"puts: {puts}, deletes: {writes.Count - puts}" };
     }
-
-    private static bool IsSingle(Operation write) => write is not DeleteOperation { Range.IsSingle: false };
 
     private static string KeysOf(Operation write) =>
         AuthAudit.Describe(write is PutOperation put ? KeyRange.Single(put.Key) : ((DeleteOperation)write).Range);

@@ -23,8 +23,7 @@ internal sealed class HostChecks : BackgroundService
     private const int SignInsMax = 3;
 
     /// <summary>
-    /// The pause after a refusal. It is long, because the cause stays: the servers have an older version, or a
-    /// permission is missing.
+    /// The pause after a refusal. It is long, because the cause stays: for example, a permission is missing.
     /// </summary>
     private static readonly TimeSpan RetryRefused = TimeSpan.FromSeconds(30);
 

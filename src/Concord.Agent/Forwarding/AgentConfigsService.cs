@@ -97,7 +97,7 @@ internal sealed class AgentConfigsService(
                 && outage.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded
             )
         {
-            // A view without secrets is the same for people and services. Earlier versions saved only the latter.
+            // A view without secrets is the same for people and services. Perhaps only a service has asked.
             var forService = new GetEffectiveRequest(request) { Secrets = SecretAccess.Deliver };
             var saved = await store.RecallAsync(
                 "GetEffective",

@@ -16,7 +16,7 @@ namespace Concord.Cli.AccessFiles;
 /// <summary>Reads access files, and checks all that needs no server.</summary>
 internal sealed class AccessReader
 {
-    /// <summary>Releases before 0.5 ignore files at the top of a directory, and no application is a file.</summary>
+    /// <summary>It is at the top of the directory, where no file can be an application.</summary>
     public const string FileName = "concord-access.yaml";
 
     private readonly AccessSet _set = new();

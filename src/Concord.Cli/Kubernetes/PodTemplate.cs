@@ -83,7 +83,7 @@ internal sealed record PodTemplate(string Manifest, SecretReference Referenced, 
         Fingerprint == FingerprintOf(SpecWith(Referenced, keys, options, stamp)) || KeepsEnvFrom(options);
 
     /// <summary>
-    /// The entry of 0.4 stays as long as no manifest wants its list. Release references would make Kubernetes refuse
+    /// Format 1's entry stays as long as no manifest wants its list. Release references would make Kubernetes refuse
     /// manifests that it took before: those that add an <c>env</c> entry with the name of a setting.
     /// </summary>
     public bool KeepsEnvFrom(WorkloadOptions options)

@@ -35,7 +35,7 @@ internal sealed record SyncState(
 {
     public const string Annotation = WorkloadOptions.Domain + "state";
 
-    /// <summary>0.4 wrote format 1. It must refuse format 2, because it would not replace release references.</summary>
+    /// <summary>Format 1 of release 0.4 is read too. Its workloads get their settings from envFrom.</summary>
     public const int PresentFormat = 2;
 
     /// <summary>What the template should have. Null before the first settings.</summary>

@@ -97,8 +97,6 @@ internal sealed class VersionSecrets(ConcordClient client, WorkloadEvents events
             document.Version == settings.Version
             && (masked.Version, masked.Release) == (document.Version, document.Release)
             ? (document.Rendered, masked.Rendered)
-            : throw new ConcordUnavailableException(
-                $"The server did not send the file of release {settings.Release}. If this repeats, update the servers."
-            );
+            : throw new ConcordUnavailableException($"The server did not send the file of release {settings.Release}.");
     }
 }

@@ -27,6 +27,6 @@ internal sealed record WorkloadKind(string Name, string? Group, string[]? Templa
 
     public string Resource => $"{Name.ToLowerInvariant()}s";
 
-    /// <summary>A Role from 0.4 does not allow it.</summary>
+    /// <summary>The sync's Role need not allow it.</summary>
     public bool IsOptional => this != Deployment && this != StatefulSet;
 }

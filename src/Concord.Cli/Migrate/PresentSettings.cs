@@ -87,7 +87,7 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
 
     /// <summary>
     /// Some of the plan's applications exist, but no foreign name refers to any of them. So the same export may have
-    /// been migrated without names, as version 0.3 did.
+    /// been migrated without names.
     /// </summary>
     public bool MayBeMerged(MigrationPlan plan)
     {

@@ -98,8 +98,8 @@ public sealed class ConfigCacheFile
                 < content.Settings.Count
             )
             {
-                // If the spelling of a key had changed, earlier versions stored both spellings, the former one with its
-                // old value. Without a version, the server sends the whole view, and the file becomes correct.
+                // The file has a key in two spellings, and only the server knows which value is right. Without a
+                // version, the server sends the whole view, and the file becomes correct.
                 content.Version = "";
             }
 

@@ -124,7 +124,9 @@ internal sealed class AdministrationService(
         var answer = new GetVersionsResponse
         {
             Version = ServerVersion.Product,
-            DataNeeds = store.View.Audit.Level?.Release() ?? "",
+            DataNeeds = FeatureLevels
+                .All.Last(level => level <= FeatureLevels.Baseline || store.View.HasPermanently(level))
+                .Release(),
             UpgradesTo = FeatureLevels.Newest.Release(),
             WaitsFor = { options.DefersNewFeatures && waitsFor.Count > 0 ? [options.Name] : waitsFor },
         };

@@ -375,7 +375,7 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
             // The store is still getting the data, or a server has to come back.
             await TellErrorAsync(coming.IsNone ? error.Message : Engine?.Problem).ConfigureAwait(false);
         }
-        catch (StoreException error) when (error.Failure is StoreFailure.InvalidChange or StoreFailure.MembersOutdated)
+        catch (StoreException error) when (error.Failure is StoreFailure.InvalidChange)
         {
             await TellErrorAsync(error.Message).ConfigureAwait(false);
         }
@@ -429,14 +429,6 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
     /// <summary>Prepares the store, tells all servers about it, and adds it as a member without a vote.</summary>
     private async Task BeginAsync(EngineMove move, EngineState? state, CancellationToken cancellation)
     {
-        if (replica.MembersWithoutStores is { Count: > 0 } old)
-        {
-            throw new VoterStoreException(
-                $"An earlier version runs on {string.Join(" and ", old.Select(static member => $"member {member}"))}, "
-                    + $"and it cannot work with a store: update all servers first."
-            );
-        }
-
         // Two leaders, one after the other, may both have prepared the store.
         if (
             state is not { Store: > 0, IsDone: false }
@@ -490,11 +482,6 @@ internal sealed class EngineKeeper(LocalReplica replica, ServerOptions options, 
         await store
             .ChooseAsync(move.AcceptsFailover, options.AcceptsVolatileEngine, cancellation)
             .ConfigureAwait(false);
-        if (store.Address.NeedsNewFeatures)
-        {
-            replica.Require(Feature.StoreConnections);
-        }
-
         if (
             Get(EngineRecords.MoveKey) is { } own
             && await store.Store.HasAsync(own.Key, own.ModRevision, cancellation).ConfigureAwait(false)

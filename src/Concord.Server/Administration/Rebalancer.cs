@@ -19,7 +19,7 @@ internal sealed partial class Rebalancer(
     ILogger<Rebalancer> logger
 ) : BackgroundService
 {
-    /// <summary>Field 20 of the answer between members, a varint. Earlier versions skip it.</summary>
+    /// <summary>Field 20 of the answer between members, a varint.</summary>
     private const uint CountTag = 20 << 3;
 
     private const int SecondsPerRound = 5;

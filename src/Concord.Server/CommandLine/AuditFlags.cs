@@ -32,8 +32,7 @@ internal static class AuditFlags
         new(
             "defer-new-features",
             "",
-            "Keep a downgrade possible: the cluster refuses the features that are newer than its data. "
-                + "New data then has no audit log",
+            "Keep a downgrade to the previous release possible: the features of this release stay off",
             o => o.DefersNewFeatures ? "true" : "false",
             static (ref o, text) =>
                 FlagValue.OneOf(text, ["true", "false"], ref o, static (o, v) =>

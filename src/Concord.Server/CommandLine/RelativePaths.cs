@@ -31,8 +31,8 @@ internal static class RelativePaths
     }
 
     /// <summary>
-    /// etcd, and Concord before 0.6, took paths from the working directory. A file that has moved is reported as
-    /// missing, but a directory would be created empty.
+    /// A file written for etcd may mean paths relative to the working directory. A file that is not found is
+    /// reported as missing, but a directory would be created empty.
     /// </summary>
     /// <returns>The problem with its remedy, or null.</returns>
     public static string? FindLeftBehind(ServerFlag flag, string text, string folder, string workingDirectory)

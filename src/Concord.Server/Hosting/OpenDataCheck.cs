@@ -54,7 +54,7 @@ internal sealed class OpenDataCheck(
         }
     }
 
-    /// <summary>It asks as a client, because the members of earlier releases do not tell this to their peers.</summary>
+    /// <summary>It asks as a client, because members do not tell this to their peers.</summary>
     private async Task<bool> SaysOffAsync(string url)
     {
         using var handler = OutgoingHttp.Handler();

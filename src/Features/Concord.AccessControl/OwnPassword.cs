@@ -10,7 +10,6 @@ public sealed class OwnPassword(IStore store, PasswordVerifier passwords, AuthWr
     public async Task ChangeAsync(RequestContext request, string current, string chosen)
     {
         var state = (await store.ReadAsync(request.Cancellation)).Auth;
-        store.Require(Feature.OwnPassword);
         if (state.User(request.Caller?.User ?? "") is not { HasNoPassword: false } user)
         {
             throw IdentityException.Invalid("", "The caller has no password.", "Sign in with a name and a password.");

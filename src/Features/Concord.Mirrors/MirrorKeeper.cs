@@ -150,7 +150,7 @@ public sealed class MirrorKeeper(
             {
                 RequireOriginal(original);
                 RequirePlace(state);
-                MirrorTargets.Require(options, record.Url, keys);
+                MirrorTargets.Require(options, record.Url, keys.View.Auth.IsEnabled);
                 writer ??= new(
                     reader,
                     await IdentifyAsync(cancellation).ConfigureAwait(false),

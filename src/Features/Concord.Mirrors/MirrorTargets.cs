@@ -1,6 +1,5 @@
 using Concord.Connectors;
 using Concord.Settings;
-using Concord.Store;
 
 namespace Concord.Mirrors;
 
@@ -14,22 +13,6 @@ internal static class MirrorTargets
     /// <summary>Opens the store with the certificates for mirrors. It follows Redis only to allowed hosts.</summary>
     public static IMirrorStore Open(ServerOptions options, MirrorRecord record) =>
         MirrorStores.Open(record.Url, record.Key, TlsOf(options), host => RequireHost(options, host));
-
-    /// <exception cref="MirrorException">The server must not connect there, or the next leader could not.</exception>
-    public static void Require(ServerOptions options, string url, IStore store)
-    {
-        Require(options, url, store.View.Auth.IsEnabled);
-        if (
-            store.MembersWithout(Feature.StoreConnections.Level) is { Count: > 0 } members
-            && MirrorStores.NeedsNewFeatures(url, TlsOf(options))
-        )
-        {
-            throw new MirrorException(
-                "Sentinels, several Redis hosts and client certificates need this version on all members.",
-                $"These are older, unreachable or started with --defer-new-features: {string.Join(", ", members)}."
-            );
-        }
-    }
 
     /// <exception cref="MirrorException">The server must not connect there.</exception>
     public static void Require(ServerOptions options, string url, bool isAccessChecked)

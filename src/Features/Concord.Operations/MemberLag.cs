@@ -9,7 +9,7 @@ namespace Concord.Operations;
 /// <param name="applied">The applied index of this member.</param>
 public sealed class MemberLag(Func<long> applied)
 {
-    /// <summary>Field 15 of protobuf, with 64 bits. A member of an older version skips it.</summary>
+    /// <summary>Field 15 of protobuf, with 64 bits.</summary>
     private const byte Tag = (15 << 3) | 1;
 
     private const int PrefixBytes = 1 + sizeof(long);

@@ -84,7 +84,7 @@ public sealed record RegionList(
 public readonly record struct RegionEpoch(long Number, string Region, bool IsStopped)
 {
     /// <summary>
-    /// An operator has told the cluster to decide without other regions. Earlier versions read this as stopped.
+    /// An operator has told the cluster to decide without other regions.
     /// </summary>
     public bool IsAlone { get; init; }
 
@@ -129,7 +129,7 @@ public sealed record SharedRelease(
     /// <summary>The name of the environment in that region. If it is null, the name of the value gives it.</summary>
     public string? Environment { get; init; }
 
-    /// <summary>The id of that region. Null if an earlier version has made the release.</summary>
+    /// <summary>The id of that region. A stored release may lack it.</summary>
     public string? RegionId { get; init; }
 
     /// <summary>The revision at which that region has read the documents.</summary>
@@ -140,7 +140,7 @@ public sealed record SharedRelease(
 
     /// <summary>
     /// By <see cref="SharedClearance.NameOf"/>: that of the release that made or removed each document. Null if none
-    /// has one, or if an earlier version has made the release.
+    /// has one, or if the stored release lacks the field.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, Clearance?>? Clearances { get; init; }

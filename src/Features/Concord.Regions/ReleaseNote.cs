@@ -22,7 +22,7 @@ internal readonly record struct ReleaseNote(string Target, long NotedAt, long Re
     public TransactionOperation Own(long version) =>
         Write(version, new PutOperation(KnownValues.Bytes(OwnKey(Target)), KnownValues.Text(ReplacedAt)));
 
-    /// <summary>This key counts only if it was written with the note, because earlier builds do not write it.</summary>
+    /// <summary>This key counts only if it was written with the note, because a note may be written alone.</summary>
     private static string OwnKey(string target) => $"{RegionKeys.Followed}{target}/own";
 
     private TransactionOperation Write(long version, params Operation[] more)

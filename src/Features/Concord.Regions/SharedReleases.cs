@@ -458,7 +458,7 @@ public sealed class SharedReleases(
             Document
         );
 
-    /// <summary>The other region has published it, perhaps with an earlier version that had fewer limits.</summary>
+    /// <summary>The other region has published it, so the limits for new documents do not apply.</summary>
     internal static ConfigDocument Document(SharedDocument document) =>
         new(Enum.Parse<ConfigFormat>(document.Format), document.Content)
         {

@@ -3,7 +3,6 @@ using Concord.Registry.Model;
 using Concord.Registry.Planning;
 using Concord.Registry.Records;
 using Concord.Registry.Views;
-using Concord.Store;
 
 namespace Concord.Registry;
 
@@ -104,16 +103,8 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
                 Now,
                 Room
             );
-            if (registration is { Persistent: true, Environment.Length: > 0 })
-            {
-                // An older member drops the field when it changes a record, and nobody would register this one again.
-                store.Require(Feature.PersistentEnvironments);
-            }
-
             if (registration.Checks is { } checks)
             {
-                // An older member would not run the list, and would drop it when it changes the record.
-                store.Require(Feature.CheckLists);
                 foreach (var check in checks.Where(static one => one.Check.Kind == HealthCheckKind.Ttl))
                 {
                     var own = await store.GrantAsync(check.Check.TtlSeconds, cancellation, plan.IsAboutKnown);
@@ -337,21 +328,13 @@ public sealed class RegistryWriter(RegistryStore store, TimeProvider time)
         string id,
         InstanceOverride? wanted,
         CancellationToken cancellation
-    )
-    {
-        if (wanted is not null)
-        {
-            // An older member would drop it when the instance registers again.
-            store.Require(Feature.InstanceOverrides);
-        }
-
-        return WriteAsync(
+    ) =>
+        WriteAsync(
             state => DrainPlanner.Override(state, service, id, wanted, Room),
             $"{service}/{id}",
             cancellation,
             new("instance.override", $"{service}/{id}") { Detail = wanted is null ? "off" : "on" }
         );
-    }
 
     /// <summary>Makes an instance passing if it is critical by its own report. A drain stays.</summary>
     public Task<long?> HealAsync(string service, string id, CancellationToken cancellation) =>

@@ -54,7 +54,7 @@ public sealed class HealthProbes(AdmissionControl admission, CheckTargets target
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (check.Target.Length > TargetCharactersMax)
         {
-            // An earlier version or a direct write of the key can have stored such a check.
+            // A stored check may not have been validated, for example after a direct write of the key.
             return ProbeResult.Critical($"the URL of the check has more than {TargetCharactersMax} characters");
         }
 

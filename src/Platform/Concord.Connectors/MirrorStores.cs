@@ -41,10 +41,6 @@ public static class MirrorStores
 
     public static bool IsSecure(string url) => url.StartsWith(KindOf(url) + "s", StringComparison.Ordinal);
 
-    /// <summary>Whether members of the previous version could not use this store.</summary>
-    public static bool NeedsNewFeatures(string url, StoreTls tls) =>
-        RedisAddress.Parse(url, out _) is { Master: not null } or { Servers.Count: > 1 } || tls.HasIdentityFor(url);
-
     /// <summary>Whether services of that store may read one document with all settings.</summary>
     public static bool HoldDocuments(string url) => KindOf(url) == "zookeeper";
 

@@ -31,14 +31,12 @@ public sealed record MemberMetadata(string Role)
     public bool Checks { get; init; }
 
     /// <summary>
-    /// The user of an agent that runs checks. Its rights decide which instances these are. Earlier versions do not
-    /// tell it.
+    /// The user of an agent that runs checks. Its rights decide which instances these are.
     /// </summary>
     public string? User { get; init; }
 
     /// <summary>
     /// When this run of the member began, in Unix milliseconds. If two runs have the same name, the later one keeps it.
-    /// It is 0 for earlier versions, which do not tell it.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Started { get; init; }

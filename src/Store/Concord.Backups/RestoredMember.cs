@@ -20,7 +20,7 @@ public sealed record RestoredMember(MemberIdentity Identity, Membership Membersh
         var view = space.Publish();
         var ledger = BackupLedger.Of(view);
 
-        // What earlier releases could restore keeps its id, because the hosts may have different releases.
+        // A backup without a ledger keeps the id, so that all hosts agree on it whichever release restores it.
         var keepsId = ledger is null && origin != founder.ClusterId;
         var identity = founder with
         {

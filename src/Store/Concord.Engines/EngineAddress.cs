@@ -16,9 +16,6 @@ public sealed record EngineAddress(string Url)
     /// <summary>The value of <c>--engine-tls</c>. Each server has its own, so it is not stored with the URL.</summary>
     public string TlsDirectories { get; init; } = "";
 
-    /// <inheritdoc cref="MirrorStores.NeedsNewFeatures"/>
-    public bool NeedsNewFeatures => MirrorStores.NeedsNewFeatures(Url, Tls);
-
     private StoreTls Tls => new("--engine-tls", TlsDirectories);
 
     /// <summary>Returns the address, or null and what is wrong with the text.</summary>

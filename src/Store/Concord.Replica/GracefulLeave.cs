@@ -21,7 +21,7 @@ internal sealed class GracefulLeave(IPeerNetwork network)
     {
         _done = done;
         var leaving = new PeerMessage.Leaving();
-        _waitingFor.UnionWith(network.ReceiversOf(leaving).Where(member => network.Send(member, leaving, Bytes)));
+        _waitingFor.UnionWith(network.ConnectedMembers.Where(member => network.Send(member, leaving, Bytes)));
         EndIfAllAnswered();
     }
 

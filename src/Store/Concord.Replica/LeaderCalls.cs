@@ -340,7 +340,7 @@ internal sealed class LeaderCalls
 
         if (_unanswered is { } call)
         {
-            // The reply may be lost. Every version answers this harmless question, after all earlier commands.
+            // The reply may be lost. The leader answers this harmless question after all earlier commands.
             _network!.Send(call.Leader, new PeerMessage.LeaseCall(call.Number, default, Renew: false), LeaseCallBytes);
         }
     }
@@ -429,19 +429,8 @@ internal sealed class LeaderCalls
             default:
                 const int ChangeBytes = 4096;
                 var change = request.Change!;
-                var news = new PeerMessage.Change(number, change.Changes, change.Mode, change.News)
-                {
-                    LeavesOut = true,
-                };
-
-                // A leader of an earlier version would erase the omitted fields, so it gets all fields.
-                var isUnderstood = _network?.ReceiversOf(news).Contains(leader) == true;
-                return TrySend(
-                    leader,
-                    number,
-                    isUnderstood ? news : news with { Info = change.Info, LeavesOut = false },
-                    ChangeBytes
-                );
+                var news = new PeerMessage.Change(number, change.Changes, change.Mode, change.News);
+                return TrySend(leader, number, news, ChangeBytes);
         }
     }
 

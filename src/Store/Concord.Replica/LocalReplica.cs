@@ -94,9 +94,6 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     internal bool IsConnected(MemberId member) => _engine.Network?.IsConnected(member) ?? false;
 
-    /// <summary>The connected members whose release does not know stores that vote.</summary>
-    internal IReadOnlyList<MemberId> MembersWithoutStores => _engine.Network?.OlderThan(PeerVersions.WithStores) ?? [];
-
     /// <summary>Calls in progress.</summary>
     public int Pending => _shared.Pending;
 
@@ -125,7 +122,7 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
     public bool IsAlone => Members.Count <= 1;
 
     public IReadOnlyList<string> MembersWithout(FeatureLevel level) =>
-        IsPermanent(level)
+        level <= FeatureLevels.Baseline || View.HasPermanently(level)
             ? []
             :
             [
@@ -352,12 +349,8 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             > voters.Count / 2;
     }
 
-    /// <summary>An older member stops at the first audit entry of a level, so from then on there is none.</summary>
-    private bool IsPermanent(FeatureLevel level) => View.Audit.Level >= level;
-
-    /// <summary>The highest level that all members have. Null if one has none.</summary>
-    private FeatureLevel? SharedLevel() =>
-        FeatureLevels.All.Where(level => MembersWithout(level).Count == 0).Max(static level => (FeatureLevel?)level);
+    /// <summary>The highest level that all members have.</summary>
+    private FeatureLevel SharedLevel() => FeatureLevels.All.Last(level => MembersWithout(level).Count == 0);
 
     /// <summary>A member that has never started holds nothing back: it has no version yet.</summary>
     private bool MayLack(ClusterMember member, FeatureLevel level)
@@ -381,16 +374,13 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             await ReadAsync(cancellation).ConfigureAwait(false);
         }
 
-        var audit = SharedLevel() is { } level ? AuditStamp.Apply(command.Audit!, _options, level) : null;
+        var audit = AuditStamp.Apply(command.Audit!, _options, SharedLevel());
         return await Enqueue(command with { Audit = audit }, isBrief: false, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>For a command above the request limit. Engines and older leaders take no bulk writes.</summary>
+    /// <summary>For a command above the request limit. Engines take no bulk writes.</summary>
     private StoreException? SizeRefusal(Command command, int bytes) =>
-        command is not WriteCommand { IsBulk: true }
-        || _options.BulkBytesMax <= _requestBytesMax
-        || _hasVoterStore
-        || !this.Has(Feature.BulkWrites)
+        command is not WriteCommand { IsBulk: true } || _options.BulkBytesMax <= _requestBytesMax || _hasVoterStore
             ? StoreFailures.TooLarge(bytes, _requestBytesMax)
         : bytes > _options.BulkBytesMax
             ? new(
@@ -485,13 +475,11 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
             );
         }
 
-        var call = new MembershipCall(changes, JointMode.Auto, info)
-        {
-            News = info.ToDictionary(
-                static one => one.Key,
-                one => known.TryGetValue(one.Key, out var before) ? one.Value.ChangesSince(before) : one.Value
-            ),
-        };
+        var news = info.ToDictionary(
+            static one => one.Key,
+            one => known.TryGetValue(one.Key, out var before) ? one.Value.ChangesSince(before) : one.Value
+        );
+        var call = new MembershipCall(changes, JointMode.Auto, news);
         await Submit(ReplicaRequest<bool>.Of(call), cancellation).ConfigureAwait(false);
     }
 

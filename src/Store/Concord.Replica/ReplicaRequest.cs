@@ -16,19 +16,14 @@ internal enum RequestKind : byte
 }
 
 /// <summary>A change of the cluster's members, or of their names and addresses.</summary>
-/// <param name="Info">The complete names and addresses that the members should have.</param>
+/// <param name="News">
+/// Only the names and addresses that the caller changes. Somebody else may change the others at the same time.
+/// </param>
 internal sealed record MembershipCall(
     IReadOnlyList<MemberChange> Changes,
     JointMode Mode,
-    IReadOnlyDictionary<MemberId, MemberInfo> Info
-)
-{
-    /// <summary>
-    /// <see cref="Info"/> without the values that the caller does not change. Somebody else may change those at the
-    /// same time.
-    /// </summary>
-    public IReadOnlyDictionary<MemberId, MemberInfo> News { get; init; } = Info;
-}
+    IReadOnlyDictionary<MemberId, MemberInfo> News
+);
 
 /// <summary>One call to the replica. It goes from the caller's thread to the loop and back.</summary>
 internal abstract class ReplicaRequest

@@ -144,7 +144,7 @@ public static class MemberFile
 }
 
 /// <summary>The fields of the file. Loading .NET's serializer for them would take a twentieth of a start.</summary>
-/// <param name="HasDefaultRetention">Optional and outside the checksum, so that older versions read the file.</param>
+/// <param name="HasDefaultRetention">Optional and outside the checksum, because the first format lacks it.</param>
 internal sealed record MemberDocument(
     int FormatVersion,
     string? ClusterId,

@@ -98,8 +98,8 @@ internal sealed class StorageRecovery(
         }
     }
 
-    // A commit index is stored together with the entries that it covers, or after them. Earlier versions made one
-    // exception: they wrote a received snapshot with the commit index of entries that followed a moment later. A crash
+    // A commit index is stored together with the entries that it covers, or after them. Existing logs have one
+    // exception: a received snapshot with the commit index of entries that followed a moment later. A crash
     // in that moment left a log without any entry after the snapshot. These entries were not acknowledged, and the
     // leader sends them again.
     private static HardState CheckedHardState(LogContents log, StorageOptions options)

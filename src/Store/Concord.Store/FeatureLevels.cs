@@ -18,6 +18,12 @@ public static class FeatureLevels
 
     public static FeatureLevel Newest => All[^1];
 
+    /// <summary>
+    /// The level of the previous release. Members below it are refused, so its features need no gates, whatever level
+    /// the stored data has.
+    /// </summary>
+    public static FeatureLevel Baseline => FeatureLevel.Fifth;
+
     /// <summary>The first release that has the level, without its patch number.</summary>
     public static string Release(this FeatureLevel level) => Rows[level].Release;
 

@@ -30,7 +30,7 @@ public interface ICluster
     /// Asks the other members for information that is not in the store. Returns the answers by member name; null for
     /// members that have not answered when the call is cancelled.
     /// </summary>
-    /// <param name="question">It must be empty unless all members know the new features.</param>
+    /// <param name="question">A new kind of question must wait for its <see cref="Feature"/>.</param>
     Task<IReadOnlyList<(string Member, ReadOnlyMemory<byte>? Told)>> AskOthersAsync(
         string question,
         CancellationToken cancellation

@@ -3,15 +3,15 @@ using Concord.Mvcc;
 namespace Concord.Store;
 
 /// <summary>
-/// Holds back data that an earlier release would misread, until all members know it. Ask after catching up. The
+/// Holds back data that the previous release would misread, until all members know it. Ask after catching up. The
 /// reasons are in docs/design/0009-versions-side-by-side.md.
 /// </summary>
 public static class NewFeatures
 {
     public static bool Has(this IStore store, Feature feature) => store.MembersWithout(feature.Level).Count == 0;
 
-    /// <summary>True if no member without the feature can ever open this data again.</summary>
-    public static bool HasPermanently(this KeySpaceView view, Feature feature) => view.Audit.Level >= feature.Level;
+    /// <summary>True if no member below the level can ever open this data again.</summary>
+    public static bool HasPermanently(this KeySpaceView view, FeatureLevel level) => view.Audit.Level >= level;
 
     /// <exception cref="StoreException">A member may not know the feature.</exception>
     public static void Require(this IStore store, Feature feature)

@@ -303,9 +303,7 @@ public sealed class AuthServiceTests
         await RefusedAsync(Denied, Text, () => alice.RoleGetAsync(new() { Role = "other" }).ResponseAsync);
         await RefusedAsync(Denied, Text, () => alice.UserListAsync(new()).ResponseAsync);
         await RefusedAsync(Denied, Text, () => alice.AuthDisableAsync(new()).ResponseAsync);
-
-        // Earlier agents rely on this refusal, which only callers with their gRPC library get.
-        await RefusedAsync(Denied, Text, () => alice.AuthStatusAsync(new()).ResponseAsync);
+        Assert.True((await alice.AuthStatusAsync(new())).Enabled);
         await RefusedAsync(Denied, Text, () =>
             alice.UserGrantRoleAsync(new() { User = "alice", Role = "root" }).ResponseAsync
         );

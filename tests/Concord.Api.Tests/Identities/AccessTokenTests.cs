@@ -5,7 +5,6 @@ using Concord.AccessControl;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Protocol.Etcd;
-using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Grpc.Core;
 using static Concord.Tests.Etcd.EtcdServer;
@@ -169,20 +168,6 @@ public sealed class AccessTokenTests : IdentityTestBase
         await RefusedAsync(StatusCode.InvalidArgument, Root.Identities.CreateTokenAsync("b", ["r"], TimeSpan.MaxValue));
 
         Assert.Equal(before, Store.View.Auth.Changes);
-    }
-
-    [Fact]
-    public async Task Tokens_wait_for_all_members()
-    {
-        await using var server = await AuthServer.EnabledAsync(static options =>
-            options with
-            {
-                DefersNewFeatures = true,
-            }
-        );
-        await using var root = server.Client("root", "root");
-
-        await RefusedAsync(StatusCode.FailedPrecondition, root.Identities.CreateTokenAsync("ci", ["r"]));
     }
 
     /// <summary>As a bearer token for REST, as a password for etcd's JSON API, and on the Redis port.</summary>

@@ -75,23 +75,6 @@ public sealed class AccessCommandTests
     }
 
     [Fact]
-    public async Task During_an_upgrade_plain_rights_are_granted_and_patterns_are_refused()
-    {
-        await using var server = await AuthServer.StartAsync(static options =>
-            options with
-            {
-                DefersNewFeatures = true,
-            }
-        );
-        await OkAsync(server, "role", "add", "r");
-
-        await OkAsync(server, "role", "grant-config", "r", "read", "orders");
-        await OkAsync(server, "role", "revoke-config", "r", "orders");
-
-        Assert.NotEqual(0, (await RunAsync(server, "role", "grant-config", "r", "read", "*/dev")).ExitCode);
-    }
-
-    [Fact]
     public async Task From_a_free_server_to_one_where_an_application_reads_its_own_configuration()
     {
         await using var server = await AuthServer.StartAsync();

@@ -47,7 +47,7 @@ public sealed class ConfigCacheFileTests : IDisposable
         Assert.Equal(Snapshot.Problems, loaded.Problems);
     }
 
-    /// <summary>Older clients kept both spellings of a key. Only the server knows which value is right.</summary>
+    /// <summary>A stored file may have both spellings of a key. Only the server knows which value is right.</summary>
     [Fact]
     public void A_file_with_two_spellings_of_a_key_has_no_version_to_go_on_from()
     {

@@ -60,7 +60,7 @@ public sealed class KeyMappingTests
     }
 
     /// <summary>
-    /// An environment may write a key with other capital letters than the defaults. Older servers report only the new
+    /// An environment may write a key with other capital letters than the defaults. A delta may have only the new
     /// spelling. The old one must not stay with its old value.
     /// </summary>
     [Theory]

@@ -24,7 +24,7 @@ public sealed class CheckAddressTests
 
         var registration = new ServiceDefinition("a", Address: address, Check: check)
             .Read(node, "")
-            .With(check.ToCheck("separate", maySkipVerify: true));
+            .With(check.ToCheck("separate"));
 
         Assert.Equal([expected, expected], registration.Checks.Select(static one => one.Run.Check.Target));
     }
@@ -41,21 +41,11 @@ public sealed class CheckAddressTests
             Header: header is null ? null : new() { ["authorization"] = [Basic(header)] }
         );
 
-        var check = definition.ToCheck("a", maySkipVerify: true);
+        var check = definition.ToCheck("a");
 
         Assert.Equal((target, Basic(sent)), (check.Run.Check.Target, Assert.Single(check.Request!.Headers).Value));
 
         static string Basic(string pair) => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(pair))}";
-    }
-
-    [Fact]
-    public void TLSSkipVerify_is_accepted_but_not_stored_until_all_members_know_it()
-    {
-        var service = new ServiceDefinition("a", Check: new(HTTP: "https://a.test", TLSSkipVerify: true));
-
-        var registration = service.Read("192.0.2.1", "", maySkipVerify: false).ToRegistration();
-
-        Assert.Equal(("https://a.test/", 0), (registration.Check?.Target, registration.CheckRequests.Count));
     }
 
     [Theory]

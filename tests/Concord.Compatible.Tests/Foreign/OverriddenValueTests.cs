@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Concord.Store;
 using Concord.Tests.Cli;
 using Concord.Tests.Client;
 
@@ -165,7 +164,6 @@ public sealed class OverriddenValueTests
     private static async Task<AdapterHost> StartAsync(string system, string path, int members = 1)
     {
         var host = await AdapterHost.StartAsync(members);
-        await Wait.UntilAsync(() => host.Server().Replica.Has(Feature.ForeignNames), "names are known");
         var lower = new { name = NameIn(system), document = path };
         var higher = new { name = lower.name.Replace("lower", "higher"), document = "orders/prod" };
         var list = JsonSerializer.Serialize(new { version = 1, names = new[] { lower, higher } });

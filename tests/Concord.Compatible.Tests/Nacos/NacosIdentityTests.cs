@@ -1,8 +1,6 @@
 using System.Text.Json;
 using Concord.Api.Compatible;
 using Concord.Registry.Model;
-using Concord.Store;
-using Concord.Tests.Administration;
 
 namespace Concord.Tests.Compatible;
 
@@ -177,30 +175,6 @@ public sealed class NacosIdentityTests(SecuredCluster cluster) : SecuredClusterT
                 serviceName = "a-drained",
                 instance = new { ip = "127.0.0.1", port = 80 },
             };
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_time_of_a_list_is_that_of_older_members_only_while_they_can_return(bool defers)
-    {
-        await using var own = await TestCluster.StartAsync(1, options =>
-            options with
-            {
-                DefersNewFeatures = defers,
-                Compatible = new() { NacosUrls = [new("http://127.0.0.1:0")] },
-            }
-        );
-        using var http = new HttpClient { BaseAddress = own.Server(0).UrlsOf("nacos")[0] };
-
-        var list = await http.GetStringAsync(
-            new Uri("/nacos/v1/ns/instance/list?serviceName=a", UriKind.Relative),
-            TestContext.Current.CancellationToken
-        );
-
-        var time = JsonElement.Parse(list).GetProperty("lastRefTime").GetInt64();
-        var view = own.Server(0).Replica.View;
-        Assert.Equal((defers, !defers), (time <= view.Revision, view.HasPermanently(Feature.NacosTime)));
     }
 
     private static async Task<List<string>> ListAsync(JavaClient client, object query, string field)

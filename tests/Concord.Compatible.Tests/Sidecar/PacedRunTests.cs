@@ -1,4 +1,3 @@
-using Concord.Store;
 using Concord.Tests.Client;
 
 namespace Concord.Tests.Compatible;
@@ -12,10 +11,6 @@ public sealed class PacedRunTests : SidecarHost
     [Fact]
     public async Task Programs_restart_one_at_a_time_for_a_shared_key_its_revert_and_across_a_leader_change()
     {
-        await Wait.UntilAsync(
-            () => Enumerable.Range(0, Members).All(member => Host.Server(member).Replica.Has(Feature.PacedRestarts)),
-            "the members know each other"
-        );
         await Host.PublishAsync("platform/prod", """{"v":"a"}""");
         await Host.PublishAsync("orders/prod", """{"limit":1}""");
         await Host.PublishAsync("orders/default/imports", """["platform"]""");

@@ -1,11 +1,8 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
-using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Mvcc;
-using Concord.Store;
 using Concord.Tests.Configs;
 
 namespace Concord.Tests.Approvals;
@@ -87,23 +84,6 @@ public sealed class RequiredRolloutTests : IAsyncDisposable
         );
     }
 
-    [Fact]
-    public async Task Settings_are_stored_only_when_all_members_know_them()
-    {
-        var reviews = new ConfigReviews(_centre.Store, _centre.Time, _centre.Releases);
-        _centre.Bare.Level = FeatureLevel.Fourth;
-        await _centre.PutAsync("orders/prod", "a=1");
-        await reviews.RequestAsync([ConfigCentre.Target("orders/prod")], 0, new("ann"), Stop);
-        var action = new ReviewAction("ann") { Rollout = Custom };
-
-        await Assert.ThrowsAsync<StoreException>(() => SetAsync("*/prod", "canary", Custom));
-        await Assert.ThrowsAsync<StoreException>(() =>
-            reviews.ActAsync(1, "schedule", action with { At = _centre.Time.GetUtcNow().AddDays(1) }, Stop)
-        );
-        await reviews.ActAsync(1, "publish", action, Stop);
-        Assert.Equal(180_000, _centre.Store.State().Rollout(1)!.Plan.TimeoutMs);
-    }
-
     [Theory]
     [InlineData("", 1)]
     [InlineData("quick", 10)]
@@ -131,14 +111,6 @@ public sealed class RequiredRolloutTests : IAsyncDisposable
             ""
         );
         Assert.Equal("steps 10%,50%,100%, bake 300 s, manual, gate timeout 120 s", await StartAsync("", new()));
-    }
-
-    [Fact]
-    public async Task Manual_steps_wait_until_all_members_know_them()
-    {
-        _centre.Bare.Level = FeatureLevel.Fourth;
-
-        await Assert.ThrowsAsync<StoreException>(() => StartAsync("", new(Manual: true)));
     }
 
     private Task<PublishPolicy> SetAsync(string pattern, string? strategy, RolloutSettings? settings) =>

@@ -1,7 +1,9 @@
+using Concord.Configuration.Approvals;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
+using Concord.Mvcc;
 using Concord.Tests.Configs;
 using Concord.Tests.Incidents;
 using static Concord.Tests.Configs.ConfigCentre;
@@ -144,12 +146,13 @@ public sealed class SeparateChangesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_review_from_before_the_upgrade_holds_its_whole_draft()
+    public async Task A_review_that_was_stored_without_keys_holds_its_whole_draft()
     {
-        _centre.Bare.Level = Concord.Mvcc.FeatureLevel.Third;
+        var draft = new PutOperation(ConfigKeys.Draft(Path(Prod)), Records.Encode(Draft! with { Parts = null }));
         await RequestAsync("eve");
-        Assert.Null(Draft!.Parts);
-        _centre.Bare.Level = Concord.Mvcc.FeatureLevel.Fourth;
+        var state = _centre.Store.State();
+        var review = ApprovalRecords.Save(state, ApprovalRecords.Review(state, 1)! with { HasKeys = false });
+        await _centre.Store.WriteAsync(review with { Success = [.. review.Success, draft] }, [], default);
         await SetAsync("sam", "password", "new");
 
         await PublishAsync("sam");

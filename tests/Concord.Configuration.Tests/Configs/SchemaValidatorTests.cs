@@ -101,19 +101,6 @@ public sealed class SchemaValidatorTests : IAsyncDisposable
         await RefusedAsync(() => _centre.PublishAsync("orders/prod"));
     }
 
-    [Fact]
-    public async Task A_dialect_that_older_members_refuse_waits_for_them()
-    {
-        const string Draft4 = """{"$schema": "http://json-schema.org/draft-04/schema#"}""";
-        await Schemas.PutAsync("cart", Draft4, "ann", null, Stop);
-        _centre.Bare.Level = Concord.Mvcc.FeatureLevel.Third;
-
-        await PutAsync();
-        await Assert.ThrowsAsync<Concord.Store.StoreException>(() =>
-            Schemas.PutAsync("orders", Draft4, "ann", null, Stop)
-        );
-    }
-
     private Task<SchemaFindings> PutAsync() => Schemas.PutAsync("orders", Schema, "ann", ifRevision: null, Stop);
 
     private static Task<ConfigError> RefusedAsync(Func<Task> call) =>

@@ -99,15 +99,6 @@ public sealed class RolloutPassTests : HistoryTest
     }
 
     [Fact]
-    public async Task Nothing_passes_while_a_member_would_keep_it_from_the_canaries()
-    {
-        await StartAsync();
-        Centre.Bare.Level = FeatureLevel.Third;
-
-        await ConfigErrors.Of(() => SetAsync(Prod, "time", "9"), ConfigErrorCode.Conflict, "targets");
-    }
-
-    [Fact]
     public async Task A_completion_that_was_planned_before_a_release_does_not_undo_it()
     {
         var rollout = await StartAsync();

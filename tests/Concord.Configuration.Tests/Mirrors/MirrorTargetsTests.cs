@@ -1,29 +1,12 @@
 using Concord.Connectors;
 using Concord.Mirrors;
 using Concord.Settings;
-using Concord.Tests.Redis;
 
 namespace Concord.Tests.Mirrors;
 
 /// <summary>Tests which hosts a server may connect to for a mirror.</summary>
 public sealed class MirrorTargetsTests
 {
-    [Fact]
-    public async Task Sentinels_wait_until_each_member_could_follow_them()
-    {
-        await using var concord = await RedisPortServer.StartAsync(static options =>
-            options with
-            {
-                DefersNewFeatures = true,
-            }
-        );
-
-        MirrorTargets.Require(new(), "redis://a", concord.Server.Replica);
-        Assert.Throws<MirrorException>(() =>
-            MirrorTargets.Require(new(), "redis+sentinel://a/m", concord.Server.Replica)
-        );
-    }
-
     [Theory]
     [InlineData("http://127.0.0.1:2379", false, "", "redis://10.0.0.7", null)]
     [InlineData("http://0.0.0.0:2379", true, "", "redis://10.0.0.7", null)]

@@ -190,20 +190,11 @@ public sealed class RegionalRolloutTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_new_leader_continues_and_an_older_region_cannot_be_named()
+    public async Task A_new_leader_continues()
     {
         await using var cluster = await TestCluster.StartAsync(3);
-        await using var older = await TestCluster.StartAsync(1, static options =>
-            options with
-            {
-                DefersNewFeatures = true,
-            }
-        );
         _urls.Add(string.Join(',', Enumerable.Range(0, 3).Select(cluster.ClientUrl)));
         await ShowsAsync(0, $"region add big {_urls[3].Replace(',', ' ')} -o json", "\"big\"");
-        await ShowsAsync(0, $"region add older {older.ClientUrl(0)} -o json", "\"older\"");
-        await OkAsync(3, "config put shop/prod mode=new");
-        await ShowsAsync(3, "rollout start shop/prod -m m --regions big,older", "cannot take part");
         await StartAsync("shop", "--regions big,region0,region1", region: 3);
 
         await cluster.StopAsync(await cluster.LeaderAsync());

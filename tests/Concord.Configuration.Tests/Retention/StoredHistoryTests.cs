@@ -46,16 +46,6 @@ public sealed class StoredHistoryTests : HistoryTest
     }
 
     [Fact]
-    public async Task Nothing_is_packed_or_pruned_while_a_member_is_outdated()
-    {
-        Centre.Bare.OutdatedMembers = ["old"];
-        await ReleaseAsync(3);
-
-        Assert.DoesNotContain(Stored, static item => ReleaseContent.IsDelta(item.ValueSpan));
-        await Assert.ThrowsAsync<Concord.Store.StoreException>(() => PruneAsync(new() { Keep = 1 }));
-    }
-
-    [Fact]
     public async Task A_base_that_was_edited_by_hand_gives_an_error_and_no_wrong_settings()
     {
         await ReleaseAsync(2);

@@ -5,7 +5,6 @@ using Concord.Configuration.Rollouts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Store;
 using Concord.Tests.Configs;
 using Concord.Tests.Incidents;
 using Concord.Tests.Retention;
@@ -133,15 +132,6 @@ public sealed class StagedReleaseTests : HistoryTest
         await Centre.PutSecretAsync("shop/prod", "password", "new");
         await Centre.StartRolloutAsync("shop/prod");
         Assert.Equal(("new", "old"), (await ReadAsync("canary"), await ReadAsync("other")));
-    }
-
-    [Fact]
-    public async Task A_rollout_is_refused_while_a_member_is_outdated()
-    {
-        Centre.Bare.OutdatedMembers = ["old"];
-        await Centre.PutAsync("shop/prod", "mode=new");
-        var refusal = await Assert.ThrowsAsync<StoreException>(() => Centre.StartRolloutAsync("shop/prod"));
-        Assert.Equal(StoreFailure.MembersOutdated, refusal.Failure);
     }
 
     private async Task DraftImportAsync()

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Secrets;
+using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
-using Concord.Mvcc;
 using Concord.Tests.Configs;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -103,13 +103,21 @@ public sealed class WebhookSenderTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(FeatureLevel.Third, true)]
-    [InlineData(FeatureLevel.Fourth, false)]
-    public async Task The_secret_and_the_path_are_encrypted_and_outlive_a_rotation(FeatureLevel level, bool isPlain)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_secret_and_the_path_are_encrypted_after_a_rotation(bool isStoredInClearText)
     {
-        _centre.Bare.Level = level;
         await _centre.PutSecretAsync("orders/prod", "a", "b");
         var secret = await Hooks.AddAsync(new("hook", "http://127.0.0.1/t0ken", "", [], ""), false, _cancellation);
+        var added = Outbox.Webhooks(_centre.Keys).Single();
+        Assert.NotNull(added.Encrypted);
+        if (isStoredInClearText)
+        {
+            var clear = WebhookSecrets.Open(_centre.Store.State(), added);
+            var put = VersionedRecord.Put(Outbox.Target("hook"), clear, WebhookJson.Default.StoredWebhook);
+            await _centre.Store.WriteAsync(put, [], _cancellation);
+        }
+
         var rotated = DataKeys.Of(_centre.Keys)!.Activate(_centre.Store.Keyring.Create());
         await _centre.Store.WriteAsync(rotated.Put(), [], _cancellation);
         while (KeyRotation.Steps(_centre.Store.State(), []).FirstOrDefault() is { } step)
@@ -119,25 +127,11 @@ public sealed class WebhookSenderTests : IAsyncDisposable
 
         var stored = Outbox.Webhooks(_centre.Keys).Single();
         Assert.Equal(
-            (isPlain, isPlain),
+            (false, false),
             (stored.Secret.Length > 0, stored.Settings.Url.Contains("t0ken", StringComparison.Ordinal))
         );
         var opened = WebhookSecrets.Open(_centre.Store.State(), stored);
         Assert.Equal((secret, "http://127.0.0.1/t0ken"), (WebhookRequest.Show(opened.Secret), opened.Settings.Url));
-    }
-
-    [Fact]
-    public async Task A_format_that_older_members_lack_waits_for_them()
-    {
-        _centre.Bare.Level = FeatureLevel.Third;
-        var hook = new Webhook("hook", "http://127.0.0.1/", "chat", [], "");
-        await Hooks.AddAsync(hook, false, _cancellation);
-
-        var error = await Record.ExceptionAsync(() =>
-            Hooks.AddAsync(hook with { Format = "wecom" }, true, _cancellation)
-        );
-
-        Assert.Contains("Webhooks in this format cannot be used", error?.Message, StringComparison.Ordinal);
     }
 
     private Task<string> AddAsync() =>

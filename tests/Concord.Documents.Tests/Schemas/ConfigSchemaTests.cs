@@ -77,17 +77,16 @@ public sealed class ConfigSchemaTests
     }
 
     [Theory]
-    [InlineData("http://json-schema.org/schema#", true)]
-    [InlineData("http://json-schema.org/draft/2020-12/schema#", true)]
-    [InlineData("https://json-schema.org/draft-06/schema", true)]
-    [InlineData("http://json-schema.org/draft-07/schema#", false)]
-    [InlineData("http://json-schema.org/draft-07/schema", false)]
-    public void A_dialect_has_several_spellings(string url, bool isTranslated)
+    [InlineData("http://json-schema.org/schema#")]
+    [InlineData("http://json-schema.org/draft/2020-12/schema#")]
+    [InlineData("https://json-schema.org/draft-06/schema")]
+    [InlineData("http://json-schema.org/draft-07/schema#")]
+    [InlineData("http://json-schema.org/draft-07/schema")]
+    public void A_dialect_has_several_spellings(string url)
     {
         var schema = Parse($"{{'$schema': '{url}', /* why */ 'additionalProperties': {{'format': 'uri'}},}}");
 
         Assert.Equal(["b format"], Violations(schema, "a=http://*:80\nb=no uri"));
-        Assert.Equal(isTranslated, schema.IsTranslated);
     }
 
     [Theory]

@@ -8,6 +8,9 @@ namespace Concord.IntegrationTests.Upgrades;
 /// </summary>
 internal static class EarlierVersion
 {
+    /// <summary>The last release. Its programs must keep working, and a rolling upgrade starts from it.</summary>
+    public const string Previous = "f3f2147c";
+
     /// <summary>The name of the member whose data was recorded.</summary>
     public const string Member = "kept";
 

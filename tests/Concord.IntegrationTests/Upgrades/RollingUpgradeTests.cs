@@ -4,15 +4,12 @@ namespace Concord.IntegrationTests.Upgrades;
 [SystemTest]
 public sealed class RollingUpgradeTests(ITestOutputHelper output)
 {
-    public static IEnumerable<TheoryDataRow<string>> Versions() => EarlierVersion.All();
-
-    [Theory]
-    [MemberData(nameof(Versions))]
-    public async Task Servers_of_an_earlier_version_are_replaced_one_by_one_and_nothing_is_lost(string version)
+    [Fact]
+    public async Task Servers_of_the_previous_release_are_replaced_one_by_one_and_nothing_is_lost()
     {
-        Assert.SkipUnless(Tier.IsLong, "builds the server of an earlier version: CONCORD_LONG=1");
+        Assert.SkipUnless(Tier.IsLong, "builds the server of the previous release: CONCORD_LONG=1");
         using var folder = new TemporaryFolder();
-        var earlier = await EarlierVersion.ServerAsync(version, folder["earlier"]);
+        var earlier = await EarlierVersion.ServerAsync(EarlierVersion.Previous, folder["earlier"]);
         for (var index = 0; index < 3; index++)
         {
             File.CreateSymbolicLink(Program(index), earlier);

@@ -25,13 +25,12 @@ public sealed class UpgradeTests
         await EarlierCommandLine.RunAsync(Built.CommandLine, server.Address, "kv", "put", "new", "1");
     }
 
-    [Theory]
-    [MemberData(nameof(Versions))]
-    public async Task Every_route_of_an_earlier_version_is_there(string version)
+    [Fact]
+    public async Task Every_route_of_the_previous_release_is_there()
     {
         using var folder = new TemporaryFolder();
         await using var server = await ServerProcess.StartAsync(folder["data"]);
-        var answers = await EarlierVersion.AnswersAsync(version);
+        var answers = await EarlierVersion.AnswersAsync(EarlierVersion.Previous);
         var before = answers["routes"]!.AsArray().Select(route => route!.GetValue<string>());
         Assert.Empty(before.Except(await StoredQuestions.RoutesAsync(server.Address)));
     }

@@ -1,7 +1,6 @@
 using Concord.Mvcc;
 using Concord.Registry.Model;
 using Concord.Registry.Records;
-using Concord.Store;
 
 namespace Concord.Tests.Registry;
 
@@ -90,16 +89,6 @@ public sealed class CheckListTests : IAsyncDisposable
         await RegisterAsync(Listed("a") with { CheckRequests = Requests("k") });
         await _centre.RegisterAsync("web", "a");
         Assert.Empty(_centre.Store.State().CheckRequests("web", "a"));
-    }
-
-    [Fact]
-    public async Task A_list_waits_until_all_members_know_it()
-    {
-        _centre.Bare.Level = FeatureLevel.Third;
-
-        var refusal = await Assert.ThrowsAsync<StoreException>(() => RegisterAsync(Listed("a")));
-
-        Assert.Equal((StoreFailure.MembersOutdated, 0L), (refusal.Failure, _centre.View.KeyCount));
     }
 
     private static Registration Listed(string id)

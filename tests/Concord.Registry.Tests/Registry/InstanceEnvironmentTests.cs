@@ -2,7 +2,6 @@ using Concord.Protocol.V1;
 using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Push;
-using Concord.Store;
 using InstanceState = Concord.Registry.Model.InstanceState;
 
 namespace Concord.Tests.Registry;
@@ -42,20 +41,6 @@ public sealed class InstanceEnvironmentTests : IAsyncDisposable
         await _centre.Writer.DeregisterAsync("shop", "p", 0, Stop);
         using var following = await InstancesSubscription.StartAsync(_centre.Hub, _centre.Store, From("prod"), 0, Stop);
         Assert.Empty(WatchServicesResponse.Parser.ParseFrom((await following.NextAsync()).Span[5..]).Full.Instances);
-    }
-
-    [Fact]
-    public async Task During_an_upgrade_only_persistent_instances_with_an_environment_have_to_wait()
-    {
-        _centre.Bare.OutdatedMembers = ["old"];
-        var persistent = RegistryCentre.Instance("shop", "db", persistent: true);
-
-        await AddAsync("p:prod");
-        await _centre.Writer.RegisterAsync(persistent, 0, 0, Stop);
-        await Assert.ThrowsAsync<StoreException>(() =>
-            _centre.Writer.RegisterAsync(persistent with { Environment = "dev" }, 0, 0, Stop)
-        );
-        Assert.Equal("db p", _centre.Ids(From("prod")));
     }
 
     [Theory]

@@ -8,21 +8,14 @@ using Concord.Tests.Rules;
 namespace Concord.Tests.Installing;
 
 /// <summary>
-/// Scripts and service units that were written for an earlier version still find their commands and options.
+/// Scripts and service units that were written for the previous release still find their commands and options.
 /// </summary>
 public sealed class EarlierCommandsTests
 {
     private const string Folder = "tests/Concord.IntegrationTests/Upgrades";
 
-    public static IEnumerable<TheoryDataRow<string>> Versions() =>
-        Directory
-            .GetDirectories(Repository.PathOf(Folder))
-            .Select(folder => new TheoryDataRow<string>(Path.GetFileName(folder)))
-            .DefaultIfEmpty(new TheoryDataRow<string>("") { Skip = "no version is recorded" });
-
-    [Theory]
-    [MemberData(nameof(Versions))]
-    public void Every_command_and_option_is_still_there(string version)
+    [Fact]
+    public void Every_command_and_option_is_still_there()
     {
         var known = new[]
         {
@@ -34,9 +27,10 @@ public sealed class EarlierCommandsTests
             .SelectMany(lines => lines)
             .ToHashSet();
 
-        var before = Repository
-            .Read($"{Folder}/{version}/commands.txt")
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var list = Assert.Single(
+            Directory.GetFiles(Repository.PathOf(Folder), "commands.txt", SearchOption.AllDirectories)
+        );
+        var before = File.ReadAllText(list).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
         Assert.NotEmpty(before);
         Assert.Empty(before.Except(known));

@@ -42,17 +42,16 @@ public sealed class AuditClusterTests
         await cluster.StopAsync(2);
         await RestartAsync(cluster, 0);
         await AddRoleAsync(cluster, 0, "old-is-down");
-        var refusal = Assert.Throws<StoreException>(() => cluster.Server(0).Replica.Require(Feature.Secrets));
+        var refusal = Assert.Throws<StoreException>(() => cluster.Server(0).Replica.Require(Feature.NacosTokens));
         Assert.EndsWith(": n2.", refusal.Message, StringComparison.Ordinal);
-        var list = await new CliStart { Endpoint = cluster.ClientUrl(0) }.RunAsync("audit", "list");
-        Assert.Contains("n2", list.Error, StringComparison.Ordinal);
+        Assert.Equal(FeatureLevels.Baseline, cluster.Server(0).Replica.View.Audit.Level);
         var status = await StatusAsync(cluster);
         Assert.Contains("n2 unknown (unreachable)", status, StringComparison.Ordinal);
         Assert.Matches("Upgrade: not final.* wait for n2 ", status);
 
         isOld = false;
         await RestartAsync(cluster, 2);
-        await Wait.UntilAsync(() => cluster.Server(0).Replica.Has(Feature.ForeignNames), "the upgrade is seen");
+        await Wait.UntilAsync(() => cluster.Server(0).Replica.Has(Feature.NacosTokens), "the upgrade is seen");
         Assert.Contains("Upgrade: not final until", await StatusAsync(cluster), StringComparison.Ordinal);
         await AddRoleAsync(cluster, 0, "upgraded");
         status = await StatusAsync(cluster);
@@ -62,9 +61,9 @@ public sealed class AuditClusterTests
         await RestartAsync(cluster, 0);
         await AddRoleAsync(cluster, 0, "new-is-down");
 
-        Assert.True(cluster.Server(0).Replica.Has(Feature.ForeignNames));
+        Assert.True(cluster.Server(0).Replica.Has(Feature.NacosTokens));
         Assert.Equal(
-            ["upgraded", "new-is-down"],
+            ["at-new", "at-old", "old-is-down", "upgraded", "new-is-down"],
             AuditTests.Changes(cluster.Server(0)).Select(static one => one.Target)
         );
     }

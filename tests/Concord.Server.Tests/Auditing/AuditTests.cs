@@ -53,7 +53,7 @@ public sealed class AuditTests
             ("kv del /concord/x", "kv.delete|/concord/x||"),
             (
                 $"kv put /concord/mirrors/m {Encoding.UTF8.GetString(MirrorRecords.Encode(mirror))}",
-                $"mirror.set|m|a/b to redis://127.0.0.1:{port}|"
+                "kv.put|/concord/mirrors/m||"
             ),
             ("mirror remove m", "mirror.remove|m||"),
         ];

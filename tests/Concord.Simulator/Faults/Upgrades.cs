@@ -34,7 +34,7 @@ internal sealed class Upgrades
         Release[] releases =
             !hasUpgrades ? [Release.Present]
             : dice.Below(3) == 0 && !options.HasStore
-                ? [Release.First, Release.Present, Release.Next, Release.AfterNext]
+                ? [Release.Previous, Release.Present, Release.Next, Release.AfterNext]
             : [Release.Present, Release.Next, Release.AfterNext];
         _releases = [.. releases.Select(world.Rules.Built)];
     }

@@ -33,7 +33,7 @@ internal sealed class HostNetwork(HostProcess process, PeerNetwork network) : IP
 
     public bool IsConnected(MemberId member) => network.IsConnected(member);
 
-    public IReadOnlyList<MemberId> ReceiversOf(PeerMessage message) => network.ReceiversOf(message);
+    public IReadOnlyList<MemberId> ConnectedMembers => network.ConnectedMembers;
 
     private bool Sent(bool isQueued)
     {

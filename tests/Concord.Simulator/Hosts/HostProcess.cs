@@ -314,10 +314,6 @@ internal sealed class HostProcess
             World.Nemesis.MayCrashDuringWrite(Host);
             MayBeLate();
         }
-        else if (PeerCodec.Since(message) > Release.Peers.Newest)
-        {
-            throw new SimulationFailedException($"{Host.Identity.Name} runs {Release} and gets {message}");
-        }
 
         return Host.Rules.Received(this, Release.Receiving(message));
     }

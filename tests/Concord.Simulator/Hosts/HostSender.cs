@@ -141,7 +141,7 @@ internal sealed class HostSender : PeerSender
     private void Write(PeerMessage message)
     {
         var frame = World.Wire.Empty();
-        Encode(message, frame);
+        PeerCodec.Encode(message, frame);
         if (frame.Length == 0)
         {
             return;

@@ -22,8 +22,7 @@ internal sealed record Release(string Name, PeerVersions Peers, byte Writes, boo
 
     private const RequestOutcome NewOutcome = (RequestOutcome)200;
 
-    /// <summary>The first release. It does not know stores that vote.</summary>
-    public static Release First { get; } = new("the first release", new(1, 3), 1, IsFuture: false);
+    public static Release Previous { get; } = new("the previous release", new(1, 9), 1, IsFuture: false);
 
     public static Release Present { get; } =
         new("this release", PeerVersions.Spoken, CommandCodec.WrittenVersion, IsFuture: false);

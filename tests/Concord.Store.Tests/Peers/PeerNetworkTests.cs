@@ -227,6 +227,7 @@ public sealed class PeerNetworkTests
             PeerRefusal.WrongVersion,
             $"{PeerVersions.Spoken} of the peer protocol, not versions 98 to 99"
         );
+        Refused(Hello(b.Options, a.Id) with { Versions = new(1, 8) }, PeerRefusal.WrongVersion, "from release 0.5");
         Refused(Hello(b.Options, a.Id) with { From = a.Id }, PeerRefusal.SameMember, "copies of one data directory");
         Refused(Hello(c.Options, a.Id), PeerRefusal.Removed, "member 3 has been permanently removed");
 
@@ -264,37 +265,36 @@ public sealed class PeerNetworkTests
         await c.ExpectAsync(a.Id, PeerEvent.Removed);
     }
 
-    [Fact]
-    public async Task Members_of_two_releases_use_what_both_speak()
+    [Theory]
+    [InlineData(9)]
+    [InlineData(6)]
+    public async Task A_member_of_the_previous_release_takes_part_also_while_it_defers(int announced)
     {
         using PeerEnd newer = new(1),
-            older = new(2, versions: new(1, 1));
+            older = new(2, versions: new(1, announced));
         PeerEnd.Connect(newer, older);
         await newer.ExpectAsync(older.Id, PeerEvent.Connected);
         await older.ExpectAsync(newer.Id, PeerEvent.Connected);
 
-        // A message that the older member does not know is not sent, and the next one arrives.
-        newer.Network.Send(older.Id, new PeerMessage.StateHash(new(1), 1, 0, AuthChanges: 0, 7), 32);
         Assert.True(newer.Send(older, 8));
         Assert.Equal(8, Assert.IsType<PeerMessage.Propose>(await older.ReceiveAsync()).Numbers[0]);
         Assert.True(older.Send(newer, 9));
         Assert.Equal(9, Assert.IsType<PeerMessage.Propose>(await newer.ReceiveAsync()).Numbers[0]);
-        Assert.Equal([older.Id], newer.Network.OlderThan(2));
-        Assert.Empty(newer.Network.OlderThan(1));
+        Assert.Equal(announced, newer.Network.LastVersionOf(older.Id));
     }
 
     [Fact]
-    public async Task Members_of_one_release_use_all_of_it()
+    public void A_member_that_names_no_release_is_sent_nothing()
     {
-        using PeerEnd a = new(1),
-            b = new(2);
-        PeerEnd.Connect(a, b);
-        await a.ExpectAsync(b.Id, PeerEvent.Connected);
+        using PeerEnd newer = new(1),
+            older = new(2, versions: new(1, 6), release: "");
+        older.Follow(newer, older);
 
-        a.Network.Send(b.Id, new PeerMessage.StateHash(new(1), 1, 0, AuthChanges: 0, 7), 32);
-        a.Network.Flush();
+        var error = Assert.Throws<PeerProtocolException>(() =>
+            PeerConnection.Open(new(older.Url), Hello(newer.Options, older.Id), newer.Options, Patience)
+        );
 
-        Assert.Equal(7u, Assert.IsType<PeerMessage.StateHash>(await b.ReceiveAsync()).Hash);
+        Assert.Contains("must start from release 0.5", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

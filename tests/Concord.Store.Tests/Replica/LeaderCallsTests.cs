@@ -111,29 +111,6 @@ public sealed class LeaderCallsTests : IDisposable
         Assert.Single(_network.Messages.OfType<PeerMessage.Propose>());
     }
 
-    /// <summary>A leader of an earlier version would erase the facts that a change leaves out.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Only_a_leader_that_understands_it_is_sent_the_changed_facts_of_a_member_alone(bool isNew)
-    {
-        MemberInfo known = new("n1", ["http://here:1"], []),
-            announced = known with { ClientUrls = ["http://here:2"] };
-        _network.UnderstandsAll = isNew;
-
-        Begin(
-            ReplicaRequest<bool>.Of(
-                new([], JointMode.Auto, new Dictionary<MemberId, MemberInfo> { [new(1)] = announced })
-                {
-                    News = new Dictionary<MemberId, MemberInfo> { [new(1)] = announced.ChangesSince(known) },
-                }
-            )
-        );
-
-        var sent = Assert.Single(_network.Messages.OfType<PeerMessage.Change>());
-        Assert.Equal(isNew ? new MemberInfo("", [], ["http://here:2"]) : announced, sent.Info[new(1)]);
-    }
-
     [Fact]
     public void A_leader_refuses_commands_while_its_unapplied_ones_would_store_too_much()
     {

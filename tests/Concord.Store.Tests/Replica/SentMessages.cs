@@ -8,10 +8,6 @@ internal sealed class SentMessages : IPeerNetwork
 {
     public List<PeerMessage> Messages { get; } = [];
 
-    /// <summary>All members run the newest version. Otherwise they understand no message that is newer than the first
-    /// version.</summary>
-    public bool UnderstandsAll { get; set; }
-
     public void Start() { }
 
     public void Follow(Membership membership) { }
@@ -30,5 +26,5 @@ internal sealed class SentMessages : IPeerNetwork
 
     public bool IsConnected(MemberId member) => true;
 
-    public IReadOnlyList<MemberId> ReceiversOf(PeerMessage message) => UnderstandsAll ? [new(2)] : [];
+    public IReadOnlyList<MemberId> ConnectedMembers => [];
 }

@@ -35,6 +35,7 @@ internal static class WaysInData
             static _ => new Grpc.Reflection.V1Alpha.ServerReflectionRequest { ListServices = "" }
         ),
 
+        ["etcdserverpb.Auth/AuthStatus"] = ("grep", static _ => new AuthStatusRequest()),
         ["etcdserverpb.Auth/Authenticate"] = ("ngrep", static caller => new AuthenticateRequest
         {
             Name = caller,

@@ -25,7 +25,8 @@ internal sealed class PeerEnd : IDisposable
         long queueBytesMax = 32 << 20,
         Action<MemberId, PeerConnection>? snapshot = null,
         PeerVersions? versions = null,
-        TimeSpan? handshakeTimeout = null
+        TimeSpan? handshakeTimeout = null,
+        string release = "1.0.0"
     )
     {
         Id = new(id);
@@ -38,6 +39,7 @@ internal sealed class PeerEnd : IDisposable
             Tls = tls,
             QueueBytesMax = queueBytesMax,
             Versions = versions ?? PeerVersions.Spoken,
+            Release = release,
             RetryMax = TimeSpan.FromMilliseconds(20),
         };
         Options = Options with { HandshakeTimeout = handshakeTimeout ?? Options.HandshakeTimeout };

@@ -35,14 +35,10 @@ internal class BareStore : IStore, IDisposable
 
     public bool IsAlone { get; set; } = true;
 
-    /// <summary>The members that have no level of new features.</summary>
-    public IReadOnlyList<string> OutdatedMembers { get; set; } = [];
-
     /// <summary>The highest level that the other members have.</summary>
     public FeatureLevel Level { get; set; } = FeatureLevels.Newest;
 
-    public IReadOnlyList<string> MembersWithout(FeatureLevel level) =>
-        level > Level ? [.. OutdatedMembers, "previous"] : OutdatedMembers;
+    public IReadOnlyList<string> MembersWithout(FeatureLevel level) => level > Level ? ["previous"] : [];
 
     public long PendingBytes => 0;
 

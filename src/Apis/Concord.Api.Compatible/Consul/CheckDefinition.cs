@@ -39,7 +39,7 @@ internal sealed record CheckDefinition(
     public bool IsGiven() => $"{TTL}{HTTP}{TCP}{GRPC}{Interval}{AliasService}".Length > 0;
 
     /// <summary>For a check that is registered by itself. Returns the id of its service too.</summary>
-    public (string ServiceId, ConsulCheck Check) ToSeparateCheck(bool maySkipVerify)
+    public (string ServiceId, ConsulCheck Check) ToSeparateCheck()
     {
         if (string.IsNullOrEmpty(Name))
         {
@@ -53,11 +53,10 @@ internal sealed record CheckDefinition(
                 nameof(ServiceID),
                 "Give the check the ServiceID of a registered service."
             );
-        return (serviceId, ToCheck(Given(ID) ?? Name, maySkipVerify, isSeparate: true));
+        return (serviceId, ToCheck(Given(ID) ?? Name, isSeparate: true));
     }
 
-    /// <param name="maySkipVerify">False ignores <see cref="TLSSkipVerify"/>, as earlier versions do.</param>
-    public ConsulCheck ToCheck(string defaultId, bool maySkipVerify, bool isSeparate = false)
+    public ConsulCheck ToCheck(string defaultId, bool isSeparate = false)
     {
         var (url, authorization) = CheckAddress.WithoutUser(HTTP ?? "");
         var (label, check) = (
@@ -65,7 +64,7 @@ internal sealed record CheckDefinition(
             ToHealthCheck(url)
         );
         var request = check.Kind == HealthCheckKind.Http ? ToRequest(authorization) : null;
-        if (maySkipVerify && TLSSkipVerify == true && check.Kind is HealthCheckKind.Http or HealthCheckKind.Grpc)
+        if (TLSSkipVerify == true && check.Kind is HealthCheckKind.Http or HealthCheckKind.Grpc)
         {
             request = (request ?? new("GET", [], "")) with { TrustsAnyCertificate = true };
         }

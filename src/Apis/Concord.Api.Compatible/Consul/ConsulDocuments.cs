@@ -106,7 +106,7 @@ internal sealed class ConsulDocuments(
                 return [];
             }
 
-            // A datacenter with a strict export of its own has only those keys, and those that 0.4 gave it.
+            // A datacenter with a strict export of its own has only those keys, and the defaults that are not strict.
             var own = In(Asked);
             var defaults = In(ConfigNames.DefaultEnvironment);
             if (Asked == ConfigNames.DefaultEnvironment || (own.Count > 0 && read.Key.Length > 0))

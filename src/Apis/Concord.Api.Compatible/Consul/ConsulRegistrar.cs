@@ -2,7 +2,6 @@ using Concord.Documents.Model;
 using Concord.Http;
 using Concord.Registry.Model;
 using Concord.Registry.Views;
-using Concord.Store;
 
 namespace Concord.Api.Compatible.Consul;
 
@@ -12,7 +11,7 @@ internal sealed class ConsulRegistrar(AdapterRegistry registry, ConsulIds ids, C
     public async Task RegisterAsync(HttpContext http)
     {
         var definition = await http.ReadJsonAsync(ConsulJson.Default.ServiceDefinition);
-        var sent = definition.Read(http.CallerAddress(), node.EnvironmentOf(http), await MaySkipVerifyAsync(http));
+        var sent = definition.Read(http.CallerAddress(), node.EnvironmentOf(http));
         var (request, address, serviceId, next) = (http.Context(), sent.Node, sent.Service.ID, sent.ToRegistration());
         var replacesChecks = new ConsulQuery(http).Flag("replace-existing-checks");
         var caller = registry.Store(request);
@@ -69,7 +68,7 @@ internal sealed class ConsulRegistrar(AdapterRegistry registry, ConsulIds ids, C
     public async Task RegisterCheckAsync(HttpContext http)
     {
         var definition = await http.ReadJsonAsync(ConsulJson.Default.CheckDefinition);
-        var (serviceId, check) = definition.ToSeparateCheck(await MaySkipVerifyAsync(http));
+        var (serviceId, check) = definition.ToSeparateCheck();
         await RepeatAsync(async () =>
         {
             // Python's client takes 404 for an answer, and would go on without its check.
@@ -97,19 +96,6 @@ internal sealed class ConsulRegistrar(AdapterRegistry registry, ConsulIds ids, C
                 await AmendAsync(http, known, former => former.Without(id));
             }
         });
-
-    /// <summary>A refusal would keep services out during an upgrade that the former version has accepted.</summary>
-    private async Task<bool> MaySkipVerifyAsync(HttpContext http)
-    {
-        var caller = registry.Store(http.Context());
-        if (!caller.Has(Feature.UnverifiedChecks))
-        {
-            // A member that has just started may not know yet that the upgrade is over.
-            await caller.ReadAsync(http.RequestAborted);
-        }
-
-        return caller.Has(Feature.UnverifiedChecks);
-    }
 
     private Task AmendAsync(HttpContext http, ConsulInstance known, Func<ConsulRegistration, ConsulRegistration> change)
     {

@@ -85,7 +85,7 @@ internal sealed record ConsulRegistration(
             ],
         };
 
-    /// <summary>One plain check is stored as earlier versions know it, so it also works during an upgrade.</summary>
+    /// <summary>One plain check is stored as the instance's own check. Anything else is stored as a list.</summary>
     public Registration ToRegistration()
     {
         var only = Checks is [{ Request: null } plain] ? plain : null;

@@ -25,7 +25,7 @@ internal sealed record ServiceDefinition(
     public const string EnvironmentKey = "concord-environment";
 
     /// <param name="node">The address of the caller. Ids are unique only within a node.</param>
-    public ConsulRegistration Read(string node, string environment, bool maySkipVerify = true)
+    public ConsulRegistration Read(string node, string environment)
     {
         if (!string.IsNullOrEmpty(Kind) || Connect is { Native: true } or { SidecarService: not null })
         {
@@ -51,9 +51,7 @@ internal sealed record ServiceDefinition(
         // As in Consul, several checks are numbered, and the last one with an id counts.
         var given = (Checks ?? []).Prepend(Check).OfType<CheckDefinition>().Where(static one => one.IsGiven()).ToList();
         var checks = given
-            .Select(
-                (one, at) => one.ToCheck($"service:{service.ID}{(given.Count > 1 ? $":{at + 1}" : "")}", maySkipVerify)
-            )
+            .Select((one, at) => one.ToCheck($"service:{service.ID}{(given.Count > 1 ? $":{at + 1}" : "")}"))
             .Select(one => one.OnHostOf(node, service))
             .GroupBy(static one => one.Label.ID, static (_, same) => same.Last());
         return new(

@@ -113,7 +113,7 @@ internal static class EurekaRegistration
             StatusPageUrl = json.Text("statusPageUrl"),
             HealthCheckUrl = json.Text("healthCheckUrl"),
             SecureHealthCheckUrl = json.Text("secureHealthCheckUrl"),
-            // Earlier versions ignored this field, so it is no reason for a refusal.
+            // The field is only informative, so a malformed value is no reason for a refusal.
             LastUpdatedTimestamp = long.TryParse(
                 json.Text("lastUpdatedTimestamp"),
                 CultureInfo.InvariantCulture,

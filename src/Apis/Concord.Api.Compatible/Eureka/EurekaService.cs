@@ -40,7 +40,7 @@ internal sealed class EurekaService(long version, ImmutableSortedDictionary<stri
     /// <param name="now">A timestamp of the clock.</param>
     public EurekaService With(long next, string id, EurekaEntry? entry, long now)
     {
-        // The earlier version counts too, because it may have had another name or environment.
+        // The instance's previous state counts too, because it may have had another name or environment.
         var notes = recent;
         foreach (var one in new[] { present.GetValueOrDefault(id), entry }.OfType<EurekaEntry>())
         {

@@ -89,7 +89,6 @@ internal sealed class DubboMetadata(RegistryStore registry, IStore store)
     public async Task WriteAsync(RequestContext request, DubboEntry entry, string? content, string? casMd5)
     {
         var caller = registry.For(request);
-        caller.Require(Feature.DubboMetadata);
         var value = content is null ? null : Encoded(entry.Name, content);
         for (var attempt = 0; attempt < RegistryLimits.WriteAttempts; attempt++)
         {

@@ -15,7 +15,7 @@ namespace Concord.Api.Compatible.Nacos;
 /// </summary>
 internal sealed partial class NacosClock(IStore store, ILogger<NacosClock> logger)
 {
-    /// <summary>The fixed offset of 0.4. Earlier versions send the revision alone.</summary>
+    /// <summary>Data of release 0.4 implies this offset. It holds until another one is stored.</summary>
     private const long FixedOffset = 10_000_000_000_000;
 
     /// <summary>Its value is the offset, a space, and the offset of the revisions before it.</summary>
@@ -45,7 +45,6 @@ internal sealed partial class NacosClock(IStore store, ILogger<NacosClock> logge
         if (
             wanted - OffsetAt(view, view.Revision) <= (_hasAdvanced ? LagMax.TotalMicroseconds : 0)
             || !store.Status.ReceivesChanges
-            || !store.Has(Feature.NacosClock)
         )
         {
             return Task.CompletedTask;
@@ -69,7 +68,7 @@ internal sealed partial class NacosClock(IStore store, ILogger<NacosClock> logge
         && Utf8Parser.TryParse(stored.ValueSpan, out long offset, out var length)
         && Utf8Parser.TryParse(stored.ValueSpan[length..].TrimStart((byte)' '), out long former, out _)
             ? (revision >= stored.ModRevision ? offset : former)
-            : (view.HasPermanently(Feature.NacosTime) ? FixedOffset : 0);
+            : (view.HasPermanently(FeatureLevel.Fourth) ? FixedOffset : 0);
 
     [LoggerMessage(10701, LogLevel.Warning, "Clients that come from Nacos may ignore their lists for now: {Reason}")]
     private static partial void LogNotRecorded(ILogger logger, string reason);
@@ -81,9 +80,6 @@ internal sealed partial class NacosClock(IStore store, ILogger<NacosClock> logge
         var write = new WriteCommand(new TransactionOperation([unchanged], [new PutOperation(Key, value)], []))
         {
             Caller = Caller.Server,
-
-            // An older member would send lower times. Any audit entry keeps it from returning.
-            Audit = view.HasPermanently(Feature.NacosClock) ? null : new("cluster.upgrade", "cluster"),
         };
         try
         {

@@ -22,7 +22,7 @@ internal sealed record NacosGroup(NacosSpace Space, string Name, string Suffix, 
 
     /// <summary>
     /// Nacos' instances exist only under the names that they were sent with. Those of other APIs follow the registry's
-    /// rules, and earlier versions stored no scope.
+    /// rules, and a stored source may have no scope.
     /// </summary>
     public bool Has(RegistryInstance instance, string scope) =>
         instance.Record.Source is not { Api: NacosService.Api } source

@@ -108,8 +108,6 @@ internal sealed class NacosInstances(AdapterRegistry registry, StreamServices se
 
     private InstanceHolder HolderFor(NacosCall call)
     {
-        services.Store.Require(Feature.AdapterRegistration);
-
         // The user changes with access control. The client then needs a new stream, which the next renewal causes.
         _isClosed |= _store is not null && _store.User != (call.Context.Caller?.User ?? "");
         if (_isClosed)

@@ -106,7 +106,7 @@ internal sealed class AutoCompactor(IStore store, ServerOptions options, ILogger
     {
         try
         {
-            // While access control is off, there is no user. Members with an older version can read the command too.
+            // While access control is off, there is no user.
             var caller = store.View.Auth.IsEnabled ? Caller.Server : null;
             var result = await store
                 .ProposeAsync(new CompactCommand(revision) { Caller = caller }, stop)

@@ -41,7 +41,7 @@ internal sealed record AuditEntryBody(
         );
 }
 
-[Description("One page of the audit log. Nothing is recorded while there are outdated members.")]
+[Description("One page of the audit log. The list of outdated members is always empty.")]
 internal sealed record AuditPageBody(
     IReadOnlyList<AuditEntryBody> Entries,
     bool More,

@@ -30,9 +30,7 @@ internal sealed class AuditService(IStore store) : Protocol.V1.Audit.AuditBase
         RequireNotNegative(request.Limit, "limit");
         RequireNotNegative(request.After, "after");
         RequireNotNegative(request.Before, "before");
-        var page = AuditQuery.List(await ReadAsync(context), request);
-        page.OutdatedMembers.AddRange(store.MembersWithout(Feature.AuditLog.Level));
-        return page;
+        return AuditQuery.List(await ReadAsync(context), request);
     }
 
     public async Task<AuditVerdict> VerifyAsync(RequestContext context) =>

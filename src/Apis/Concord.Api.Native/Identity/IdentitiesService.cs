@@ -211,7 +211,6 @@ internal sealed class IdentitiesService(
             .For(request)
             .Rights(view)
             .ToUse(ConfigurationRight.Owner, grant.Application, grant.Environment);
-        store.Require(Feature.NewerRights);
         var changes = plan(view.Auth.Role(audit.Target) ?? throw IdentityException.UnknownRole(audit.Target));
         if (changes.Count > 0)
         {

@@ -18,7 +18,7 @@ internal sealed class InstanceCacheFile
     private readonly LastKnownGoodFile _file;
     private readonly string _service;
 
-    /// <summary>The file from before the registry had environments, for an upgrade during an outage.</summary>
+    /// <summary>The file without an environment, as release 0.2 wrote it. It serves until this one exists.</summary>
     private readonly InstanceCacheFile? _former;
 
     public InstanceCacheFile(string directory, string service, ILogger log, string environment = "")

@@ -10,9 +10,8 @@ namespace Concord.Mvcc.Auth;
 /// <code>
 /// 0, random (33 bits), user (16), mark (14)
 /// </code>
-/// User and mark are checksums. If the mark is wrong, a client or an older version chose the id, and the lease has no
-/// owner. The owner is checked before a command is proposed, not when it is applied. So members of older versions reach
-/// the same state.
+/// User and mark are checksums. If the mark is wrong, the lease has no owner: a client has chosen the id, for example.
+/// The owner is checked before a command is proposed, so the check is no part of the command's meaning.
 /// </remarks>
 public static class LeaseOwner
 {

@@ -26,7 +26,7 @@ internal sealed class LeaseKeeper(NodeOptions options)
     /// <summary>This replica counts the lease down, and has not proposed its expiry.</summary>
     public bool IsRenewable(LeaseId lease) => _clock.Find(lease) is { IsExpiring: false };
 
-    /// <param name="lease">None defers the expiry of all leases. Earlier versions answer "no such lease".</param>
+    /// <param name="lease">None defers the expiry of all leases.</param>
     public void KeepAlive(RequestToken token, LeaseId lease, StateEffects effects)
     {
         if (!IsActive)

@@ -138,7 +138,6 @@ public sealed class LoginSessions(IStore store, TokenKeyRotation keys, TimeProvi
             );
         }
 
-        store.Require(Feature.LoginSessions);
         var token = TokenPrefix + RandomNumberGenerator.GetHexString(SecretCharacters, lowercase: true);
         return (token, new(Login.IdOf(token), machine, address, Now));
     }
@@ -155,7 +154,6 @@ public sealed class LoginSessions(IStore store, TokenKeyRotation keys, TimeProvi
     {
         var state = await keys.RenewAsync((await store.ReadAsync(cancellation)).Auth, cancellation);
         await Task.Yield();
-        store.Require(Feature.LoginSessions);
         var login = request with
         {
             User = caller.User,

@@ -36,7 +36,6 @@ public sealed class MachineAdministration(
         }
 
         var machines = await ReadAsync(request);
-        store.Require(Feature.Tokens);
         var user = MachineDirectory.TokenPrefix + name;
         Check(machines.State, name, roles);
         RequireUnused(machines.State, user, "Choose another name, or revoke that token first.");
@@ -56,7 +55,6 @@ public sealed class MachineAdministration(
     public async Task AddRuleAsync(RequestContext request, JwtTrustRule rule, bool replace)
     {
         var machines = await ReadAsync(request);
-        store.Require(Feature.TrustRules);
         Check(machines.State, rule.Name, rule.Roles);
         var (user, trust) = (MachineDirectory.RulePrefix + rule.Name, TrustedIssuer.Of(rule));
         if (trust.MapsWorkloads)
@@ -144,7 +142,6 @@ public sealed class MachineAdministration(
             throw IdentityException.NotFound("name", $"There is no {what} '{audit.Target}'.", $"List the {what}s.");
         }
 
-        store.Require(Feature.Tokens);
         await CommitAsync(request, [new DeleteUser(user)], audit);
         await writer.EndLeasesAsync(user);
         await DeleteKeysAsync(user);

@@ -73,8 +73,6 @@ public sealed class MachineKeeper(IStore store, MachineDirectory directory, Auth
     /// <summary>Replaces the user by one without a hash. Every stream ends then, as after a new password.</summary>
     private Task ExpireAsync(MachineSet machines, Machine token, CancellationToken cancellation)
     {
-        store.Require(Feature.Tokens);
-
         // The command runs as the token and needs no permission. So it fails only if the token was replaced meanwhile.
         var itself = machines.CallerOf(token) with { Required = [new(Access.None, KeyRange.All)] };
         var expired = token.Credential with { TokenHash = null };

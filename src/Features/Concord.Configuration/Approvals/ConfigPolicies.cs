@@ -5,7 +5,6 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Store;
 
 namespace Concord.Configuration.Approvals;
 
@@ -143,24 +142,8 @@ public sealed class ConfigPolicies(ConfigStore store)
 
         Update<PublishPolicy?> Plan(ConfigState state)
         {
-            store.Require(Feature.Policies);
             var all = ApprovalRecords.Policies(state);
             var policy = change(all.FirstOrDefault(one => one.Pattern == pattern));
-            if (policy is { Strategy.Length: > 0 })
-            {
-                store.RequireKnown(RolloutPlan.Named(policy.Strategy));
-            }
-
-            if (policy is { RefusesLockOuts: true })
-            {
-                store.Require(Feature.LockOutPolicies);
-            }
-
-            if (policy?.Rollout is not null)
-            {
-                store.Require(Feature.RolloutSettings);
-            }
-
             var next = all.Where(one => one.Pattern != pattern).Append(policy).OfType<PublishPolicy>();
             var put = ApprovalRecords.Put([.. next.OrderBy(static one => one.Pattern, StringComparer.Ordinal)]);
             if (put.Value.Length > BytesMax)

@@ -26,7 +26,7 @@ internal sealed record ReviewRecord(
 
     /// <summary>
     /// The review has the keys that its number marks in the drafts (<see cref="DraftPart"/>). Otherwise it has the
-    /// whole drafts of its targets, as members without <see cref="Store.Feature.KeyReviews"/> expect.
+    /// whole drafts of its targets, as release 0.3 stored it.
     /// </summary>
     public bool HasKeys { get; init; }
 

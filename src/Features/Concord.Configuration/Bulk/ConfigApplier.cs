@@ -5,7 +5,6 @@ using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Store;
 
 namespace Concord.Configuration.Bulk;
 
@@ -120,7 +119,6 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
             );
         if (!request.DryRun)
         {
-            store.Require(Feature.AppliedFiles);
             if (targets.Count > 0 && !needsReview)
             {
                 return new((null, targets), null, []);

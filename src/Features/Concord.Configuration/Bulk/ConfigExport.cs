@@ -1,7 +1,6 @@
 using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
-using Concord.Store;
 
 namespace Concord.Configuration.Bulk;
 
@@ -15,11 +14,8 @@ public sealed record ConfigExport(
     /// <summary>A character is in memory as text, and again in the encoded answer.</summary>
     private const long BytesPerCharacter = 3;
 
-    /// <summary>The caller may publish foreign names, and all members know them.</summary>
+    /// <summary>The caller may publish foreign names.</summary>
     public bool AcceptsForeignNames { get; private init; }
-
-    /// <summary>All members know what version 0.5 has added to foreign names.</summary>
-    public bool AcceptsNameDetails { get; private init; }
 
     /// <param name="names">Empty means all applications.</param>
     public static Task<ConfigExport> ReadAsync(
@@ -32,11 +28,7 @@ public sealed record ConfigExport(
     private static ConfigExport Read(ConfigStore store, ConfigState state, IReadOnlyList<string> names, bool withDrafts)
     {
         var (export, bytes) = (
-            new ConfigExport([], [], [])
-            {
-                AcceptsForeignNames = store.Has(Feature.ForeignNames) && ForeignNamePolicy.MayName(state.Rights),
-                AcceptsNameDetails = store.Has(Feature.NacosNamespaces) && store.Has(Feature.SpringImports),
-            },
+            new ConfigExport([], [], []) { AcceptsForeignNames = ForeignNamePolicy.MayName(state.Rights) },
             0L
         );
         var applications =

@@ -54,14 +54,13 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
             if (!_isSending)
             {
                 _isSending = true;
-                _ = Task.Run(() => SendAllAsync(() => caller.Has(Feature.RelayedReports)));
+                _ = Task.Run(SendAllAsync);
             }
         }
 
         var (isTaken, isCertain) = await queued.Outcome.Task;
         if (!isTaken)
         {
-            caller.Require(Feature.RelayedReports);
             var missing = $"'{ConfigNames.Shorten(instance)}' has no stream of {view.Application}/{view.Environment}";
             throw new ConfigException(
                 isCertain
@@ -112,13 +111,13 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
     private static string NameOf(ViewKey view) =>
         $"{view.Application}/{view.Environment}/{string.Join('+', view.Names)}";
 
-    private async Task SendAllAsync(Func<bool> othersUnderstand)
+    private async Task SendAllAsync()
     {
         while (TakeBatch() is [_, ..] batch)
         {
             try
             {
-                await SendAsync(batch, othersUnderstand());
+                await SendAsync(batch);
             }
             catch (Exception reason)
             {
@@ -128,16 +127,13 @@ public sealed class ReportRelay(ConfigHub hub, ICluster cluster)
     }
 
     /// <summary>The others are always asked, because a stream at this member may be a dead one.</summary>
-    private async Task SendAsync(List<Queued> batch, bool asksOthers)
+    private async Task SendAsync(List<Queued> batch)
     {
         var question = $"{QuestionPrefix}[{string.Join(',', batch.Select(static one => one.Json))}]";
         List<ReadOnlyMemory<byte>> answers = [Answer(question)];
-        if (asksOthers)
-        {
-            using var timeLimit = new CancellationTokenSource(TimeLimit);
-            var others = await cluster.AskOthersAsync(question, timeLimit.Token);
-            answers.AddRange(others.Select(static one => one.Told.GetValueOrDefault()));
-        }
+        using var timeLimit = new CancellationTokenSource(TimeLimit);
+        var others = await cluster.AskOthersAsync(question, timeLimit.Token);
+        answers.AddRange(others.Select(static one => one.Told.GetValueOrDefault()));
 
         var isCertain = answers.RemoveAll(answer => answer.Length != batch.Count) == 0;
         foreach (var (index, queued) in batch.Index())

@@ -5,7 +5,7 @@ namespace Concord.Configuration.Delivery;
 /// <summary>
 /// What a client had when its connection was lost. It is the id of a server-sent event: <c>REVISION-VERSION</c>. The
 /// revision says how new the state of the answering member must be. The version says which settings the client has.
-/// Earlier servers sent only a revision; then the settings are not known.
+/// With a revision alone, the settings are not known.
 /// </summary>
 public readonly record struct ResumePoint(long Revision, string Version)
 {

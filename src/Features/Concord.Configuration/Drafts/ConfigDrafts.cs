@@ -380,11 +380,6 @@ public sealed class ConfigDrafts(ConfigStore store, TimeProvider time)
             var set = writer.KeysOfEdit;
             record = DraftParts.AfterEdit(state, spelled, record, set ?? writer.KeysOfFile);
             var ciphertexts = secrets.WritesFor(record);
-            if (ciphertexts is not null)
-            {
-                store.Require(Feature.Secrets);
-            }
-
             var key = ConfigKeys.Draft(spelled);
             var transaction = new TransactionOperation(
                 [

@@ -5,7 +5,6 @@ using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
-using Concord.Store;
 
 namespace Concord.Configuration.Drafts;
 
@@ -100,7 +99,6 @@ internal sealed class DraftBatch(ConfigStore store, ConfigState state, string au
         };
         if (Naming(path, () => secrets.WritesFor(record, _secrets)) is { } ciphertexts)
         {
-            store.Require(Feature.Secrets);
             Add(ciphertexts);
         }
 
@@ -154,11 +152,7 @@ internal sealed class DraftBatch(ConfigStore store, ConfigState state, string au
         Add(
             new(
                 [Unchanged.In(state.Store, key)],
-                [
-                    schema is null
-                        ? new DeleteOperation(KeyRange.Single(key))
-                        : new PutOperation(key, schema.EncodeFor(store)),
-                ],
+                [schema is null ? new DeleteOperation(KeyRange.Single(key)) : new PutOperation(key, schema.Encode())],
                 []
             ),
             state.Rights.ToUse(Protocol.V1.ConfigurationRight.Owner, application, "*")

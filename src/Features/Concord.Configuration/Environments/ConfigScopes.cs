@@ -5,7 +5,6 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Store;
 
 namespace Concord.Configuration.Environments;
 
@@ -86,7 +85,6 @@ public sealed class ConfigScopes(ConfigStore store)
 
         Update<IReadOnlyList<string>> Plan(ConfigState state)
         {
-            store.Require(Feature.EnvironmentKeys);
             var old = KeysOf(state, application);
             if (
                 remove.ExceptBy(old.Select(KeyText.Normalise), KeyText.Normalise, KeyText.Identity).FirstOrDefault() is

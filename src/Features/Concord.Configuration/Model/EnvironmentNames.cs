@@ -2,7 +2,7 @@ namespace Concord.Configuration.Model;
 
 /// <summary>
 /// People write <c>prod</c> and <c>dev</c>, while .NET hosts say Production and Development. Each pair is one
-/// environment: both names mean the one that the application has. Some applications have both from earlier versions.
+/// environment: both names mean the one that the application has. Data of release 0.1 may have both.
 /// There each name means itself.
 /// </summary>
 public static class EnvironmentNames

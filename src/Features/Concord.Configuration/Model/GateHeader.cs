@@ -18,7 +18,7 @@ public sealed record GateHeader(string Name, string Secret)
     /// <summary>Names the value that the secret had at the start. Only the server sets it.</summary>
     public string? Mask { get; init; }
 
-    /// <summary>Null for none, so that the record of such a gate is the one that earlier versions write.</summary>
+    /// <summary>Null for none, so that the stored record of such a gate omits the field.</summary>
     public static IReadOnlyList<GateHeader>? From(IEnumerable<KeyValuePair<string, string>>? secrets) =>
         secrets?.Select(static one => new GateHeader(one.Key, one.Value ?? "")).ToList() is [_, ..] all ? all : null;
 

@@ -5,7 +5,6 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Overview;
 
@@ -84,7 +83,6 @@ internal static class Aborts
             );
         }
 
-        store.Require(Feature.AcknowledgedAborts);
         var put = new PutOperation(RolloutKeys.Acknowledged(rollout.Release), default);
         var transaction = IsAcknowledged(state, rollout) ? null : new TransactionOperation([], [put], []);
         return new(new(), transaction, ConfigRights.ToPublish(rollout.ConfigPaths()))

@@ -6,7 +6,6 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Overview;
 
@@ -37,7 +36,6 @@ public sealed class ConfigRetries(ConfigStore store, FleetInstances fleet)
     {
         var (application, environment) = scope;
         var right = state.Rights.ToUse(ConfigurationRight.Publish, application, environment);
-        store.Require(Feature.Retries);
         if (environment == ConfigNames.DefaultEnvironment)
         {
             Existence.RequireApplication(state, application, "");

@@ -120,7 +120,7 @@ internal static class AffectedScopes
 
     /// <summary>
     /// The names of an environment that lead to different views. There are two if the application or one of its imports
-    /// has both from an earlier version (<see cref="EnvironmentNames"/>). The other name does not count if everything
+    /// has both (<see cref="EnvironmentNames"/>). The other name does not count if everything
     /// in it is withdrawn.
     /// </summary>
     private static string[] NamesOf(ConfigState state, string application, string environment) =>

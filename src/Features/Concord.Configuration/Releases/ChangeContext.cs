@@ -91,9 +91,6 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     /// </summary>
     public bool RequiresRollout { get; set; }
 
-    /// <summary>False while a member would not give the release to the canaries of a rollout.</summary>
-    public bool MayPassRollouts { get; init; }
-
     /// <summary>Null unless the release was reviewed or is an emergency.</summary>
     public Clearance? Clearance { get; set; }
 

@@ -127,12 +127,6 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
                 state.Rights.RequirePublishSome(target);
             }
 
-            if (request.Rollout is not null)
-            {
-                store.Require(Feature.Rollouts);
-                store.RequireKnown(request.Rollout);
-            }
-
             var change = planner(state, spelled, actor);
             if (!store.Has(Feature.ReadingRules))
             {
@@ -146,35 +140,14 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             {
                 Census = census,
                 IsCensusPending = later is not null,
-                MayPassRollouts = store.Has(Feature.PassingRollouts),
             };
             if (context.Change.Selected is null && spelled.Any(static one => one.Keys.Count > 0))
             {
                 throw Refusal.Invalid("Only drafts can be published by keys.", "keys", "Leave the keys out.");
             }
 
-            if (context.Change.Documents.Any(ForeignNamePolicy.IsNewFormat))
-            {
-                store.Require(Feature.ForeignNames);
-            }
-
-            if (context.Change.Documents.Any(ForeignNamePolicy.MapsInstances))
-            {
-                store.Require(Feature.NacosNamespaces);
-            }
-
-            if (context.Change.Documents.Any(ForeignNamePolicy.HasSpringImports))
-            {
-                store.Require(Feature.SpringImports);
-            }
-
-            if (context.Change.Documents.Any(static one => one.After is { } after && JoinedQuotes.AreIn(after)))
-            {
-                store.Require(Feature.JoinedQuotes);
-            }
-
             var transaction = Pipeline.Run(context, spelled);
-            if (!request.DryRun && store.Has(Feature.AuditLog))
+            if (!request.DryRun)
             {
                 transaction = transaction with
                 {

@@ -5,7 +5,6 @@ using Concord.Documents.Model;
 using Concord.Documents.Schemas;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Releases;
 
@@ -43,11 +42,10 @@ public sealed class ConfigSchemas(ConfigStore store)
             new("schema.put", application) { Author = author },
             (state, revision) =>
             {
-                store.Require(Feature.Schemas);
                 return ifRevision is null || ifRevision == revision
                     ? (
                         Check(state, application, record.Compile()),
-                        new PutOperation(StoredSchema.KeyOf(application), record.EncodeFor(store))
+                        new PutOperation(StoredSchema.KeyOf(application), record.Encode())
                     )
                     : throw new ConfigException(
                         new ConfigError(

@@ -16,25 +16,6 @@ namespace Concord.Configuration.Releases;
 /// </summary>
 public sealed class ForeignNamePolicy : IChangePolicy
 {
-    /// <summary>Members without <see cref="Store.Feature.ForeignNames"/> would give services other settings.</summary>
-    public static bool IsNewFormat(DocumentChange change) =>
-        change.After is not null
-        && (NameList.IsList(change.Path) || change.Path.IsSection || SpringKeys.IsMarked(change.After));
-
-    /// <summary>Members without <see cref="Store.Feature.NacosNamespaces"/> would put instances elsewhere.</summary>
-    public static bool MapsInstances(DocumentChange change) =>
-        change.After is not null
-        && NameList.IsList(change.Path)
-        && NameList
-            .Parse(change.Path, change.After.Parse(change.Path.Name))
-            .Exists(static one => one.InstanceEnvironment is not null);
-
-    /// <summary>Members without <see cref="Store.Feature.SpringImports"/> would leave out the imported files.</summary>
-    internal static bool HasSpringImports(DocumentChange change) =>
-        change is { Path.Environment: ForeignSystems.Spring, After: { } list }
-        && NameList.IsList(change.Path)
-        && NameList.Parse(change.Path, list.Parse(change.Path.Name)).Exists(static name => name.IsPublic);
-
     internal static bool MayName(ConfigRights rights) =>
         rights.Has(ConfigurationRight.Owner, NameList.Application, "*");
 

@@ -11,7 +11,7 @@ public static class ReleaseEncoder
     public static TransactionOperation Encode(ChangeContext context) =>
         new([.. Comparisons(context), .. context.Comparisons], [.. Writes(context), .. context.Writes], []);
 
-    /// <summary>Further writes that turn the replaced texts into deltas. Older members cannot read them.</summary>
+    /// <summary>Further writes that turn the replaced texts into deltas.</summary>
     public static IEnumerable<Operation> Deltas(ChangeContext context) =>
         context
             .Change.Documents.Where(static one => one.StoresText)

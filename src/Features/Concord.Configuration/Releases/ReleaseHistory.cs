@@ -113,7 +113,7 @@ public sealed class ReleaseHistory(ConfigStore store)
             .Items.Where(item => IsKept(item, number) && IsKept(item, item.PreviousRelease))
             .ToList();
 
-        // An earlier version, or a member with more memory, may have allowed far more differences than this one does.
+        // A stored release may have far more differences than this member's memory allows.
         // A character counts as one byte, because a growing list gets only half of the budget of a response.
         var all = comparable.SelectMany(item => Changes(state, record, item));
         var changes = store.Retain(all, static change => change.Characters).ToList();

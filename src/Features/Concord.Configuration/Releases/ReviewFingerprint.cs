@@ -41,7 +41,7 @@ internal static class ReviewFingerprint
 
         foreach (var view in context.Effects())
         {
-            // The approvals of earlier versions know no changes of a type or a spelling alone. They cover the text.
+            // A review without keys covers the text, so its fingerprint omits changes of a type or a spelling alone.
             var changes = view
                 .Changes.Where(one => review.HasKeys || (one.Old, one.OldIsNull) != (one.New, one.NewIsNull))
                 .ToList();

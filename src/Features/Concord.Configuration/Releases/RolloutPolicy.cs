@@ -29,7 +29,7 @@ public sealed class RolloutPolicy : IChangePolicy
             .OfType<long>()
             .Union(active.Where(release => changed.Overlaps(state.SourcesOf(release))))
             .ToList();
-        if (shared is [var first, ..] && (context.Request.Rollout is not null || !context.MayPassRollouts))
+        if (shared is [var first, ..] && context.Request.Rollout is not null)
         {
             throw Busy(first);
         }

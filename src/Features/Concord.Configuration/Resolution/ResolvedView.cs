@@ -108,9 +108,8 @@ public sealed class ResolvedView
     }
 
     /// <summary>
-    /// The version for programs that see null as an empty text: 16 hexadecimal digits of the SHA-256. When servers
-    /// learned to distinguish null, this version stayed the same, so these programs saw no change. <see
-    /// cref="Version"/> changed, so followers got the nulls.
+    /// The version for programs that see null as an empty text: 16 hexadecimal digits of the SHA-256. Unlike
+    /// <see cref="Version"/>, it stays the same when an empty text becomes null.
     /// </summary>
     public string TextVersion => TextOf(Version);
 

@@ -6,12 +6,12 @@ namespace Concord.Configuration.Resolution;
 
 /// <summary>
 /// Stops the merge of a view before it fills the memory. A publish cannot do that alone, because the labels of a reader
-/// may combine any overlays. Older servers had no such limits. So only the memory limits the settings that they have
-/// published, and their services keep them.
+/// may combine any overlays. A release without <c>LimitsViews</c> was not checked against them. Only the memory
+/// limits its settings, so that its services keep them.
 /// </summary>
 internal sealed class ViewSize(ConfigState state, ViewLayers layers)
 {
-    // What older servers needed to serve a view, as measured.
+    // The memory that the servers which published such releases needed for a view, as measured.
     private const int GroupBytes = 700;
     private const int KeyBytes = 520;
     private const int CharacterBytes = 4;

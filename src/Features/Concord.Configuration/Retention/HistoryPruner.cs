@@ -114,7 +114,6 @@ public sealed class HistoryPruner(ConfigStore store, FleetInstances fleet)
 
     private async Task<IReadOnlyList<long>> FollowedAsync(PruneRequest request)
     {
-        store.Require(Feature.Pruning);
         var (releases, silent) = await fleet.FixedReleasesAsync();
         return silent.Count == 0 || request.IgnoreUnreachable
             ? releases

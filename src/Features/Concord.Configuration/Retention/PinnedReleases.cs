@@ -2,7 +2,6 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Retention;
 
@@ -46,7 +45,6 @@ public sealed class PinnedReleases(ConfigStore store)
 
         if (request.Pinned)
         {
-            store.Require(Feature.Pinning);
             Existence.RequireServed(state, application, environment);
             Existence.RequireRelease(state, release, "release");
 

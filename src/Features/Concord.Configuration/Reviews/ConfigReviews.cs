@@ -52,9 +52,6 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         IsDryRun: false
     );
 
-    /// <summary>An older member would drop the marks in a draft, and publish all of it with a review.</summary>
-    private bool HasKeys => store.Has(Feature.KeyReviews);
-
     /// <summary>
     /// Opens one review for all targets. It replaces earlier reviews of the same keys, unless nothing has changed.
     /// </summary>
@@ -87,19 +84,13 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
 
         Update<long> Plan(ConfigState state)
         {
-            store.Require(Feature.Reviews);
-
             // A caller who has seen the plan of a publish means exactly its keys.
             var selection = new DraftSelection
             {
                 JoinsOwnReviews = request.Plan.Length == 0,
-                IgnoresReviews = request.IsFromFiles || !HasKeys,
+                IgnoresReviews = request.IsFromFiles,
                 TakesOthers = request.Confirmed.Has(Harms.Others),
             };
-            if (targets.Any(static one => one.Keys.Count > 0))
-            {
-                store.Require(Feature.KeyReviews);
-            }
 
             // The files name each key, whoever has drafted it before.
             var confirmed = request.Confirmed.With(request.IsFromFiles ? [Harms.Others] : []);
@@ -398,7 +389,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             []
         )
         {
-            HasKeys = rollbackTo == 0 && HasKeys,
+            HasKeys = rollbackTo == 0,
         };
         var view = new ReviewView(state, record, actor, time.GetUtcNow())
         {
@@ -565,14 +556,8 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         }
 
         ApprovalPolicy.RequireNoFreeze(view.Check, at);
-        if (action.Rollout is not null)
-        {
-            store.Require(Feature.RolloutSettings);
-        }
-
         if (RolloutOf(view, action) is { } rollout)
         {
-            store.RequireKnown(rollout);
             ApprovalPolicy.RequireRollout(view.Check, rollout);
         }
 
@@ -586,7 +571,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         var saves = reviews.ConvertAll(one =>
             ApprovalRecords.Save(view.State, one, one.Number == number ? impact : null)
         );
-        if (step == ReviewStep.Request ? view.Record.HasKeys : step == ReviewStep.Reject && HasKeys)
+        if (step == ReviewStep.Request ? view.Record.HasKeys : step == ReviewStep.Reject)
         {
             saves.AddRange(ReviewMarks.Of(view, isRejected: step == ReviewStep.Reject));
         }

@@ -49,7 +49,6 @@ public static class AdoptedRollouts
         CancellationToken cancellation
     )
     {
-        releases.Store.Require(Feature.RegionalRollouts);
         plan = await GateSecrets.BindAsync(releases.Store, plan, cancellation);
         await releases.ReleaseAsync(Plan, [], request with { Rollout = plan }, cancellation);
 

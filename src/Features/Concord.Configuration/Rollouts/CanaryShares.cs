@@ -17,8 +17,7 @@ internal static class CanaryShares
     )
     {
         var wanted = RoundedUp(ordered.Count, percent);
-        var areKnown = ordered.TrueForAll(static one => one.Environment is not null);
-        var environments = ordered.GroupBy(one => (one.Application, areKnown ? one.Environment : null)).ToList();
+        var environments = ordered.GroupBy(static one => (one.Application, one.Environment));
         if (percent == 100)
         {
             return ordered[..wanted];

@@ -213,7 +213,6 @@ public sealed class ConfigRollouts(
 
         ConfigRights Authorize(ConfigState state)
         {
-            store.Require(Feature.ReleaseOutcomes);
             RequireVisible(
                 state,
                 Existence.RequireRecord(state, release, "release").Items.Select(static one => one.ConfigPath)

@@ -26,8 +26,6 @@ internal sealed record Subscriber(string Id, string Host, string Application, st
     public Finding? Rejection { get; init; }
 
     public bool Reports { get; init; }
-
-    /// <summary>Null from a member older than 0.5.</summary>
     public string? Environment { get; init; }
 
     /// <summary>It counts as a rejection, because its user may not read the release.</summary>

@@ -4,7 +4,6 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Rollouts;
 
@@ -22,7 +21,6 @@ internal static class GateSecrets
             return plan;
         }
 
-        store.Require(Feature.GateHeaders);
         var gates = await store.ReadAsync(
             state =>
                 plan.Gates.Select(gate =>

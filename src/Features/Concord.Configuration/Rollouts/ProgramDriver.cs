@@ -86,16 +86,11 @@ public sealed class ProgramDriver(
             return;
         }
 
-        // An older member could not list its programs. All of them then restart alone.
-        if (store.Has(Feature.PacedRestarts))
-        {
-            await (
-                status.Leads
-                    ? LeadAsync((_leadership ??= (status.Term, new())).Pacer, status.Term)
-                    : AskAsync(new(ProgramQuestionKind.Call))
-            );
-        }
-
+        await (
+            status.Leads
+                ? LeadAsync((_leadership ??= (status.Term, new())).Pacer, status.Term)
+                : AskAsync(new(ProgramQuestionKind.Call))
+        );
         await Task.Delay(Interval, store.Time, stopping);
     }
 

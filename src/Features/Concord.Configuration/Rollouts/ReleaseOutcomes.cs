@@ -83,11 +83,7 @@ public sealed class ReleaseOutcomes(
 
                 foreach (var release in due)
                 {
-                    if (store.Has(Feature.ReleaseOutcomes))
-                    {
-                        await MeasureAsync(release, stopping);
-                    }
-
+                    await MeasureAsync(release, stopping);
                     due.Remove(release);
                 }
 

@@ -40,7 +40,6 @@ public sealed class SecretsAdministration(ICluster cluster, SecretsKeeper keeper
 
         Update<bool> Plan(ConfigState state)
         {
-            store.Require(Feature.Secrets);
             var key = state.Keyring.Create(request.MasterKey);
             var keys = new DataKeys(key, null, []);
             if (DataKeys.Of(state.Store) is { } old)
@@ -82,7 +81,6 @@ public sealed class SecretsAdministration(ICluster cluster, SecretsKeeper keeper
             var own = state.Spelled(path);
             state.Rights.RequirePublish(own);
             state.Rights.RequireRead(own);
-            store.Require(Feature.Secrets);
             var found = state
                 .Versions(own)
                 .SelectMany(release => SecretSealer.ValuesOf(own, state.Document(own, release)))

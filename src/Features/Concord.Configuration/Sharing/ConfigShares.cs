@@ -6,7 +6,6 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Sharing;
 
@@ -72,7 +71,6 @@ public sealed class ConfigShares(ConfigStore store, ConfigStore server, FleetIns
         Update<SetShareResponse> Plan(ConfigState state)
         {
             var required = Authorize(state, share);
-            store.Require(Feature.Sharing);
             var before = Shares.Stored(state.Store);
             var after = request.Shared ? Add(state, before, share) : Remove(before, share);
             var effect = new ShareEffect(state, share.Application, before, after).Describe(instances);

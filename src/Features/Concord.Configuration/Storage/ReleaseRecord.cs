@@ -16,7 +16,7 @@ public sealed record ReleaseRecord(
 )
 {
     /// <summary>
-    /// False in releases of older servers. These served views of any size, so their settings do not count towards
+    /// False if the release was stored without a check of the size of views. Its settings do not count towards
     /// <see cref="ConfigLimits.MergedKeys"/> and the other fixed limits of a view.
     /// </summary>
     public bool LimitsViews { get; init; }
@@ -26,7 +26,7 @@ public sealed record ReleaseRecord(
     /// <summary>The release whose keys it has taken back; otherwise 0.</summary>
     public long Reverts { get; init; }
 
-    /// <summary>The rollout that it has aborted; otherwise 0. Older servers have not stored it.</summary>
+    /// <summary>The rollout that it has aborted; otherwise 0. A stored abort may lack it.</summary>
     public long Aborts { get; init; }
 
     /// <summary>The version of the files that it was applied from.</summary>
@@ -63,7 +63,7 @@ public sealed record ReleaseRecord(
 public sealed record ReleaseItem(string Path, ConfigFormat Format, bool Removed, long PreviousRelease)
 {
     /// <summary>
-    /// The authors of its draft. Null if that was only the author of the release, and in releases of older servers.
+    /// The authors of its draft. Null if that was only the author of the release, or if the record lacks the field.
     /// </summary>
     public IReadOnlyList<string>? DraftedBy { get; init; }
 

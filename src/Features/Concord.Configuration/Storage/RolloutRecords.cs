@@ -7,7 +7,6 @@ using Concord.Configuration.Model;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Mvcc;
-using Concord.Store;
 
 namespace Concord.Configuration.Storage;
 
@@ -38,20 +37,6 @@ internal static class RolloutRecords
             .Read(state.Store, new(RolloutKeys.AllCanaries))
             .Items.Select(ConfigKeys.NumberOf)
             .Except(state.ActiveRollouts());
-
-    /// <summary>Earlier members would not recognize canaries that restart, and would not wait for a person.</summary>
-    public static void RequireKnown(this ConfigStore store, RolloutPlan plan)
-    {
-        if (plan.Restarts)
-        {
-            store.Require(Feature.RestartRollouts);
-        }
-
-        if (plan.Manual)
-        {
-            store.Require(Feature.ManualSteps);
-        }
-    }
 
     /// <summary>The scopes that the views of an active rollout are made from.</summary>
     public static IReadOnlyList<Scope> SourcesOf(this ConfigState state, long release) =>

@@ -6,7 +6,6 @@ using System.Text.Json.Serialization;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Concord.Documents.Schemas;
-using Concord.Store;
 
 namespace Concord.Configuration.Storage;
 
@@ -59,16 +58,7 @@ public sealed record StoredSchema(int Version, string Content, string Author, lo
             .SelectMany(application => Find(state, application)!.Compile().NeedingRestart(keys))
             .ToHashSet(KeyText.Identity);
 
-    /// <summary>A member that cannot compile the schema would refuse all releases of its application.</summary>
-    internal byte[] EncodeFor(ConfigStore store)
-    {
-        if (Compile().IsTranslated)
-        {
-            store.Require(Feature.TranslatedSchemas);
-        }
-
-        return JsonSerializer.SerializeToUtf8Bytes(this, SchemaJson.Unescaped.StoredSchema);
-    }
+    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, SchemaJson.Unescaped.StoredSchema);
 
     internal ConfigSchema Compile()
     {

@@ -37,13 +37,6 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
 
         TransactionOperation Plan(ConfigState state)
         {
-            store.Require(Feature.Webhooks);
-            if (stored.Settings.Format is not (WebhookRequest.Json or ChatMessage.Slack))
-            {
-                // An older leader would send the whole event, and take the refusal for a delivery.
-                store.Require(Feature.ChatWebhooks);
-            }
-
             var key = Outbox.Target(name);
             var present = state.Store.Get(key);
             if (present is not null && !replace)
@@ -64,7 +57,7 @@ public sealed class ConfigWebhooks(ConfigStore store, TimeProvider time)
             // An event may have been committed just after an earlier webhook of this name was removed.
             Operation[] cleanup = present is null ? [new DeleteOperation(Outbox.All(name))] : [];
             var put =
-                store.Has(Feature.EncryptedWebhooks) && state.Keyring.MasterKeys.Count > 0
+                state.Keyring.MasterKeys.Count > 0
                     ? WebhookSecrets.Put(state, stored)
                     : new([], [VersionedRecord.Put(key, stored, WebhookJson.Default.StoredWebhook)], []);
             return new(

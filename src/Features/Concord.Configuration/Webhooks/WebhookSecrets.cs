@@ -2,7 +2,6 @@ using System.Text.Json;
 using Concord.Configuration.Encryption;
 using Concord.Configuration.Storage;
 using Concord.Mvcc;
-using Concord.Store;
 
 namespace Concord.Configuration.Webhooks;
 
@@ -45,10 +44,7 @@ internal static class WebhookSecrets
     /// <summary>The steps of a rotation. They also encrypt webhooks that were added in clear text.</summary>
     public static IEnumerable<TransactionOperation> Rewrite(ConfigState state, string activeKey) =>
         from stored in Outbox.Webhooks(state.Store)
-        where
-            stored.Encrypted is null
-                ? state.Store.HasPermanently(Feature.EncryptedWebhooks)
-                : SecretRecords.KeyIdOf(stored.Encrypted) != activeKey
+        where stored.Encrypted is null || SecretRecords.KeyIdOf(stored.Encrypted) != activeKey
         let put = Put(state, Open(state, stored))
         select put with
         {

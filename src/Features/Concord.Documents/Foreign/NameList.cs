@@ -30,7 +30,7 @@ public static class NameList
             throw Malformed(tree, $"A list of foreign names has 'version: {Version}' and 'names', and no labels.");
         }
 
-        // These are no fields of a name, because version 0.4 refuses a list with fields that it does not know.
+        // The stored format has the details beside the names. A list that release 0.4 wrote has none.
         var details = (tree.TryGet("details", out var listed) ? listed.Children.ToList() : []).ToLookup(static one =>
             Text(one, "name")
         );

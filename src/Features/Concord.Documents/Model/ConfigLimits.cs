@@ -38,8 +38,8 @@ public static class ConfigLimits
     public const int MergedKeys = 2 * KeysPerView;
 
     /// <summary>
-    /// Memory for a view that is beyond the fixed limits because of releases of older servers. The estimate for a view
-    /// is about what those servers needed, so they could not serve a larger one either.
+    /// Memory for a view that is beyond the fixed limits because of releases that were stored without them. The
+    /// estimate for a view is about what their servers needed, so those could not serve a larger one either.
     /// </summary>
     public static readonly long MergedBytes = ProcessLimits.MemoryBytes;
 

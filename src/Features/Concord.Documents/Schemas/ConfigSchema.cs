@@ -37,20 +37,13 @@ public sealed class ConfigSchema
             source.WriteTo(writer);
         }
 
-        if (SchemaDialects.Translate(source) is { } translated)
-        {
-            (source, IsTranslated) = (translated, true);
-        }
-
+        source = SchemaDialects.Translate(source) ?? source;
         Root = SchemaReader.Read(source);
 
         // The global registry would keep every schema, and refuse a second one with the same $id.
         _compiled = JsonSchema.Build(source, new() { Dialect = Dialect.Draft202012, SchemaRegistry = new() });
         LimitPatterns(_compiled.Root);
     }
-
-    /// <summary>True if earlier versions refuse its <c>$schema</c>.</summary>
-    public bool IsTranslated { get; }
 
     internal Subschema Root { get; }
 

@@ -15,8 +15,8 @@ public sealed class Planner
     private const int KeysShown = 5;
 
     private const string WithoutNames =
-        "The clients of the old system get merged settings, not their documents. For those, all members must have "
-        + $"this version, and you must be an owner of {NameList.Application}.";
+        "The clients of the old system get merged settings, not their documents. For those, you must be an owner of "
+        + $"{NameList.Application}.";
 
     private const string StaysMerged =
         "The settings are here already, merged by an earlier migration, and stay so. "
@@ -205,7 +205,7 @@ public sealed class Planner
         var hasOwn = layout.Arrange(view, hasMain: true);
         if (hadMain && !hasOwn && !layout.IsOfOtherName(view.Path) && RepeatsOnly(view.Path, expected))
         {
-            // An earlier version has stored its copies there. They would hide all later edits.
+            // The document has only copies from an earlier migration. They would hide all later edits.
             Add(new(view.Path, Empty, []));
         }
 

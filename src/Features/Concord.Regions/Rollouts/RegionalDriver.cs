@@ -46,9 +46,10 @@ public sealed class RegionalDriver(
             return;
         }
 
-        string[] known = store.Has(Feature.ManualSteps) ? [FormatKey, ManualKey] : [FormatKey];
-        if (store.View.Raw(known[^1]) is null && regions.Here is not null && store.Has(Feature.RegionalRollouts))
+        if (store.View.Raw(ManualKey) is null && regions.Here is not null)
         {
+            // These keys tell the other regions that this one can take part in their rollouts.
+            string[] known = [FormatKey, ManualKey];
             await WriteAsync(new([], [], [.. known.Select(static key => (key, KnownValues.Text(Format)))]), stopping);
         }
 

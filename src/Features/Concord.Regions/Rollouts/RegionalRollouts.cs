@@ -19,7 +19,6 @@ public sealed class RegionalRollouts(RegionDirectory regions, IStore store)
     /// <exception cref="RegionException">A region does not answer, or cannot take part.</exception>
     public async Task<IChangePolicy> PrepareAsync(IReadOnlyList<string> names, CancellationToken cancellation)
     {
-        store.Require(Feature.RegionalRollouts);
         var list = RegionDirectory.ListIn(await store.ReadAsync(cancellation));
         if (names.Count == 0 || names.Distinct().Count() < names.Count)
         {
@@ -41,9 +40,8 @@ public sealed class RegionalRollouts(RegionDirectory regions, IStore store)
             );
         }
 
-        var canWait = await Task.WhenAll(parts.Skip(1).Select(part => RequireReadyAsync(part, cancellation)));
-        var older = parts.Skip(1).Where((_, index) => !canWait[index]).Select(static part => part.Name).ToList();
-        return new RegionalStartPolicy(Guid.CreateVersion7(store.Time.GetUtcNow()).ToString("N"), parts, older);
+        await Task.WhenAll(parts.Skip(1).Select(part => RequireReadyAsync(part, cancellation)));
+        return new RegionalStartPolicy(Guid.CreateVersion7(store.Time.GetUtcNow()).ToString("N"), parts);
     }
 
     /// <summary>What a rollout of this region is a part of, or null. It does not check who may see it.</summary>
@@ -146,22 +144,21 @@ public sealed class RegionalRollouts(RegionDirectory regions, IStore store)
         }
     }
 
-    /// <returns>True if the region also lets a step wait for a person.</returns>
-    private async Task<bool> RequireReadyAsync(RegionPart part, CancellationToken cancellation)
+    private async Task RequireReadyAsync(RegionPart part, CancellationToken cancellation)
     {
         for (var round = 0; round < ReadyRounds; round++)
         {
-            var found = (await regions.RunAsync(part, new([], [FormatKey, ManualKey], []), cancellation)).Values;
+            var found = (await regions.RunAsync(part, new([], [ManualKey], []), cancellation)).Values;
             if (found[0] is not null)
             {
-                return found[1] is not null;
+                return;
             }
 
             await Task.Delay(RegionalDriver.Interval, store.Time, cancellation);
         }
 
         throw new RegionRefusalException(
-            $"Region '{part.Name}' cannot take part until all its members run this version, "
+            $"Region '{part.Name}' cannot take part until all its members run 0.5 or later, "
                 + "without --defer-new-features. Upgrade it, or leave it out."
         );
     }

@@ -7,9 +7,7 @@ using static Concord.Regions.Rollouts.RegionalRecords;
 namespace Concord.Regions.Rollouts;
 
 /// <summary>Stores the later regions with the rollout of the first one, so that no crash can separate them.</summary>
-/// <param name="older">The regions that would end a manual step by themselves.</param>
-internal sealed class RegionalStartPolicy(string id, IReadOnlyList<RegionPart> parts, IReadOnlyList<string> older)
-    : IChangePolicy
+internal sealed class RegionalStartPolicy(string id, IReadOnlyList<RegionPart> parts) : IChangePolicy
 {
     /// <summary>Each one asks its regions once a second.</summary>
     private const int OpenMax = 50;
@@ -25,14 +23,6 @@ internal sealed class RegionalStartPolicy(string id, IReadOnlyList<RegionPart> p
             throw RegionalRollouts.Invalid(
                 $"'{ConfigNames.Shorten(secret.Key)}' of {secret.Path} is a secret, and secrets stay in their region.",
                 "Publish it in each region, and choose the other keys with --key."
-            );
-        }
-
-        if (context.Request.Rollout!.Manual && older is [var first, ..])
-        {
-            throw RegionalRollouts.Invalid(
-                $"Region '{first}' cannot let a step wait for a person until all its members run this version.",
-                "Upgrade it, without --defer-new-features, or leave it out."
             );
         }
 
@@ -59,7 +49,7 @@ internal sealed class RegionalStartPolicy(string id, IReadOnlyList<RegionPart> p
             new RegionalChange(
                 context.Change.Actor.Author,
                 context.Request.Message,
-                context.Request.Rollout,
+                context.Request.Rollout!,
                 context.Clearance,
                 changed,
                 [.. context.Change.Documents.Select(ChangedDocument.Of)]

@@ -145,7 +145,7 @@ public static class RegistryPlanner
             writes.Add(new DeleteOperation(KeyRange.Single(RegistryKeys.Beat(service, id))));
         }
 
-        // Earlier versions left it behind when the instance expired.
+        // Stored data may have a maintenance that should have ended when its instance expired.
         if (
             known is null
             && state.Get(RegistryKeys.Maintenance(service, id)) is { } left

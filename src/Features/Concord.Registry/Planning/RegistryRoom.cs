@@ -108,8 +108,8 @@ public sealed class RegistryRoom(long mostBytes, TimeProvider time)
     }
 
     /// <param name="isUsual">
-    /// A known instance changes as instances do. Checks do not count then, because earlier versions have accepted more
-    /// of them.
+    /// A known instance changes as instances do. Checks do not count then, because a stored instance may have
+    /// more of them than the limit allows.
     /// </param>
     private bool TryGrow(KeySpaceView view, long bytes, long checkBytes, bool isUsual)
     {

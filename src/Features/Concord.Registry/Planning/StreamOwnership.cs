@@ -18,8 +18,7 @@ public sealed record StreamClaim(long Generation, LeaseId Lease, long BeatRevisi
 public static class StreamOwnership
 {
     /// <summary>
-    /// Begins the value of a heartbeat key that may be resumed without a write. Earlier versions would not notice
-    /// that. They never write the mark, and read it as the sign of the attempt.
+    /// Begins the value of a heartbeat key that may be resumed without a write.
     /// </summary>
     private const char Resumable = '+';
 

@@ -35,7 +35,7 @@ internal sealed record ClusterInfo(
         writer.Bytes(Membership.Voters.Count > 0 ? MembershipCodec.Encode(Membership) : []);
         output.End();
 
-        // Older versions refuse a longer first frame. They neither send nor read this second one.
+        // A reader refuses a longer first frame, so further facts have a frame of their own.
         output.Begin();
         output.Write([HasDefaultRetention ? (byte)1 : (byte)0]);
         output.End();

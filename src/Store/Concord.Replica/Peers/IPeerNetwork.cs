@@ -29,6 +29,5 @@ internal interface IPeerNetwork
 
     bool IsConnected(MemberId member);
 
-    /// <summary>The connected members whose version understands the message.</summary>
-    IReadOnlyList<MemberId> ReceiversOf(PeerMessage message);
+    IReadOnlyList<MemberId> ConnectedMembers { get; }
 }

@@ -24,20 +24,6 @@ internal static class PeerCodec
         Condition = 11,
     }
 
-    /// <summary>
-    /// The first protocol version with this message. It is not sent to members that speak an older one. So a message
-    /// that the cluster needs during an update must be in <see cref="PeerVersions.Oldest"/>.
-    /// </summary>
-    public static int Since(PeerMessage message) =>
-        message switch
-        {
-            PeerMessage.Change { LeavesOut: true } => 6,
-            PeerMessage.Condition => 4,
-            PeerMessage.Leaving or PeerMessage.LeavingAck => 3,
-            PeerMessage.StateHash => 2,
-            _ => 1,
-        };
-
     public static void Encode(PeerMessage message, FrameBuffer output)
     {
         output.Begin();
@@ -95,8 +81,7 @@ internal static class PeerCodec
                 writer.Int32(unchecked((int)m.Hash));
                 if (m.AuthChanges != 0)
                 {
-                    // Omitted if the cluster never had users. Members of versions without users then understand the
-                    // message.
+                    // Omitted if the cluster never had users.
                     writer.Int64(m.AuthChanges);
                 }
 

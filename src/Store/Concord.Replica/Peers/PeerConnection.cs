@@ -57,6 +57,12 @@ internal sealed class PeerConnection : IDisposable
             hello.Encode(frame);
             stream.Write(frame.Written);
             var welcome = PeerWelcome.Read(connection.Reader);
+            if (welcome.Release.Length == 0 && hello.Lane != PeerConnectionKind.Question)
+            {
+                // It would misread the entries that this member writes.
+                throw new PeerProtocolException($"its release is too old: {PeerVersions.UpgradeAdvice}");
+            }
+
             connection.Version = welcome.Version;
             connection.Release = welcome.Release;
             return connection;

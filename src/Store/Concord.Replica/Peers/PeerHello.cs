@@ -19,7 +19,6 @@ internal enum PeerConnectionKind : byte
 
     /// <summary>
     /// A question for data that is in no log. It has its own connection, because a large answer would delay heartbeats.
-    /// Since version 5.
     /// </summary>
     Inquiry = 3,
 }
@@ -28,7 +27,7 @@ internal enum PeerConnectionKind : byte
 /// The first frame of every connection, sent by the connecting side. Every version must be able to read it. So its
 /// fields keep their places, new fields come at the end, and a reader ignores fields that it does not know.
 /// </summary>
-/// <param name="Versions">The protocol versions that the sender speaks, see <see cref="PeerCodec"/>.</param>
+/// <param name="Versions">The protocol versions that the sender speaks.</param>
 /// <param name="ClusterId">Zero if the connection only asks for the cluster's members.</param>
 /// <param name="From">Zero if the connection only asks for the cluster's members.</param>
 /// <param name="To">
@@ -45,7 +44,7 @@ internal sealed record PeerHello(
     IReadOnlyList<string> PeerUrls
 )
 {
-    /// <summary>The sender's gossip address. Empty if it does not gossip or its version lacks this field.</summary>
+    /// <summary>The sender's gossip address. Empty if it does not gossip.</summary>
     public string GossipAddress { get; init; } = "";
 
     /// <summary>What an inquiry asks for. Empty asks for what the member always tells.</summary>
@@ -138,7 +137,10 @@ internal enum PeerRefusal : byte
 /// refused.</param>
 internal sealed record PeerWelcome(PeerRefusal Refusal, string Text, int Version = 0)
 {
-    /// <summary>The version of Concord that answers. Releases before 0.5 send none.</summary>
+    /// <summary>
+    /// The version of Concord that answers. Empty from a server that is no member yet, and from the releases before
+    /// 0.5, which are refused.
+    /// </summary>
     public string Release { get; init; } = "";
 
     public void Encode(FrameBuffer output)

@@ -43,19 +43,13 @@ internal abstract record PeerMessage
     public sealed record LeaseReply(long Number, RequestOutcome Outcome, long? Seconds) : PeerMessage;
 
     /// <summary>Asks the leader to change the members, or their names and addresses.</summary>
+    /// <param name="Info">It omits the names and addresses that do not change.</param>
     public sealed record Change(
         long Number,
         IReadOnlyList<MemberChange> Changes,
         JointMode Mode,
         IReadOnlyDictionary<MemberId, MemberInfo> Info
-    ) : PeerMessage
-    {
-        /// <summary>
-        /// True if the message omits the names and addresses that do not change. This flag is not sent. It only decides
-        /// which protocol versions can receive the message.
-        /// </summary>
-        public bool LeavesOut { get; init; }
-    }
+    ) : PeerMessage;
 
     public sealed record ChangeReply(long Number, RequestOutcome Outcome, string? Reason) : PeerMessage;
 

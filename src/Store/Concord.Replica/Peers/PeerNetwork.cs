@@ -149,17 +149,8 @@ internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
 
     public bool IsConnected(MemberId member) => _senders.TryGetValue(member, out var sender) && sender.IsConnected;
 
-    /// <summary>The connected members whose version understands the message.</summary>
-    public IReadOnlyList<MemberId> ReceiversOf(PeerMessage message) =>
-        [.. _senders.Where(pair => pair.Value.Understands(message)).Select(pair => pair.Key)];
-
-    /// <summary>The connected members that speak an older version than this.</summary>
-    public IReadOnlyList<MemberId> OlderThan(int version) =>
-        [
-            .. _senders
-                .Where(pair => pair.Value.Version is > 0 and var spoken && spoken < version)
-                .Select(pair => pair.Key),
-        ];
+    public IReadOnlyList<MemberId> ConnectedMembers =>
+        [.. _senders.Where(static pair => pair.Value.IsConnected).Select(static pair => pair.Key)];
 
     /// <inheritdoc cref="PeerSender.LastVersion"/>
     public int LastVersionOf(MemberId member) => _senders.GetValueOrDefault(member)?.LastVersion ?? 0;
@@ -184,11 +175,6 @@ internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
         if (!_senders.TryGetValue(member, out var sender) || !sender.IsConnected)
         {
             return null;
-        }
-
-        if (sender.Version is > 0 and < PeerVersions.WithInquiries)
-        {
-            return ReadOnlyMemory<byte>.Empty;
         }
 
         var hello = _options.HelloTo(member, PeerConnectionKind.Inquiry) with { PeerUrls = [], Question = question };
@@ -365,6 +351,11 @@ internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
     private PeerWelcome? Refuse(PeerHello hello)
     {
         var me = $"member {Self} ('{_options.Identity.Name}') of cluster {_options.Identity.ClusterId:x}";
+        if (hello.Versions.IsBelowBaseline)
+        {
+            return new(PeerRefusal.WrongVersion, $"this is {me}, which is too new: {PeerVersions.UpgradeAdvice}");
+        }
+
         if (_options.Versions.CommonWith(hello.Versions) is null)
         {
             return new(

@@ -22,7 +22,7 @@ internal sealed record PeerOptions
     public PeerVersions Versions { get; init; } = PeerVersions.Spoken;
 
     /// <summary>The version of Concord, which the other members show to operators.</summary>
-    public string Release { get; init; } = "";
+    public string Release { get; init; } = Store.FeatureLevels.Release(Store.FeatureLevels.Newest);
 
     /// <summary>Listens also while the cluster has this member only, so that others can be added.</summary>
     public bool ListensAlone { get; init; } = true;

@@ -46,9 +46,6 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
 
     public bool IsConnected => _version > 0;
 
-    /// <summary>The protocol version of the connection. 0 while there is none.</summary>
-    public int Version => _version;
-
     /// <summary>
     /// The version of the last connection in either direction, also after its end. 0 if there was none.
     /// </summary>
@@ -88,8 +85,6 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
         {
             GossipAddress = route.Options.GossipAddress,
         };
-
-    public bool Understands(PeerMessage message) => PeerCodec.Since(message) <= _version;
 
     /// <summary>Reconnects if the member's addresses have changed.</summary>
     public void MoveTo(IReadOnlyList<string> urls)
@@ -206,7 +201,7 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
         lock (Gate)
         {
             _lastVersion = version;
-            _lastRelease = release.Length > 0 ? release : PeerVersions.ReleaseOf(version);
+            _lastRelease = release;
             _version = version;
             _fallback = [];
             _isDropping = false;
@@ -229,15 +224,6 @@ internal abstract class PeerSender(PeerRoute route) : IDisposable
         (_waiting, Taken) = (Taken, _waiting);
         _waitingBytes = 0;
         return true;
-    }
-
-    /// <summary>Adds the frame of a message, unless the other member's version does not know it.</summary>
-    protected void Encode(PeerMessage message, FrameBuffer frames)
-    {
-        if (Understands(message))
-        {
-            PeerCodec.Encode(message, frames);
-        }
     }
 
     /// <summary>The connection has ended. The messages that were not written are dropped.</summary>

@@ -128,7 +128,7 @@ internal sealed class SocketSender : PeerSender
     {
         foreach (var message in Taken)
         {
-            Encode(message, _frames);
+            PeerCodec.Encode(message, _frames);
         }
 
         Taken.Clear();
@@ -200,7 +200,7 @@ internal sealed class SocketSender : PeerSender
             connection.SendRest();
             for (var i = 0; i < Taken.Count; i++)
             {
-                Encode(Taken[i], _frames);
+                PeerCodec.Encode(Taken[i], _frames);
                 if (_frames.Length >= WriteBytes || i == Taken.Count - 1)
                 {
                     connection.Send(_frames);

@@ -154,7 +154,7 @@ internal sealed class StoreSnapshotCopies
         store.SavePiece(Names, 0, Encoding.ASCII.GetBytes(string.Join('\n', names)));
     }
 
-    /// <summary>The names that earlier versions have made do not end with the term in which the copy began.</summary>
+    /// <summary>A stored name may lack the term in which the copy began. Such a copy is never given up.</summary>
     private bool IsGivenUp(string name, SnapshotWork.Save work) =>
         work.IsOwnTerm
         && name.Split('-') is [_, _, var run, _, var term]

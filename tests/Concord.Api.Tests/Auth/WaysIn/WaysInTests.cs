@@ -169,10 +169,7 @@ public sealed partial class WaysInTests : IAsyncLifetime
                 var body = WaysInData.Methods.TryGetValue(method, out var known)
                     ? Json.Format(known.Request(caller))
                     : "{}";
-
-                // The test of gRPC uses the library of earlier agents, for which this method still needs root.
-                var callers = method == "etcdserverpb.Auth/AuthStatus" ? "grep" : Callers(method);
-                Judge(wrong, route.Path, caller, callers, await PostAsync(http, route.Path, body));
+                Judge(wrong, route.Path, caller, Callers(method), await PostAsync(http, route.Path, body));
             }
         }
 

@@ -80,5 +80,17 @@ public sealed class InstanceCacheFileTests : IDisposable
         Assert.NotEqual(File("a_b").Path, File("a/b").Path);
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("dev", false)]
+    public void The_file_without_an_environment_serves_unless_an_instance_has_one(string environment, bool serves)
+    {
+        File().Save(Fleet.View(Fleet.Instance("a") with { Environment = environment }));
+
+        var own = new InstanceCacheFile(_directory, Fleet.Service, NullLogger.Instance, "prod");
+
+        Assert.Equal(serves, own.TryLoad(out _));
+    }
+
     private InstanceCacheFile File(string service = Fleet.Service) => new(_directory, service, NullLogger.Instance);
 }

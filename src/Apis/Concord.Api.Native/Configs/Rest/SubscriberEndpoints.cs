@@ -190,7 +190,7 @@ internal static class SubscriberEndpoints
         return SharedMessage.WriteAsync(http.Response.BodyWriter, members, call, http.RequestAborted).AsTask();
     }
 
-    /// <summary>It is a parameter, because older members refuse unknown fields of a report.</summary>
+    /// <summary>Moves the query parameter <c>retry</c> into the rejection that it belongs to.</summary>
     private static InstanceReport? WithRetry(InstanceReport? report, long? retry) =>
         retry < 0
             ? throw Invalid($"{retry} is not the number of a retry.", "retry", "Copy it from the answer, or give 0.")

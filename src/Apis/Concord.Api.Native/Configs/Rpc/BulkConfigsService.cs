@@ -27,7 +27,7 @@ public sealed class BulkConfigsService(ConfigAccess access) : BulkConfigs.BulkCo
             Applications = { export.Applications.Select(one => Bundle(one, releases)) },
             Drafts = { export.Drafts.Select(Messages.Draft) },
             AcceptsForeignNames = export.AcceptsForeignNames,
-            AcceptsNameDetails = export.AcceptsNameDetails,
+            AcceptsNameDetails = true,
             Deleted =
             {
                 export
