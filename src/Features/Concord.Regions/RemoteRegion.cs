@@ -7,7 +7,6 @@ using Concord.Protocol;
 using Concord.Protocol.Etcd;
 using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using EtcdCompare = Concord.Protocol.Etcd.Compare;
 
@@ -44,7 +43,6 @@ internal sealed class RemoteRegion : IRegionStore
 
     private readonly Region _region;
     private readonly GrpcChannel[] _channels;
-    private readonly CountedAnswers _answers;
     private Metadata? _headers;
     private RegionException? _wrongPassword;
     private long _wrongPasswordTime;
@@ -52,12 +50,11 @@ internal sealed class RemoteRegion : IRegionStore
     /// <summary>The server that has answered last.</summary>
     private int _server;
 
-    public RemoteRegion(Region region, long? memoryBytes = null, long? fieldsMax = null)
+    public RemoteRegion(Region region, long? memoryBytes = null)
     {
         // The largest answer is a list of all values. They may take a third of this (GlobalValues.RequireRoom).
         var answerBytesMax = (int)Math.Min((memoryBytes ?? ProcessLimits.MemoryBytes) / 8, int.MaxValue);
         _region = region;
-        _answers = new(fieldsMax ?? ResourceLimits.MessageFields(ProcessLimits.MemoryBytes));
         _channels =
         [
             .. region.Urls.Select(url =>
@@ -205,7 +202,7 @@ internal sealed class RemoteRegion : IRegionStore
         var server = _server;
         for (var failures = 0; ; failures++)
         {
-            var channel = _channels[server].Intercept(_answers);
+            var channel = _channels[server];
             try
             {
                 var now = DateTime.UtcNow;

@@ -1,6 +1,5 @@
 using Concord.Protocol.Etcd;
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 
 namespace Concord.Connectors;
 
@@ -12,13 +11,6 @@ namespace Concord.Connectors;
 /// <param name="mirrorLimit">The limit for the answers to a mirror. Null for an engine.</param>
 internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadLimit? mirrorLimit) : IDisposable
 {
-    /// <summary>The longest answer that a server asks of its engine has a few hundred fields.</summary>
-    private const int EngineAnswerFieldsMax = 50_000;
-
-    private readonly AnswerParser _answers = mirrorLimit is null
-        ? new CountedAnswers(EngineAnswerFieldsMax)
-        : new EtcdAnswers(mirrorLimit.Settings);
-
     /// <summary>There is one channel for each member. A channel connects when it is first used.</summary>
     private readonly EtcdChannel[] _channels =
     [
@@ -46,7 +38,7 @@ internal sealed class EtcdMembers(EtcdAddress address, TimeSpan timeLimit, ReadL
         while (true)
         {
             var member = _member;
-            var calls = _channels[member].Grpc.Intercept(_answers);
+            var calls = _channels[member].Grpc;
             var headers = _headers;
             var isSignedInBefore = headers is not null;
             try

@@ -7,11 +7,9 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Concord.Connectors;
 using Concord.Engines;
-using Concord.Protocol.Etcd;
 using Concord.Regions;
 using Concord.Replica.Stores;
 using Concord.Tests.Tls;
-using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -92,14 +90,11 @@ public sealed class MalformedStoreTests
         Assert.False(other.Pending());
     }
 
-    [Theory]
-    [InlineData(60_000, 0, "more than 50000 fields")]
-    [InlineData(1, 129 << 20, "message size")]
-    public async Task An_etcd_that_is_the_engine_may_not_send_a_huge_answer(int keys, int moreBytes, string reason)
+    [Fact]
+    public async Task An_etcd_that_is_the_engine_may_not_send_a_huge_answer()
     {
-        var answer = new RangeResponse { Kvs = { Enumerable.Repeat(new KeyValue(), keys) } }.ToByteArray();
-        byte[] frame = [0, 0, 0, 0, 0, .. answer];
-        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), answer.Length + moreBytes);
+        var frame = new byte[5];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), 129 << 20);
         await using var etcd = await StartAsync(async call =>
         {
             call.Response.ContentType = "application/grpc";
@@ -111,7 +106,7 @@ public sealed class MalformedStoreTests
 
         var error = await Assert.ThrowsAsync<VoterStoreException>(() => store.HasAsync(new byte[1], 1, default));
 
-        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+        Assert.Contains("message size", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -143,28 +138,6 @@ public sealed class MalformedStoreTests
     [Fact]
     public void An_error_quotes_only_the_beginning_of_a_long_text() =>
         Assert.InRange(new MirrorException(new string('e', 100_000), "").Message.Length, 1, 3000);
-
-    [Fact]
-    public void An_etcd_may_not_send_more_keys_than_were_asked_for()
-    {
-        var answer = new RangeResponse { Kvs = { Enumerable.Repeat(new KeyValue(), 100) } };
-
-        Assert.Equal(answer, new EtcdAnswers(100).Decode(typeof(RangeResponse), answer.ToByteArray()));
-        Assert.Throws<InvalidDataException>(() =>
-            new EtcdAnswers(50).Decode(typeof(RangeResponse), answer.ToByteArray())
-        );
-    }
-
-    [Fact]
-    public void Only_the_outcome_of_a_transaction_is_decoded()
-    {
-        var answer = new TxnResponse { Succeeded = true, Responses = { new ResponseOp() } };
-
-        Assert.Equal(
-            new TxnResponse { Succeeded = true },
-            new EtcdAnswers(1).Decode(typeof(TxnResponse), answer.ToByteArray())
-        );
-    }
 
     private static async Task<WebApplication> StartAsync(RequestDelegate answer)
     {

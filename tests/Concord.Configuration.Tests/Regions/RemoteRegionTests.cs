@@ -58,21 +58,6 @@ public sealed class RemoteRegionTests
         Assert.Contains("message size", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task An_answer_with_too_many_fields_is_not_parsed()
-    {
-        await using var world = await RegionWorld.StartAsync(1);
-        using var region = new RemoteRegion(new("eu", world.Region(0).Urls), fieldsMax: 40);
-        for (var i = 0; i < 20; i++)
-        {
-            await world[0].Kv.PutAsync($"values/{i}/a", "1", cancellationToken: Cancellation);
-        }
-
-        Assert.Single((await region.ListAsync("values/0/", 0, Cancellation)).Items);
-        var error = await Assert.ThrowsAsync<RegionException>(() => region.ListAsync("values/", 0, Cancellation));
-        Assert.Contains("more than 40 fields", error.Message, StringComparison.Ordinal);
-    }
-
     private static async Task<RemoteRegion> ConnectAsync(FreezingProxy line)
     {
         var region = new RemoteRegion(new("eu", [line.Endpoint.ToString()]));
