@@ -221,12 +221,4 @@ internal static partial class ClientLog
             + "Remove instances or metadata, or give the process more memory"
     )]
     public static partial void TooLarge(ILogger log, LogLevel level, string service);
-
-    [LoggerMessage(
-        7085,
-        LogLevel.Warning,
-        "The table of {Policy} for {Service} does not fit, so this process may send a key to another instance than "
-            + "other callers do. Use smaller weights or fewer shares, or give the process more memory"
-    )]
-    public static partial void NoRoomForTable(ILogger log, string policy, string service);
 }

@@ -34,7 +34,6 @@ public sealed class EndpointPool : IDisposable
     private readonly Lock _gate = new();
     private readonly EndpointPoolOptions _options;
     private readonly IBalancingPolicy _policy;
-    private readonly CountedTables _tables;
     private readonly RouteBuilder _builder;
     private readonly BalancingRandom _random;
     private readonly ILogger _log;
@@ -67,8 +66,7 @@ public sealed class EndpointPool : IDisposable
         _options = options ?? new();
         _options.Validate();
         _policy = _options.CreatePolicy();
-        _tables = new(_policy, _options.TableRoom);
-        _builder = new RouteBuilder(_tables, _options);
+        _builder = new RouteBuilder(_policy, _options);
         _random = _options.Seed is { } seed ? new(StableHash.Mix(seed)) : new();
         _log = GuardedLogger.Create(_options.LoggerFactory, "Concord.Balancing");
         _origin = _options.TimeProvider.GetTimestamp();
@@ -176,12 +174,7 @@ public sealed class EndpointPool : IDisposable
     }
 
     /// <summary>Takes the registry's view of the service; other services in it are ignored.</summary>
-    public void Update(ServiceView view) => Update(view, hasGrace: true);
-
-    /// <summary>Frees all endpoints at once, without the grace time for an empty view.</summary>
-    internal void Clear() => Update(new([], [], 0), hasGrace: false);
-
-    private void Update(ServiceView view, bool hasGrace)
+    public void Update(ServiceView view)
     {
         ArgumentNullException.ThrowIfNull(view);
         var before = Volatile.Read(ref _table);
@@ -192,7 +185,7 @@ public sealed class EndpointPool : IDisposable
                 return;
             }
 
-            if (!hasGrace || view.Instances.Any(one => one.Service == Service) || !Holds_NeedsGate(view))
+            if (view.Instances.Any(one => one.Service == Service) || !Holds_NeedsGate(view))
             {
                 _held = null;
                 Apply_NeedsGate(view);
@@ -234,7 +227,6 @@ public sealed class EndpointPool : IDisposable
         lock (_gate)
         {
             _disposed = true;
-            _tables.Release();
         }
 
         if (_options.Routing is { } routing)
@@ -480,7 +472,7 @@ public sealed class EndpointPool : IDisposable
         var panicPercent = _options.PanicPercent
             ?? _view.Services.FirstOrDefault(one => one.Name == Service)?.PanicPercent
             ?? PanicPercentDefault;
-        var (before, hadLackedRoom) = (_table, _tables.HasLackedRoom);
+        var before = _table;
         var plan = Plan(candidates);
         var after = Build();
         if (Ejector.Needed(after, now) is { Count: > 0 } needed)
@@ -490,11 +482,6 @@ public sealed class EndpointPool : IDisposable
         }
 
         Volatile.Write(ref _table, after);
-        if (_tables.HasLackedRoom && !hadLackedRoom)
-        {
-            ClientLog.NoRoomForTable(_log, _policy.Name, Service);
-        }
-
         if (after.IsPanic && !before.IsPanic)
         {
             ClientLog.PanicBegins(_log, Service, after.Healthy, candidates.Count);
@@ -504,9 +491,8 @@ public sealed class EndpointPool : IDisposable
             ClientLog.PanicEnds(_log, Service, after.Healthy, candidates.Count);
         }
 
-        RouteTable Build()
-        {
-            var table = _builder.Build(
+        RouteTable Build() =>
+            _builder.Build(
                 plan,
                 candidates,
                 key => _endpoints.GetValueOrDefault(key),
@@ -514,9 +500,6 @@ public sealed class EndpointPool : IDisposable
                 panicPercent,
                 before
             );
-            _tables.Replace();
-            return table;
-        }
     }
 
     private RoutingPlan Plan(List<PoolEndpoint> candidates)

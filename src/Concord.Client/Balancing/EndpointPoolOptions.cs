@@ -71,9 +71,6 @@ public sealed record EndpointPoolOptions
 
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
 
-    /// <summary>The memory for the tables of hashing policies, which several pools share. Null: no limit.</summary>
-    internal Following.InstanceRoom? TableRoom { get; init; }
-
     /// <summary>Checks all values and names all invalid ones.</summary>
     /// <exception cref="ArgumentException">At least one value is invalid.</exception>
     public void Validate()

@@ -289,20 +289,13 @@ public sealed class RegistryClient
     /// last state. It throws a <see cref="ConcordServerException"/> only if the server refuses the filter, or if the
     /// user has no permission.
     /// </summary>
-    public IAsyncEnumerable<ServiceWatchEvent> WatchAsync(
+    public async IAsyncEnumerable<ServiceWatchEvent> WatchAsync(
         InstanceFilter filter,
-        CancellationToken cancellationToken = default
-    ) => WatchWithinAsync(filter, null, cancellationToken);
-
-    /// <summary>The same, with <see cref="InstancesFollower.Admits"/>.</summary>
-    internal async IAsyncEnumerable<ServiceWatchEvent> WatchWithinAsync(
-        InstanceFilter filter,
-        Func<byte[], bool>? admits,
-        [EnumeratorCancellation] CancellationToken cancellationToken
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(filter);
-        var follower = new InstancesFollower(_invoker, RegistryMapping.ToMessage(filter), []) { Admits = admits };
+        var follower = new InstancesFollower(_invoker, RegistryMapping.ToMessage(filter), []);
         await using (follower.ConfigureAwait(false))
         {
             ServiceView? view = null;

@@ -1,4 +1,3 @@
-using Concord.Client.Balancing.Following;
 using Concord.Client.Cache;
 using Concord.Client.Configs;
 using Concord.Client.Subscriptions;
@@ -13,21 +12,17 @@ namespace Concord.Client.Routing;
 public sealed class RouteRulesFollower : IAsyncDisposable
 {
     private readonly ConfigSubscription _subscription;
-    private readonly Lock _roomGate = new();
-    private InstanceRoom? _room;
     private volatile ParsedRules _parsed = new(null, RouteRules.None);
 
-    /// <param name="room">For the rules of all services. Each has its own copy of the rules for all.</param>
     internal RouteRulesFollower(
         ConcordClient client,
         string service,
         string environment,
         IReadOnlyDictionary<string, string> labels,
-        string? cacheDirectory,
-        InstanceRoom? room = null
+        string? cacheDirectory
     )
     {
-        (Service, _room) = (service, room);
+        Service = service;
         var view = new ConfigurationView(TrafficDocuments.RoutingApplication, environment)
         {
             Names = service == TrafficDocuments.AllServices ? [service] : [TrafficDocuments.AllServices, service],
@@ -39,7 +34,6 @@ public sealed class RouteRulesFollower : IAsyncDisposable
             new ConfigSubscriptionOptions
             {
                 Judge = Judge,
-                TryHold = TryHold,
                 Cache = cacheDirectory is null ? null : new ConfigCacheFile(cacheDirectory, view, log),
                 SavesInBackground = true,
             }
@@ -81,16 +75,7 @@ public sealed class RouteRulesFollower : IAsyncDisposable
     /// <summary>Shows whether a server is connected, and the rules that were rejected.</summary>
     public ConfigSubscriptionState State => _subscription.State;
 
-    public async ValueTask DisposeAsync()
-    {
-        await _subscription.DisposeAsync().ConfigureAwait(false);
-        lock (_roomGate)
-        {
-            // A last message may still arrive, and it must not count again.
-            _room?.TrySet(this, 0);
-            _room = null;
-        }
-    }
+    public ValueTask DisposeAsync() => _subscription.DisposeAsync();
 
     private static ConfigVerdict Judge(SettingsSnapshot snapshot) =>
         Read(snapshot).Faults is { Count: > 0 } faults
@@ -99,14 +84,6 @@ public sealed class RouteRulesFollower : IAsyncDisposable
 
     private static (RouteRules Rules, IReadOnlyList<DocumentFault> Faults) Read(SettingsSnapshot snapshot) =>
         TrafficDocuments.ReadRules(DocumentNode.FromSettings(snapshot.Settings));
-
-    private bool TryHold(SettingsSnapshot snapshot)
-    {
-        lock (_roomGate)
-        {
-            return _room?.TrySet(this, InstanceRoom.BytesOf(snapshot)) ?? true;
-        }
-    }
 
     private sealed record ParsedRules(SettingsSnapshot? Snapshot, RouteRules Rules);
 }

@@ -161,7 +161,6 @@ public sealed class ConfigSubscription : IAsyncDisposable
         if (
             _options.Cache is not { } cache
             || !cache.TryLoad(out var saved)
-            || _options.TryHold?.Invoke(saved) == false
         )
         {
             return null;
@@ -180,12 +179,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
 
     private void OnArrived(SettingsSnapshot snapshot)
     {
-        if (Received is null)
-        {
-            _judgesAgain = true;
-            Report(snapshot, "The settings are too large for this process. Shorten them, or give it more memory.");
-        }
-        else if (!_options.JudgesLater && (Pending is not null || Current is null || _judgesAgain))
+        if (!_options.JudgesLater && (Pending is not null || Current is null || _judgesAgain))
         {
             _judgesAgain = false;
             Decide(snapshot);

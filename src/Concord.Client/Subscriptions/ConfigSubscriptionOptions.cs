@@ -52,9 +52,4 @@ public sealed record ConfigSubscriptionOptions
 
     /// <summary>Without <see cref="Known"/>: a member that is behind this revision must not answer.</summary>
     internal long KnownRevision { get; init; }
-
-    /// <summary>
-    /// Makes room for new settings. Without room, they are rejected and not even kept as the base of the next change.
-    /// </summary>
-    internal Func<SettingsSnapshot, bool>? TryHold { get; init; }
 }

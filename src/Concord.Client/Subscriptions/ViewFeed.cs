@@ -63,10 +63,7 @@ internal sealed class ViewFeed(
 
     public ConfigurationView View => view;
 
-    /// <summary>
-    /// What the server sent last. The next change starts from it. Null after a snapshot for which <see
-    /// cref="ConfigSubscriptionOptions.TryHold"/> had no room: that one arrives without its settings.
-    /// </summary>
+    /// <summary>What the server sent last. The next change starts from it.</summary>
     public SettingsSnapshot? Received => _received;
 
     /// <summary>The state of the connection. It shows no rejection.</summary>
@@ -303,7 +300,7 @@ internal sealed class ViewFeed(
 
     private void OnSnapshot(SettingsSnapshot snapshot, Uri endpoint)
     {
-        _received = options.TryHold?.Invoke(snapshot) ?? true ? snapshot : null;
+        _received = snapshot;
         ChangeState(state =>
             state with
             {
@@ -313,12 +310,10 @@ internal sealed class ViewFeed(
                 Refusal = null,
             }
         );
-        var revision = snapshot.Revision;
-        snapshot = _received ?? snapshot.WithoutSettings(snapshot.Version);
         Raise(Arrived, snapshot);
         Change(() =>
         {
-            (_knownRevision, _wantsFullView, _isAnswered) = (Math.Max(_knownRevision, revision), false, true);
+            (_knownRevision, _wantsFullView, _isAnswered) = (Math.Max(_knownRevision, snapshot.Revision), false, true);
             if (options.OnBehalfOf is not null && _status.Judged is { } old && old.Version != snapshot.Version)
             {
                 // Without its version, the old verdict cannot count for a later release of the same content.

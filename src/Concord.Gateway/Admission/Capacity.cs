@@ -27,19 +27,10 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
     /// <summary>The most memory for building a router. The finished one takes less.</summary>
     public long RouterBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The memory for the instances of all services.</summary>
-    public long InstanceBytes { get; init; } = long.MaxValue;
-
-    /// <summary>The memory for the tables of all routes that balance by a hash.</summary>
-    public long TableBytes { get; init; } = long.MaxValue;
-
-    /// <summary>The memory for the routing rules of all services.</summary>
-    public long RuleBytes { get; init; } = long.MaxValue;
-
     /// <summary>The memory for pages of metrics that their clients have not read yet.</summary>
     public long PageBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The longest message of the servers. It counts only when it is parsed.</summary>
+    /// <summary>The longest message of the servers. A service with a longer list keeps its last one.</summary>
     public int MessageBytes { get; init; } = int.MaxValue;
 
     /// <summary>Each request may need one. The others wait for later requests.</summary>
@@ -60,9 +51,6 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
         )
         {
             RouterBytes = memoryBytes / 2,
-            InstanceBytes = memoryBytes / 3,
-            TableBytes = memoryBytes / 8,
-            RuleBytes = memoryBytes / 8,
             PageBytes = memoryBytes / 16,
             MessageBytes = (int)Math.Clamp(memoryBytes / 16, 16 << 20, int.MaxValue),
         };

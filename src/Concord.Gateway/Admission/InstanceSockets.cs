@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
@@ -113,11 +112,6 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
             }
         }
 
-        if (Volatile.Read(ref _count) >= most)
-        {
-            CloseSurplus();
-        }
-
         var use = new Use(new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true })
         {
             Last = _request.Value,
@@ -170,23 +164,6 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
     private bool IsUnused(Use use) =>
         use.Last is { HasEnded: true } || (use.TlsName is { } name && Names.RequestsOf(name) == 0);
 
-    /// <summary>
-    /// An instance can allow no further streams on each of its connections, and keep them open. The HTTP client does
-    /// not tell which connections have requests. So the name with the largest surplus loses its quietest ones.
-    /// </summary>
-    private void CloseSurplus()
-    {
-        var largest = _open
-            .Keys.Where(static use => use.TlsName is not null)
-            .GroupBy(static use => use.TlsName!)
-            .Select(same => same.OrderByDescending(static use => use.WrittenAt).Skip(Names.RequestsOf(same.Key)))
-            .MaxBy(static surplus => surplus.Count());
-        foreach (var use in largest ?? [])
-        {
-            Close(use);
-        }
-    }
-
     /// <param name="ended">Null if the socket is closed to make room, which is no failure of the instance.</param>
     private void Close(Use use, Action? ended = null)
     {
@@ -209,21 +186,17 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
         public Tuple<IPEndPoint, int>? Ends { get; set; }
 
         public string? TlsName { get; init; }
-
-        public long WrittenAt { get; set; } = Stopwatch.GetTimestamp();
     }
 
     private sealed class UsedStream(InstanceSockets owner, Use use, string service, Action? ended)
         : NetworkStream(use.Socket, ownsSocket: true)
     {
-        private int _bytesOfTurn;
-
         /// <summary>The HTTP client passes this token only to the reads of the TLS handshake.</summary>
         public CancellationToken Connecting { get; init; }
 
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            var read = ReadInTurnsAsync(buffer, cancellationToken);
+            var read = ReadAndPauseAsync(buffer, cancellationToken);
             return !buffer.IsEmpty && Connecting.CanBeCanceled && cancellationToken == Connecting
                 ? ReadHandshakeAsync(read, cancellationToken)
                 : read;
@@ -238,18 +211,13 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
         }
 
         /// <summary>
-        /// The HTTP client keeps its thread while there is input, and an instance can send frames without end. The wait
-        /// follows the read, because the client expects to see at once that an unused connection has ended.
+        /// The pause follows the read, because the HTTP client expects to see at once that an unused connection has
+        /// ended.
         /// </summary>
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-        private async ValueTask<int> ReadInTurnsAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+        private async ValueTask<int> ReadAndPauseAsync(Memory<byte> buffer, CancellationToken cancellationToken)
         {
             var read = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
-            if ((_bytesOfTurn += read) > InputInTurns.BytesPerTurn)
-            {
-                _bytesOfTurn = 0;
-                await owner._input.YieldAsync(service, CancellationToken.None).ConfigureAwait(false);
-            }
 
             // The proxy waits with an empty read, so a stream that stops here has no buffer yet. An unused connection
             // does not wait, because the client would send the next request on it although it has ended.
@@ -264,7 +232,7 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
 
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            (use.Last, use.WrittenAt) = (owner._request.Value, Stopwatch.GetTimestamp());
+            use.Last = owner._request.Value;
             return base.WriteAsync(buffer, cancellationToken);
         }
 

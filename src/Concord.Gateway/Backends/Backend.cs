@@ -28,7 +28,6 @@ internal sealed class Backend : IAsyncDisposable
         ServiceDirectory services,
         RouteRulesFollower rules,
         CallerPlace place,
-        InstanceRoom tables,
         TimeProvider time,
         ILoggerFactory loggers
     )
@@ -45,7 +44,6 @@ internal sealed class Backend : IAsyncDisposable
                 Schemes = key.Protocol == GatewayProtocol.Grpc ? GrpcSchemes : HttpSchemes,
                 RetryBudget = new() { Ratio = key.RetryPercent / 100.0 },
                 Routing = _routing,
-                TableRoom = tables,
                 TimeProvider = time,
                 LoggerFactory = loggers,
             }

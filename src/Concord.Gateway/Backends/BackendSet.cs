@@ -20,8 +20,6 @@ internal sealed class BackendSet(
     private readonly Lock _gate = new();
     private readonly Dictionary<BackendKey, Backend> _backends = [];
     private readonly Dictionary<string, RouteRulesFollower> _rules = [];
-    private readonly InstanceRoom _tables = new(settings.Capacity.TableBytes);
-    private readonly InstanceRoom _ruleRoom = new(settings.Capacity.RuleBytes);
     private volatile Backend[] _all = [];
     private bool _isDisposed;
 
@@ -46,8 +44,7 @@ internal sealed class BackendSet(
                     key.Service,
                     settings.Environment,
                     settings.Labels,
-                    settings.ServicesDirectory,
-                    _ruleRoom
+                    settings.ServicesDirectory
                 );
             }
 
@@ -56,7 +53,6 @@ internal sealed class BackendSet(
                 services,
                 rules,
                 new CallerPlace(settings.Zone, settings.Region),
-                _tables,
                 time,
                 loggers
             );
@@ -76,9 +72,6 @@ internal sealed class BackendSet(
             {
                 _backends.Remove(key);
                 ended.Add(backend);
-
-                // Otherwise it could be filled with the room of one that leaves before it.
-                backend.Pool.Dispose();
             }
 
             _all = [.. _backends.Values];

@@ -196,12 +196,7 @@ internal static class GatewayHost
             var settings = provider.GetRequiredService<GatewaySettings>();
             return new ServiceDirectory(
                 provider.GetRequiredService<ConcordClient>(),
-                new()
-                {
-                    Environment = settings.Environment,
-                    CacheDirectory = settings.ServicesDirectory,
-                    InstanceBytesMax = settings.Capacity.InstanceBytes,
-                }
+                new() { Environment = settings.Environment, CacheDirectory = settings.ServicesDirectory }
             );
         });
         services.AddSingleton<BackendSet>();

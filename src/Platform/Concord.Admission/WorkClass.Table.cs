@@ -29,7 +29,7 @@ public sealed partial record WorkClass
     /// <summary>A connection with much input yields here after each slice of it.</summary>
     public static WorkClass ConnectionInput { get; } = Cpu("connection_input", Math.Max(16, 4 * Cores), Address);
 
-    /// <summary>The same for the gateway's connections to instances. Responses must not wait for new users.</summary>
+    /// <summary>The gateway's reads from instances resume here after a shortage, apart from new users.</summary>
     public static WorkClass InstanceInput { get; } = Cpu("instance_input", ConnectionInput.Concurrency, Target);
 
     /// <summary>Handshakes in progress. Each takes 256 KiB if its client announces the longest message.</summary>

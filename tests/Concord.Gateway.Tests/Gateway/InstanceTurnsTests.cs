@@ -12,33 +12,6 @@ public sealed class InstanceTurnsTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task A_reader_gives_its_thread_back_although_the_instance_has_sent_more()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        var turns = new Turns();
-        var admission = new AdmissionControl(TimeProvider.System, static message => new IOException(message))
-        {
-            Workers = turns,
-        };
-        await using var stream = await ConnectAsync(new(admission, 10), listener);
-        using var instance = await listener.AcceptSocketAsync(Cancellation);
-
-        const int Reads = 100;
-        var (sent, received) = (new byte[1000], new byte[1000]);
-        for (var i = 0; i < Reads; i++)
-        {
-            Array.Fill(sent, (byte)i);
-            await instance.SendAsync(sent, Cancellation);
-            Assert.True(stream.Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead));
-            await stream.ReadExactlyAsync(received, Cancellation);
-            Assert.Equal(sent, received);
-        }
-
-        Assert.InRange(turns.Count, 2, Reads / 10);
-    }
-
     /// <summary>One event for a thousand streams whose users did not read could end a gateway with 256 MB.</summary>
     [Fact]
     public async Task Reads_wait_for_the_guard_of_a_full_heap_and_then_for_the_closed_connections()
@@ -166,18 +139,5 @@ public sealed class InstanceTurnsTests
         public void DropPooled() { }
 
         public long Collect(bool isFull) => UsedBytes;
-    }
-
-    private sealed class Turns : IWorkerPool
-    {
-        public int Count { get; private set; }
-
-        public long Backlog => 0;
-
-        public void Post(Action work)
-        {
-            Count++;
-            _ = Task.Run(work);
-        }
     }
 }

@@ -267,59 +267,6 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         Assert.Equal(stays, !streams[0].Socket.SafeHandle.IsClosed);
     }
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(3)]
-    public async Task At_the_limit_an_instance_with_HTTP_2_keeps_one_connection_for_each_open_request(int requests)
-    {
-        await using var backend = await TestBackend.StartAsync("a");
-        var (sockets, streams, owned) = (
-            new InstanceSockets(TestAdmission.Create(), 3),
-            new List<NetworkStream>(),
-            new List<IDisposable?>()
-        );
-        for (var i = 0; i < 3; i++)
-        {
-            using var message = new HttpRequestMessage(HttpMethod.Get, new Uri(server.Url, "/livez"))
-            {
-                Version = HttpVersion.Version20,
-                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            };
-            var use = sockets.BeginRequest("http://instance", message);
-            (await NewClient().SendAsync(message, Patience)).Dispose();
-            if (i < requests)
-            {
-                owned.Add(use);
-            }
-            else
-            {
-                use?.Dispose();
-            }
-        }
-
-        await NewClient().GetStringAsync(backend.Url, Patience);
-
-        Assert.Equal(requests, streams.Take(3).Count(static one => !one.Socket.SafeHandle.IsClosed));
-        owned.ForEach(static one => one?.Dispose());
-
-        HttpClient NewClient()
-        {
-            var http = new HttpClient(
-                new SocketsHttpHandler
-                {
-                    ConnectCallback = async (context, cancellation) =>
-                    {
-                        streams.Add((NetworkStream)await sockets.ConnectAsync(context, cancellation));
-                        return streams[^1];
-                    },
-                }
-            );
-            owned.Add(http);
-            return http;
-        }
-    }
-
     [Fact]
     public async Task An_attempt_that_has_ended_protects_no_connection()
     {
@@ -347,17 +294,15 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
 
     [ResourceTest]
     [Theory]
-    [InlineData("long", 2000, 1 << 20, 0)]
-    [InlineData("large", 1 << 20, 100_000, 0)]
-    [InlineData("fitting", 1 << 20, 1 << 20, 100)]
+    [InlineData("long", 2000, 0)]
+    [InlineData("fitting", 1 << 20, 100)]
     public async Task A_service_that_does_not_fit_has_no_instances_and_lets_the_gateway_become_ready(
         string service,
         int messageBytes,
-        int instanceBytes,
         int expected
     )
     {
-        var capacity = Small with { MessageBytes = messageBytes, InstanceBytes = instanceBytes };
+        var capacity = Small with { MessageBytes = messageBytes };
         await using var gateway = await TestGateway.StartAsync(server, service, capacity: capacity);
         for (var i = 0; i < 100; i++)
         {
@@ -370,27 +315,6 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
         var backends = gateway.Services.GetRequiredService<Concord.Gateway.Backends.BackendSet>();
         await Wait.UntilAsync(() => backends.All is [{ Ready.IsCompleted: true }], "the backend is ready");
         Assert.Equal(expected, backends.All[0].Pool.Endpoints.Count);
-    }
-
-    [Fact]
-    public async Task Rules_that_do_not_fit_are_refused_and_later_ones_are_used()
-    {
-        await using var gateway = await TestGateway.StartAsync(server, "rules", capacity: Small with { RuleBytes = 0 });
-        await gateway.RouteAsync("routes: { all: { service: rules, match: { path: /a } } }");
-        var backend = gateway.Services.GetRequiredService<Concord.Gateway.Backends.BackendSet>().All[0];
-        var none = backend.SplitBy;
-
-        await server.ReleaseAsync("routing/rules", "yaml", $$"""maintenance: { eu-1: {{new string('x', 20_000)}} }""");
-        await Wait.UntilAsync(
-            async () =>
-                await gateway.Client.Configs.ListInstancesAsync("routing", "rules", RestServer.Patience)
-                    is [{ RejectedRelease: > 0 }],
-            "the gateway refuses the rules"
-        );
-
-        await server.ReleaseAsync("routing/rules/rules", "yaml", "splitBy: address");
-        await server.ReleaseAsync("routing/rules", "yaml", "maintenance: { eu-1: short }");
-        await Wait.UntilAsync(() => backend.SplitBy != none, "the gateway uses the rules");
     }
 
     private static async Task RouteAllAsync(TestGateway gateway, TestBackend backend)

@@ -15,36 +15,24 @@ internal sealed class FollowedService : IAsyncDisposable
     /// <summary>A rolling restart causes dozens of changes. One write covers all changes within this time.</summary>
     private static readonly TimeSpan SaveDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often an empty service checks whether its pools have dropped the former instances.</summary>
-    private static readonly TimeSpan FreeInterval = TimeSpan.FromSeconds(1);
-
     private readonly Lock _gate = new();
     private readonly string _service;
     private readonly InstanceFilter _filter;
     private readonly Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> _watch;
     private readonly ConcordClientOptions _options;
     private readonly InstanceCacheFile? _cache;
-    private readonly InstanceRoom _room;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<PoolTarget, (EndpointPool Pool, Task Ready)> _pools = [];
     private readonly List<EndpointPool> _fed = [];
-
-    /// <summary>The pools of callers that got no instances, because there is no room for their endpoints.</summary>
-    private readonly HashSet<EndpointPool> _unfed = [];
     private readonly Func<RouteRulesFollower>? _follow;
     private readonly CacheSaver _saver;
     private readonly ITimer _save;
-    private readonly ITimer _free;
     private readonly Task _running;
     private ServiceView? _view;
-
-    /// <summary>The view that counts in the room. After an empty view, pools keep it for their grace time.</summary>
-    private ServiceView? _counted;
     private ServiceView? _unsaved;
     private RouteRulesFollower? _rules;
     private bool _isTooLarge;
-    private bool _isDisposed;
 
     public FollowedService(
         string service,
@@ -52,13 +40,11 @@ internal sealed class FollowedService : IAsyncDisposable
         Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> watch,
         ConcordClientOptions options,
         string? cacheDirectory,
-        InstanceRoom room,
         Func<RouteRulesFollower>? follow = null
     )
     {
         _service = service;
         _filter = new() { Service = service, Environment = environment };
-        _room = room;
         _follow = follow;
         _watch = watch;
         _options = options;
@@ -70,13 +56,12 @@ internal sealed class FollowedService : IAsyncDisposable
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
         );
-        _free = options.TimeProvider.CreateTimer(_ => Free(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         if (cacheDirectory is not null)
         {
             _cache = new InstanceCacheFile(cacheDirectory, service, _log, environment);
-            if (_cache.TryLoad(out var known) && room.TrySet(_service, InstanceRoom.BytesOf(known)))
+            if (_cache.TryLoad(out var known))
             {
-                _view = _counted = known;
+                _view = known;
                 ClientLog.Loaded(_log, service, _view.Instances.Count, _cache.Path);
             }
         }
@@ -133,8 +118,7 @@ internal sealed class FollowedService : IAsyncDisposable
     {
         lock (_gate)
         {
-            Refill_NeedsGate();
-            if (_view is not null && !_unfed.Contains(pool))
+            if (_view is not null)
             {
                 pool.Update(_view);
             }
@@ -146,10 +130,7 @@ internal sealed class FollowedService : IAsyncDisposable
     {
         lock (_gate)
         {
-            var wasFed = _fed.Remove(pool);
-            _unfed.Remove(pool);
-            Refill_NeedsGate();
-            return wasFed && _fed.Count == 0 && _pools.Count == 0;
+            return _fed.Remove(pool) && _fed.Count == 0 && _pools.Count == 0;
         }
     }
 
@@ -166,14 +147,6 @@ internal sealed class FollowedService : IAsyncDisposable
         await _stop.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
         await _save.DisposeAsync().ConfigureAwait(false);
-        lock (_gate)
-        {
-            // A timer that has already fired must not change the room any more.
-            _isDisposed = true;
-            _free.Dispose();
-        }
-
-        _room.TrySet(_service, 0);
         if (Volatile.Read(ref _unsaved) is not null)
         {
             _saver.Request();
@@ -219,13 +192,7 @@ internal sealed class FollowedService : IAsyncDisposable
                     }
                     else if (ViewOf(news) is { } view)
                     {
-                        if (!TryTake(view))
-                        {
-                            // The watch ends, because it keeps the view too.
-                            KeepFormerView();
-                            break;
-                        }
-
+                        Take(view);
                         failures = news is ServiceWatchEvent.Full ? 0 : failures;
                     }
                 }
@@ -263,35 +230,19 @@ internal sealed class FollowedService : IAsyncDisposable
         ClientLog.TooLarge(_log, _isTooLarge ? LogLevel.Debug : LogLevel.Warning, _service);
         if (_view is null)
         {
-            _room.TrySet(_service, 0);
-            TryTake(new([], [], 0));
+            Take(new([], [], 0));
         }
 
         _isTooLarge = true;
     }
 
-    /// <summary>False if there is no room for the view.</summary>
-    private bool TryTake(ServiceView view)
+    private void Take(ServiceView view)
     {
         List<EndpointPool> pools;
         lock (_gate)
         {
-            if (view.Instances.Count == 0)
-            {
-                _free.Change(FreeInterval, Timeout.InfiniteTimeSpan);
-            }
-            else if (_room.TrySet(_service, InstanceRoom.BytesOf(view)))
-            {
-                _counted = view;
-            }
-            else
-            {
-                return false;
-            }
-
             (_view, _isTooLarge) = (view, false);
-            pools = [.. _pools.Values.Select(one => one.Pool), .. Fit_NeedsGate()];
-            _unfed.ExceptWith(pools);
+            pools = [.. _pools.Values.Select(one => one.Pool), .. _fed];
             // A file without instances would be of no use.
             if (_cache is not null && view.Instances.Count > 0)
             {
@@ -307,67 +258,6 @@ internal sealed class FollowedService : IAsyncDisposable
         foreach (var pool in pools)
         {
             pool.Update(view);
-        }
-
-        return true;
-    }
-
-    /// <summary>Frees the room of an empty service as soon as no pool uses its former instances.</summary>
-    private void Free()
-    {
-        lock (_gate)
-        {
-            // A list that was refused may have reserved room too, so it does not matter whether a view counts.
-            if (_isDisposed || _view is not { Instances.Count: 0 })
-            {
-                return;
-            }
-
-            if (_pools.Values.Select(one => one.Pool).Concat(_fed).Any(pool => pool.Endpoints.Count > 0))
-            {
-                _free.Change(FreeInterval, Timeout.InfiniteTimeSpan);
-                return;
-            }
-
-            _counted = null;
-            _room.TrySet(_service, 0);
-            Refill_NeedsGate();
-        }
-    }
-
-    /// <summary>
-    /// Returns the oldest pools of callers that have room, and empties the others. A gateway has a pool for each way to
-    /// balance a service, and only the first one counts with the instances.
-    /// </summary>
-    private List<EndpointPool> Fit_NeedsGate()
-    {
-        var poolBytes = _fed.Count > 1 && _counted is not null ? InstanceRoom.PoolBytesOf(_counted) : 0;
-        var fitting = _fed.Count;
-        while (!_room.TrySet(this, Math.Max(0, fitting - 1) * poolBytes))
-        {
-            fitting--;
-        }
-
-        foreach (var pool in _fed.Skip(fitting))
-        {
-            if (_unfed.Add(pool))
-            {
-                ClientLog.TooLarge(_log, LogLevel.Warning, _service);
-                pool.Clear();
-            }
-        }
-
-        return _fed[..fitting];
-    }
-
-    private void Refill_NeedsGate()
-    {
-        foreach (var pool in Fit_NeedsGate())
-        {
-            if (_unfed.Remove(pool))
-            {
-                pool.Update(_view!);
-            }
         }
     }
 

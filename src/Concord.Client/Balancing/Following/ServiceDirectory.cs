@@ -31,7 +31,6 @@ public sealed class ServiceDirectory : IAsyncDisposable
     private readonly Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> _watch;
     private readonly ConcordClientOptions _clientOptions;
     private readonly ServiceDirectoryOptions _options;
-    private readonly InstanceRoom _room;
     private readonly Func<string, RouteRulesFollower>? _rules;
     private readonly Dictionary<string, FollowedService> _services = [];
     private bool _disposed;
@@ -43,12 +42,6 @@ public sealed class ServiceDirectory : IAsyncDisposable
             options ?? new()
         )
     {
-        if (_options.InstanceBytesMax < long.MaxValue)
-        {
-            _watch = (filter, stop) =>
-                client.Registry.WatchWithinAsync(filter, message => _room.TryAdmit(filter.Service, message), stop);
-        }
-
         if (_options.Routing is { } routing)
         {
             _rules = service =>
@@ -60,7 +53,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
         Func<InstanceFilter, CancellationToken, IAsyncEnumerable<ServiceWatchEvent>> watch,
         ConcordClientOptions clientOptions,
         ServiceDirectoryOptions options
-    ) => (_watch, _clientOptions, _options, _room) = (watch, clientOptions, options, new(options.InstanceBytesMax));
+    ) => (_watch, _clientOptions, _options) = (watch, clientOptions, options);
 
     /// <summary>
     /// The pool for calls to this target. It is returned at once and has no instances at first: see
@@ -176,7 +169,6 @@ public sealed class ServiceDirectory : IAsyncDisposable
             _watch,
             _clientOptions,
             _options.CacheDirectory,
-            _room,
             rules
         );
         _services.Add(service, followed);

@@ -38,12 +38,6 @@ public sealed record ServiceDirectoryOptions
     public TimeSpan FirstAnswer { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The memory for the instances of all services, as an estimate. A service can use at most as much as it leaves for
-    /// the others. A larger one keeps its last instances that fitted, and is asked for again. Default: no limit.
-    /// </summary>
-    public long InstanceBytesMax { get; init; } = long.MaxValue;
-
-    /// <summary>
     /// A directory inside the one for configurations, see <see cref="ConfigCacheFile.DefaultDirectory"/>.
     /// </summary>
     public static string DefaultCacheDirectory => Path.Combine(ConfigCacheFile.DefaultDirectory, "services");

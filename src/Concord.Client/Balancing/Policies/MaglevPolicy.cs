@@ -6,7 +6,7 @@ namespace Concord.Client.Balancing.Policies;
 /// The shares differ by less than a hundredth. If one of n instances leaves, its 1/n of the keys move, and a few others
 /// too.
 /// </summary>
-internal sealed class MaglevPolicy(BalancingRandom random) : ITablePolicy
+internal sealed class MaglevPolicy(BalancingRandom random) : IBalancingPolicy
 {
     /// <summary>
     /// The table size of the paper. It is a prime number, so that every step reaches all slots. With a hundred slots
@@ -21,11 +21,6 @@ internal sealed class MaglevPolicy(BalancingRandom random) : ITablePolicy
         before is MaglevSelector maglev && maglev.Fits(endpoints)
             ? maglev
             : new MaglevSelector([.. endpoints], Fill(endpoints), random);
-
-    public long TableBytes(IReadOnlyList<WeightedEndpoint> endpoints) => sizeof(int) * Slots;
-
-    public IEndpointSelector BuildWithoutTable(IReadOnlyList<WeightedEndpoint> endpoints) =>
-        new RendezvousSelector([.. endpoints], random);
 
     private static int[] Fill(IReadOnlyList<WeightedEndpoint> endpoints)
     {

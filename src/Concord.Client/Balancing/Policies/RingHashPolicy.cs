@@ -5,7 +5,7 @@ namespace Concord.Client.Balancing.Policies;
 /// weight, as in Ketama. If one of n instances leaves, only its own 1/n of the keys move. The points depend only on the
 /// id and the weight, so all callers have the same ring.
 /// </summary>
-internal sealed class RingHashPolicy : ITablePolicy
+internal sealed class RingHashPolicy : IBalancingPolicy
 {
     /// <summary>
     /// The number of points of an instance with the usual weight. Its share of the keys is then exact to about 8 %
@@ -62,12 +62,6 @@ internal sealed class RingHashPolicy : ITablePolicy
         Array.Sort(positions, owners);
         return new RingSelector([.. endpoints], positions, owners, _balanceFactor, _random);
     }
-
-    public long TableBytes(IReadOnlyList<WeightedEndpoint> endpoints) =>
-        (long)(sizeof(ulong) + sizeof(int)) * PointsOf(endpoints).Total;
-
-    public IEndpointSelector BuildWithoutTable(IReadOnlyList<WeightedEndpoint> endpoints) =>
-        new RendezvousSelector([.. endpoints], _random);
 
     /// <summary>The points of an instance with the usual weight, and those of all instances.</summary>
     private static (double Usual, int Total) PointsOf(IReadOnlyList<WeightedEndpoint> endpoints)

@@ -160,7 +160,7 @@ internal sealed record RouteTable(
 }
 
 /// <summary>Creates a table from a plan and the health of the endpoints.</summary>
-internal sealed class RouteBuilder(CountedTables tables, EndpointPoolOptions options)
+internal sealed class RouteBuilder(IBalancingPolicy policy, EndpointPoolOptions options)
 {
     /// <param name="find">Returns the endpoint of an instance, or null if it must not be called.</param>
     /// <param name="ramp">Returns the part of its share that an endpoint gets at present.</param>
@@ -248,7 +248,7 @@ internal sealed class RouteBuilder(CountedTables tables, EndpointPoolOptions opt
             [
                 .. tiers.SelectMany(tier => tier).OrderBy(one => one.Endpoint.Instance.Key),
             ];
-            return new(split.Name, [new(0, tables.Build(everybody, before.FindSelector(split.Name, 0)), 1)], true);
+            return new(split.Name, [new(0, policy.Build(everybody, before.FindSelector(split.Name, 0)), 1)], true);
         }
 
         var bound = 0.0;
@@ -263,7 +263,7 @@ internal sealed class RouteBuilder(CountedTables tables, EndpointPoolOptions opt
             }
 
             callable.UnionWith(well[i].Where(_ => shares[i] > 0).Select(one => one.Endpoint));
-            used.Add(new(i, tables.Build(well[i], before.FindSelector(split.Name, i)), shares[i] == 0 ? 0 : bound));
+            used.Add(new(i, policy.Build(well[i], before.FindSelector(split.Name, i)), shares[i] == 0 ? 0 : bound));
         }
 
         return used.Count == 0 ? null : new(split.Name, [.. used], false);
