@@ -175,7 +175,7 @@ internal sealed class AgentProcess : IAsyncDisposable
                             }
                         );
                         listen.Use(calls.CountConnection);
-                        listen.Use(Outlet.Wrap);
+                        listen.Use(SocketOutput.Wrap);
                         listen.Use(kestrel.ApplicationServices.GetRequiredService<FollowedConnections>().Wrap);
                     });
                 });

@@ -179,7 +179,7 @@ internal sealed partial class CallBudget
             lock (room._lock)
             {
                 var share = room._ofConnection[_connection];
-                share.Outlet ??= http.Features.Get<Outlet>();
+                share.Output ??= http.Features.Get<SocketOutput>();
                 _listed = share.Calls.AddLast(this);
             }
         }
@@ -191,7 +191,7 @@ internal sealed partial class CallBudget
             {
                 _hasEnded = true;
                 var share = room._ofConnection[_connection];
-                if (_unsentBytes > 0 && share.Outlet?.Sent is { IsCompleted: false } sent)
+                if (_unsentBytes > 0 && share.Output?.Sent is { IsCompleted: false } sent)
                 {
                     room.AddUntil(sent, _connection, _unsentBytes);
                 }

@@ -215,13 +215,13 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
     /// </summary>
     private async Task EndStalledAsync(string refused)
     {
-        List<Outlet> outlets = [];
+        List<SocketOutput> outputs = [];
         List<Call> calls = [];
         foreach (var (_, share) in _ofConnection.Where(one => one.Key != refused))
         {
-            if (share.Outlet?.Waited >= StalledAfter - LastChance)
+            if (share.Output?.Waited >= StalledAfter - LastChance)
             {
-                outlets.Add(share.Outlet);
+                outputs.Add(share.Output);
             }
             else
             {
@@ -231,11 +231,11 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
 
         // The rest must not run under the lock, because an ending call takes its own lock first.
         await Task.Delay(LastChance, Time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        outlets.RemoveAll(static outlet => outlet.Waited < StalledAfter);
+        outputs.RemoveAll(static output => output.Waited < StalledAfter);
         calls.RemoveAll(static call => call.Waited < StalledAfter);
-        outlets.ForEach(static outlet => outlet.Close());
+        outputs.ForEach(static output => output.Close());
         calls.ForEach(static call => call.Reset());
-        if (outlets.Count + calls.DistinctBy(static call => call.Connection).Count() is > 0 and var processes)
+        if (outputs.Count + calls.DistinctBy(static call => call.Connection).Count() is > 0 and var processes)
         {
             ReportStalled?.Invoke(processes);
         }
@@ -280,7 +280,7 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
     /// <summary>The calls of one connection. Guarded by the lock.</summary>
     private sealed class Share(AdmissionControl admission)
     {
-        public Outlet? Outlet { get; set; }
+        public SocketOutput? Output { get; set; }
 
         public LinkedList<Call> Calls { get; } = [];
 

@@ -176,7 +176,7 @@ internal sealed class GatewayLimits
             context.Connection.RemoteIpAddress ?? IPAddress.None,
             context.Connection.RemotePort
         );
-        var request = new Work(sender, context.Abort);
+        var request = new AdmittedRequest(sender, context.Abort);
         if (!Requests.TryAdmit(request))
         {
             // The answer has no body, because that would stay in memory until the client reads it.

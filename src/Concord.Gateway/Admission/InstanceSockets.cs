@@ -20,7 +20,7 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
     [ThreadStatic]
     private static uint _readsOfThread;
 
-    private readonly AsyncLocal<Work?> _request = new();
+    private readonly AsyncLocal<AdmittedRequest?> _request = new();
     private readonly ConcurrentDictionary<Use, bool> _open = new();
     private readonly ConnectFailures _failures = new();
     private readonly FairScheduler _input = admission.Scheduler(WorkClass.InstanceInput);
@@ -41,7 +41,7 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
     public void PauseReads(Task until) => _pause = until;
 
     /// <summary>What the calling method sends from now on belongs to this request.</summary>
-    public void UseFor(Work request) => _request.Value = request;
+    public void UseFor(AdmittedRequest request) => _request.Value = request;
 
     /// <inheritdoc cref="TlsNames.Begin"/>
     public IDisposable? BeginRequest(string instance, HttpRequestMessage request) => Names.Begin(instance, request);
@@ -180,7 +180,7 @@ internal sealed class InstanceSockets(AdmissionControl admission, int most)
         public Socket Socket => socket;
 
         /// <summary>The request that wrote last. Null with HTTP/2, where a loop writes for all requests.</summary>
-        public Work? Last { get; set; }
+        public AdmittedRequest? Last { get; set; }
 
         /// <summary>The own address and the port of the instance. Null until the socket is connected.</summary>
         public Tuple<IPEndPoint, int>? Ends { get; set; }

@@ -65,7 +65,7 @@ public sealed class InstanceTurnsTests
     {
         var (sockets, request) = (
             new InstanceSockets(TestAdmission.Create(), 10),
-            new Work(new IPEndPoint(IPAddress.Loopback, 1), static () => { })
+            new AdmittedRequest(new IPEndPoint(IPAddress.Loopback, 1), static () => { })
         );
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

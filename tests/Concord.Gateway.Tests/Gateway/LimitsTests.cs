@@ -219,7 +219,7 @@ public sealed class LimitsTests(RestServer server) : IClassFixture<RestServer>
             Version = isHttp2 ? HttpVersion.Version20 : HttpVersion.Version11,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
-        var request = new Work(null, static () => { });
+        var request = new AdmittedRequest(null, static () => { });
         sockets.UseFor(request);
         using var answer = await http.SendAsync(message, Patience);
         if (hasEnded)

@@ -61,7 +61,7 @@ public sealed class OverloadTests
         );
         foreach (var address in (int[])[1, 1, 1, 2])
         {
-            limits.Connections.TryAdmit(new Work(new IPEndPoint(address, 1), static () => { }));
+            limits.Connections.TryAdmit(new AdmittedRequest(new IPEndPoint(address, 1), static () => { }));
         }
 
         limits.MakeRoom(3, 4);

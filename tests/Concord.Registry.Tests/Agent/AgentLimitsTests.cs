@@ -520,7 +520,7 @@ public sealed class AgentLimitsTests
     {
         var (time, socket) = (new FakeTimeProvider(), new Pipe());
         var room = new CallBudget(TestAdmission.Create(), 1 << 20) { Time = time };
-        var outlet = new Outlet(socket.Writer, () => socket.Reader.Complete(), time);
+        var outlet = new SocketOutput(socket.Writer, () => socket.Reader.Complete(), time);
         var http = new DefaultHttpContext { Connection = { Id = "frozen" } };
         http.Features.Set(outlet);
         var sending = outlet.WriteAsync(new byte[600 << 10], Stop).AsTask();

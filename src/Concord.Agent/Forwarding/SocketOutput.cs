@@ -8,7 +8,7 @@ namespace Concord.Agent.Forwarding;
 /// too, and only closing the connection frees them.
 /// </summary>
 /// <param name="close">Ends the connection.</param>
-internal sealed class Outlet(PipeWriter inner, Action close, TimeProvider time) : PipeWriter
+internal sealed class SocketOutput(PipeWriter inner, Action close, TimeProvider time) : PipeWriter
 {
     private volatile Flush _last = new(Task.CompletedTask, 0);
 
@@ -22,9 +22,9 @@ internal sealed class Outlet(PipeWriter inner, Action close, TimeProvider time) 
     public static ConnectionDelegate Wrap(ConnectionDelegate next) =>
         connection =>
         {
-            var outlet = new Outlet(connection.Transport.Output, connection.Abort, TimeProvider.System);
-            connection.Features.Set(outlet);
-            connection.Transport = new Transport(connection.Transport.Input, outlet);
+            var output = new SocketOutput(connection.Transport.Output, connection.Abort, TimeProvider.System);
+            connection.Features.Set(output);
+            connection.Transport = new Transport(connection.Transport.Input, output);
             return next(connection);
         };
 

@@ -9,7 +9,7 @@ namespace Concord.Gateway.Admission;
 /// <summary>
 /// A request in the form of a connection, so that a <see cref="ConnectionLimit"/> can count and end it.
 /// </summary>
-internal sealed class Work(EndPoint? sender, Action abort) : ConnectionContext
+internal sealed class AdmittedRequest(EndPoint? sender, Action abort) : ConnectionContext
 {
     private readonly Lock _gate = new();
     private volatile Action? _abort = abort;
