@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Concord.Admission;
 using Concord.Transport;
-using Prometheus;
+using Concord.Transport.Telemetry;
 
 namespace Concord.Agent;
 
@@ -17,13 +17,14 @@ internal sealed class MetricsPort : IHostedService, IAsyncDisposable
     private const int ConnectionsMax = 16;
 
     private readonly Meter _meter = new("Concord.Agent");
-    private readonly FairScheduler _scrapes;
+    private readonly AdmissionControl _admission;
+    private readonly PrometheusText _text;
     private readonly WebApplication _app;
 
     public MetricsPort(IPEndPoint address, AdmissionControl admission, AgentLog log, ILoggerFactory logging)
     {
         AdmissionMetrics.Add(_meter, admission);
-        _scrapes = admission.Scheduler(WorkClass.Metrics);
+        (_admission, _text) = (admission, new(_meter));
 
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.Services.AddSingleton(logging);
@@ -60,47 +61,13 @@ internal sealed class MetricsPort : IHostedService, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _app.DisposeAsync();
+        _text.Dispose();
         _meter.Dispose();
     }
 
-    private async Task WriteAsync(HttpContext http)
+    private Task WriteAsync(HttpContext http)
     {
         http.Features.Get<ConnectionSlot>()?.Spoke();
-        var client = ClientAddress.Of(http.Connection.RemoteIpAddress);
-        var registry = await _scrapes.RunAsync(client, Collect, http.RequestAborted);
-        http.Response.ContentType = PrometheusConstants.TextContentTypeWithVersionAndEncoding;
-        await registry.CollectAndExportAsTextAsync(http.Response.Body, http.RequestAborted);
-    }
-
-    /// <summary>All instruments are observable and have one label, so a scrape needs no earlier state.</summary>
-    private CollectorRegistry Collect()
-    {
-        var registry = Metrics.NewCustomRegistry();
-        var metrics = Metrics.WithCustomRegistry(registry);
-        using var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, _) =>
-        {
-            if (instrument.Meter == _meter)
-            {
-                listener.EnableMeasurementEvents(instrument);
-            }
-        };
-        listener.SetMeasurementEventCallback<long>(
-            (instrument, value, tags, _) =>
-            {
-                var (help, label) = (instrument.Description ?? "", tags[0]);
-                if (instrument is ObservableCounter<long>)
-                {
-                    metrics.CreateCounter(instrument.Name, help, label.Key).WithLabels($"{label.Value}").IncTo(value);
-                }
-                else
-                {
-                    metrics.CreateGauge(instrument.Name, help, label.Key).WithLabels($"{label.Value}").Set(value);
-                }
-            }
-        );
-        listener.Start();
-        listener.RecordObservableInstruments();
-        return registry;
+        return _text.WriteAsync(http, _admission, ClientAddress.Of(http.Connection.RemoteIpAddress));
     }
 }

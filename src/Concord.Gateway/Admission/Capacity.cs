@@ -27,9 +27,6 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
     /// <summary>The most memory for building a router. The finished one takes less.</summary>
     public long RouterBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The memory for pages of metrics that their clients have not read yet.</summary>
-    public long PageBytes { get; init; } = long.MaxValue;
-
     /// <summary>The longest message of the servers. A service with a longer list keeps its last one.</summary>
     public int MessageBytes { get; init; } = int.MaxValue;
 
@@ -51,7 +48,6 @@ internal sealed record Capacity(int Connections, int Requests, int Handshakes, i
         )
         {
             RouterBytes = memoryBytes / 2,
-            PageBytes = memoryBytes / 16,
             MessageBytes = (int)Math.Clamp(memoryBytes / 16, 16 << 20, int.MaxValue),
         };
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Concord.Replica;
 using Concord.Settings;
+using Concord.Transport.Telemetry;
 
 namespace Concord.Server.Telemetry;
 

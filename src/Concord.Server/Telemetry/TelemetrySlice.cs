@@ -12,6 +12,7 @@ using Concord.Server.Health;
 using Concord.Server.Members;
 using Concord.Settings;
 using Concord.Transport;
+using Concord.Transport.Telemetry;
 
 namespace Concord.Server.Telemetry;
 
@@ -120,12 +121,9 @@ internal static class TelemetrySlice
         );
     }
 
-    private static async Task AnswerMetricsAsync(HttpContext context, PrometheusText metrics)
+    private static Task AnswerMetricsAsync(HttpContext context, PrometheusText metrics)
     {
         var admission = context.RequestServices.GetRequiredService<AdmissionControl>();
-        using var text = await metrics.ReadAsync(admission, ForwardedClient.AddressOf(context), context.RequestAborted);
-        context.Response.ContentType = PrometheusText.ContentType;
-        context.Response.ContentLength = text.Length;
-        await text.CopyToAsync(context.Response.Body, context.RequestAborted);
+        return metrics.WriteAsync(context, admission, ForwardedClient.AddressOf(context));
     }
 }

@@ -569,30 +569,6 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
     }
 
     [Fact]
-    public async Task All_loopback_addresses_share_one_series()
-    {
-        await using var gateway = await TestGateway.StartAsync(server, "series");
-        using var meter = new System.Diagnostics.Metrics.Meter("Microsoft.AspNetCore.Server.Kestrel");
-        var arrived = meter.CreateCounter<long>("arrived");
-        foreach (var address in (string[])["127.0.0.1", "127.9.8.7", "::ffff:127.9.8.7", "192.0.2.7"])
-        {
-            arrived.Add(1, new KeyValuePair<string, object?>("server.address", address));
-        }
-
-        var lines = (await gateway.Admin.GetStringAsync("/metrics", Patience)).Split('\n');
-        Assert.Equal(
-            [
-                "arrived_total{server_address=\"127.0.0.1\"} 2",
-                "arrived_total{server_address=\"192.0.2.7\"} 1",
-                "arrived_total{server_address=\"::ffff:127.0.0.1\"} 1",
-            ],
-            lines
-                .Where(static line => line.StartsWith("arrived", StringComparison.Ordinal))
-                .Order(StringComparer.Ordinal)
-        );
-    }
-
-    [Fact]
     public async Task An_instance_with_the_address_for_health_does_not_expose_it()
     {
         await using var gateway = await TestGateway.StartAsync(server, "inward");

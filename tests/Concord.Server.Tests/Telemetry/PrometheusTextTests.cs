@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Concord.Admission;
-using Concord.Server.Telemetry;
+using Concord.Transport.Telemetry;
 
 namespace Concord.Tests.Telemetry;
 
@@ -63,6 +63,27 @@ public sealed class PrometheusTextTests : IDisposable
 
             """.ReplaceLineEndings("\n"),
             await ReadAsync()
+        );
+    }
+
+    [Fact]
+    public async Task Counters_add_their_values_whatever_labels_each_one_has()
+    {
+        var calls = _meter.CreateCounter<long>("calls", description: "Calls.");
+        var open = _meter.CreateUpDownCounter<int>("open", description: "Open calls.");
+        calls.Add(1, new KeyValuePair<string, object?>("port", 80));
+        calls.Add(2, new("port", 80), new("error.type", "reset"));
+        open.Add(5);
+        await ReadAsync();
+        calls.Add(3, new KeyValuePair<string, object?>("port", 80));
+        open.Add(-2);
+
+        var text = new MetricsText(await ReadAsync());
+
+        Assert.Equal(("counter", "gauge"), (text.Types["calls"], text.Types["open"]));
+        Assert.Equal(
+            (4, 2, 3),
+            (text["calls{port=\"80\"}"], text["calls{port=\"80\",error_type=\"reset\"}"], text["open"])
         );
     }
 
@@ -144,7 +165,7 @@ public sealed class PrometheusTextTests : IDisposable
 
         var series = new MetricsText(await ReadAsync()).Of("took_count");
 
-        Assert.InRange(series.Count, 2, PrometheusFamily.SeriesMax);
+        Assert.InRange(series.Count, 2, PrometheusFamily.UsualSeriesMax);
         Assert.Contains("took_count{To=\"stays\"}", series);
         Assert.Contains("took_count{To=\"m999\"}", series);
     }

@@ -1,4 +1,4 @@
-namespace Concord.Server.Telemetry;
+namespace Concord.Transport.Telemetry;
 
 /// <summary>The values of one series of a histogram that no reading has taken yet. Any thread may add one.</summary>
 /// <param name="bounds">The largest value of each bucket, in rising order. One more bucket takes the rest.</param>
