@@ -25,12 +25,6 @@ internal sealed class AgentProcess : IAsyncDisposable
     /// <summary>The buffer of a connection in each direction. Nothing counts it, and loopback needs little.</summary>
     private const int SocketBytes = 16 << 10;
 
-    /// <summary>
-    /// Larger than the limit of any server, because the agent does not know their limits. Without a limit, one endless
-    /// message could make the agent unavailable for all processes of the host.
-    /// </summary>
-    internal const int MessageBytesMax = 64 << 20;
-
     private readonly WebApplication _app;
     private readonly AnswerStore _store;
     private readonly SeenRegistrations _seen;
@@ -133,19 +127,12 @@ internal sealed class AgentProcess : IAsyncDisposable
                 );
             }
 
-            services.AddGrpc(static grpc =>
+            services.AddGrpc(grpc =>
             {
-                grpc.MaxReceiveMessageSize = MessageBytesMax;
+                grpc.MaxReceiveMessageSize = CallBudget.RequestBytesMax(options.CallBytesMax);
                 grpc.MaxSendMessageSize = null;
                 grpc.Interceptors.Add<CountedAnswers>();
             });
-
-            // The library adds its providers only after the options above.
-            services.PostConfigure<Grpc.AspNetCore.Server.GrpcServiceOptions>(static grpc =>
-                grpc.CompressionProviders = [
-                    .. grpc.CompressionProviders.Select(static one => new CountedCompression(one)),
-                ]
-            );
             services
                 .AddGrpcHealthChecks()
                 .AddCheck("", static () => Microsoft.Extensions.Diagnostics.HealthChecks.HealthCheckResult.Healthy());

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Concord.Admission;
-using Concord.Agent.Forwarding;
 using Concord.Shared.Files;
+using Concord.Transport.Calls;
 using Google.Protobuf;
 
 namespace Concord.Agent.Cache;
@@ -30,7 +30,6 @@ internal sealed class AnswerStore
     private readonly string _folder;
     private readonly AnswerEncoding _encoding;
     private readonly AgentLog _log;
-    private readonly LongAnswers? _longAnswers;
     private readonly DiskWriter _disk;
     private readonly long _waitingBytesMax;
 
@@ -81,12 +80,11 @@ internal sealed class AnswerStore
     /// </summary>
     private bool _hasForbiddenFiles;
 
-    public AnswerStore(AdmissionControl admission, AgentOptions options, AgentLog log, LongAnswers? longAnswers = null)
+    public AnswerStore(AdmissionControl admission, AgentOptions options, AgentLog log)
     {
         _reading = admission.Scheduler(WorkClass.AgentCacheRead);
         _readingLong = admission.Scheduler(WorkClass.AgentCacheLongRead);
         Parsing = admission.Scheduler(WorkClass.AgentCacheParse);
-        _longAnswers = longAnswers;
         _encoding = new(options.SaveSecrets);
         _folder = Path.GetFullPath(Path.Combine(options.DataDir, "answers"));
         _log = log;
@@ -249,7 +247,6 @@ internal sealed class AnswerStore
             // A newer answer may replace this one during the wait, so the call must not keep its bytes.
             found = default;
             using var permit = await Parsing.AcquireAsync(path, cancellation);
-            using var places = await EnterAsync(Find(path).Waiting?.Length ?? 0, cancellation);
             found = Find(path);
             if (found.Waiting is not null)
             {
@@ -262,7 +259,7 @@ internal sealed class AnswerStore
             return null;
         }
 
-        var reading = _files.GetValueOrDefault(path) > LongAnswers.MessageBytesPerPlace ? _readingLong : _reading;
+        var reading = _files.GetValueOrDefault(path) > AnswerThrottle.UsualBytes ? _readingLong : _reading;
         var readPermit = await reading.AcquireAsync(path, cancellation);
         var answer = await ReadAsync(path, parser, readPermit).WaitAsync(cancellation);
         return era == Era ? answer : null;
@@ -319,9 +316,6 @@ internal sealed class AnswerStore
     /// <summary>The same for the start of the agent. It blocks its thread while the disk hangs.</summary>
     public T? Recall<T>(string kind, IMessage question, MessageParser<T> parser)
         where T : class, IMessage<T> => Read(PathOf(kind, question), parser);
-
-    private Task<IDisposable?> EnterAsync(long bytes, CancellationToken cancellation) =>
-        _longAnswers?.EnterSavedAsync(bytes, cancellation) ?? Task.FromResult<IDisposable?>(null);
 
     private (byte[]? Waiting, bool IsOnDisk) Find(string path)
     {
@@ -383,7 +377,6 @@ internal sealed class AnswerStore
                 _recalled.Add(path);
             }
 
-            using var places = EnterAsync(content.Length, CancellationToken.None).GetAwaiter().GetResult();
             return _encoding.Decode(content, parser);
         }
         catch (Exception error)

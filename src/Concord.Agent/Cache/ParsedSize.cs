@@ -1,7 +1,5 @@
-using System.Buffers;
 using Concord.Protocol;
 using Google.Protobuf;
-using Google.Protobuf.Reflection;
 
 namespace Concord.Agent.Cache;
 
@@ -16,12 +14,9 @@ internal static class ParsedSize
     /// </summary>
     private const int FieldBytes = 256;
 
-    /// <summary>The objects that the parser will make of a request.</summary>
-    public static long OfFields(ReadOnlySequence<byte> request, MessageDescriptor type) =>
-        FieldBytes * FieldCount.Of(request, type);
-
     /// <summary>A part of a request. A process may have put any fields into it.</summary>
-    public static long OfRequest(IMessage part) => Of(part, 0) + OfFields(new(part.ToByteArray()), part.Descriptor);
+    public static long OfRequest(IMessage part) =>
+        Of(part, 0) + (FieldBytes * FieldCount.Of(new(part.ToByteArray()), part.Descriptor));
 
     /// <param name="parts">The entries of its lists and maps, which are objects of their own.</param>
     public static long Of(IMessage message, long parts) =>

@@ -303,7 +303,7 @@ internal sealed class AgentConfigsService(
             }
         }
 
-        async ValueTask<bool> SeenAsync(WatchConfigResponse response)
+        async ValueTask SeenAsync(WatchConfigResponse response)
         {
             upstream.RequireToken(response.Refusal?.Error, token);
             if (response.Refusal?.Error is { Code: CallErrors.NoLeader } uncertain)
@@ -342,7 +342,6 @@ internal sealed class AgentConfigsService(
             }
 
             window.Answered(response.Subscription);
-            return true;
         }
 
         Task<EffectiveConfiguration?> RecallAsync(ViewId view) =>

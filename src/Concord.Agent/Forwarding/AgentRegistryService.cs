@@ -29,10 +29,9 @@ internal sealed class AgentRegistryService(
             lifetime.ApplicationStopping
         );
         var token = upstream.Servers.Tokens?.Version ?? 0;
-        using var share = upstream.Requests.Open();
+        using var window = upstream.Requests.Open();
         using var unread = upstream.Unread.Open(CallBudget.Of(context).Reset);
         using var call = _servers.Register(new CallOptions(upstream.Headers, cancellationToken: ending.Token));
-        var window = new RegisterWindow(share, call.RequestStream.WriteAsync);
         try
         {
             await Pump.RunAsync(
@@ -40,11 +39,12 @@ internal sealed class AgentRegistryService(
                 responseStream,
                 call,
                 unread,
-                window.EnterAsync,
+                (request, stop) => window.EnterAsync(request.CalculateSize(), getsAnswer: true, null, stop),
                 response =>
                 {
                     upstream.RequireToken(response.Refused, token);
-                    return new(window.Answered(response));
+                    window.Answered(null);
+                    return default;
                 },
                 ending.Token
             );

@@ -1,24 +1,17 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using Concord.Admission;
-using Concord.Agent.Cache;
 using Concord.Transport.Streams;
-using Google.Protobuf.Reflection;
 using Grpc.Core;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Concord.Agent.Forwarding;
 
 internal sealed partial class CallBudget
 {
     /// <summary>The memory of one call. Its requests count with the most bytes that a read has brought.</summary>
-    internal sealed class Call(CallBudget room, HttpContext http) : PipeReader, IRequestBodyPipeFeature
+    internal sealed class Call(CallBudget room, HttpContext http)
     {
         private const long NotWaiting = long.MinValue;
 
-        private readonly PipeReader _body = http.Request.BodyReader;
         private readonly string _connection = http.Connection.Id;
-        private readonly MessageDescriptor? _requestType = ServerCalls.RequestOf(http);
         private readonly StreamRoom.Held? _stream = http.Features.Get<StreamRoom.Held>();
 
         /// <summary>Kestrel reuses the context of an ended call, so a late reset would end another call.</summary>
@@ -37,8 +30,6 @@ internal sealed partial class CallBudget
         private long _waitingSince = NotWaiting;
         private bool _hasEnded;
         private LinkedListNode<Call>? _listed;
-
-        public PipeReader Reader => this;
 
         /// <summary>The process gets each message of the servers, or the call ends.</summary>
         public bool PassesMessages { get; set; }
@@ -90,10 +81,15 @@ internal sealed partial class CallBudget
 
         public bool TryHoldRequest(long bytes) => TrySet(ref _requestBytes, Math.Max(_requestBytes, bytes));
 
-        /// <summary>Counts a complete request before it is parsed.</summary>
-        public bool TryHoldMessage(ReadOnlySequence<byte> message) =>
-            _requestType is null
-            || TryHoldRequest((RequestCopies * message.Length) + ParsedSize.OfFields(message, _requestType));
+        /// <summary>Counts the bytes that a read has returned. Without room, it ends the call.</summary>
+        public void HoldBuffered(long bytes)
+        {
+            _stream?.Read();
+            if (!TryHoldRequest(RequestCopies * bytes))
+            {
+                throw Reset();
+            }
+        }
 
         /// <summary>
         /// Call this before opening a stream on which the servers can send at any time. One release fills the windows
@@ -112,37 +108,6 @@ internal sealed partial class CallBudget
 
         /// <summary>Replaces the count for the answer that is being written.</summary>
         public bool TryHoldAnswer(long bytes) => TrySet(ref _answerBytes, bytes);
-
-        /// <summary>Counts the only answer of a call until the call ends.</summary>
-        public bool TryHoldSingleAnswer(long bytes, bool canWait = true)
-        {
-            lock (room._lock)
-            {
-                var answering = room._ofConnection[_connection].Answering;
-                var others = canWait && bytes > 0 && !HasAnswer ? answering.Sum(static one => one._answerBytes) : 0;
-                var fits = others < room.AnswerBytesMax && TryHoldAnswer(bytes);
-                if (HasAnswer)
-                {
-                    answering.Add(this);
-                }
-
-                return fits;
-            }
-        }
-
-        /// <summary>The same, but it waits while the process reads the answers of its other calls.</summary>
-        public Task<bool> HoldSingleAnswerAsync(long bytes, CancellationToken cancellation)
-        {
-            var hasRoom = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-            lock (room._lock)
-            {
-                var share = room._ofConnection[_connection];
-                share.Waiting.Add((this, bytes, hasRoom));
-                share.Admit();
-            }
-
-            return hasRoom.Task.WaitAsync(cancellation);
-        }
 
         /// <summary>Awaits a write to the process.</summary>
         /// <param name="bytes">The memory that Kestrel needs for the write.</param>
@@ -198,55 +163,7 @@ internal sealed partial class CallBudget
 
                 room.Add(_connection, -_held);
                 _listed?.List?.Remove(_listed);
-                share.Answering.Remove(this);
-                share.Waiting.RemoveAll(one => one.Call == this);
-                share.Admit();
             }
-        }
-
-        public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
-        {
-            var result = Count(await _body.ReadAsync(cancellationToken));
-            if (!NextMessage(result.Buffer, isCompressed: true).IsEmpty)
-            {
-                // A short compressed message can take long. The read is complete, so it cannot be cancelled.
-                await BeginStepAsync(isUrgent: false, CancellationToken.None);
-                if (Volatile.Read(ref _hasEnded))
-                {
-                    // The bytes may belong to another call by now.
-                    throw new OperationCanceledException("The call has ended.");
-                }
-            }
-
-            return result;
-        }
-
-        public override bool TryRead(out ReadResult result)
-        {
-            var hasRead = _body.TryRead(out result);
-            result = hasRead ? Count(result) : result;
-            return hasRead;
-        }
-
-        public override void AdvanceTo(SequencePosition consumed) => _body.AdvanceTo(consumed);
-
-        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) =>
-            _body.AdvanceTo(consumed, examined);
-
-        public override void CancelPendingRead() => _body.CancelPendingRead();
-
-        public override void Complete(Exception? exception = null) => _body.Complete(exception);
-
-        /// <summary>gRPC takes one message from each read. Empty if it is incomplete or of the other kind.</summary>
-        private static ReadOnlySequence<byte> NextMessage(ReadOnlySequence<byte> body, bool isCompressed = false)
-        {
-            var reader = new SequenceReader<byte>(body);
-            return
-                reader.IsNext((byte)(isCompressed ? 1 : 0), advancePast: true)
-                && reader.TryReadBigEndian(out int length)
-                && (uint)length <= reader.Remaining
-                ? reader.UnreadSequence.Slice(0, length)
-                : ReadOnlySequence<byte>.Empty;
         }
 
         private bool TrySet(ref long part, long bytes, bool needsRoom = true)
@@ -265,18 +182,6 @@ internal sealed partial class CallBudget
                 _held = sum;
                 return true;
             }
-        }
-
-        private ReadResult Count(ReadResult result)
-        {
-            _stream?.Read();
-            if (TryHoldRequest(RequestCopies * result.Buffer.Length) && TryHoldMessage(NextMessage(result.Buffer)))
-            {
-                return result;
-            }
-
-            _body.AdvanceTo(result.Buffer.End);
-            throw Reset();
         }
     }
 }

@@ -1,5 +1,6 @@
 using Concord.Admission;
 using Concord.Protocol.V1;
+using Concord.Transport.Calls;
 using Concord.Transport.Streams;
 using Google.Protobuf;
 using Grpc.Core;
@@ -36,6 +37,9 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
     /// </summary>
     internal static readonly TimeSpan LastChance = TimeSpan.FromSeconds(1);
 
+    /// <summary>Larger than the limit of any server, because the agent does not know their limits.</summary>
+    private const int MessageBytesMax = 64 << 20;
+
     /// <summary>The client of the budget that all connections themselves are charged to.</summary>
     private const string Connections = "connections";
 
@@ -51,12 +55,10 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Share> _ofConnection = [];
     private readonly MemoryBudget _budget = admission.Budget(MemoryPool.Requests with { Limit = bytesMax });
+    private readonly FairScheduler _parsing = admission.Scheduler(WorkClass.Parsing);
 
     /// <summary>A search visits all calls, and thousands may be refused at once. So only one runs.</summary>
     private Task _search = Task.CompletedTask;
-
-    /// <summary>Reads wait when the answers of a connection take this much, so other calls keep room.</summary>
-    private long AnswerBytesMax => bytesMax / 4;
 
     internal FairScheduler Encoding { get; } = admission.Scheduler(WorkClass.AgentEncode);
 
@@ -76,6 +78,12 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
     /// calls that a connection has room for.
     /// </summary>
     public static int StreamsMax(long bytesMax) => (int)Math.Clamp(bytesMax / CallBytes, 1_000, 1_000_000);
+
+    /// <summary>
+    /// The longest request that a connection has room for. The limit also applies after decompression, which the
+    /// budget does not see.
+    /// </summary>
+    public static int RequestBytesMax(long bytesMax) => (int)Math.Min(MessageBytesMax, bytesMax / 2 / RequestCopies);
 
     public static Call Of(ServerCallContext context) => context.GetHttpContext().Features.GetRequiredFeature<Call>();
 
@@ -119,10 +127,17 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
             return;
         }
 
+        var requests = new CountedPipe(
+            http.Request.BodyReader,
+            call.Connection,
+            (bytes, _) => call.HoldBuffered(bytes),
+            isSingle: false,
+            _parsing
+        );
         try
         {
             call.Begin();
-            http.Features.Set<IRequestBodyPipeFeature>(call);
+            http.Features.Set<IRequestBodyPipeFeature>(requests);
             http.Features.Set(call);
             Running.Value = call;
             await next(http);
@@ -137,6 +152,7 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
         }
         finally
         {
+            requests.End();
             call.End();
         }
     }
@@ -287,26 +303,5 @@ internal sealed partial class CallBudget(AdmissionControl admission, long bytesM
         public FairScheduler Reads => field ??= admission.Partition(WorkClass.AgentCall);
 
         public FairScheduler Subscriptions => field ??= admission.Partition(WorkClass.AgentSubscription);
-
-        /// <summary>The calls with a long single answer. They make room as soon as the process has read it.</summary>
-        public HashSet<Call> Answering { get; } = [];
-
-        public List<(Call Call, long Bytes, TaskCompletionSource<bool> HasRoom)> Waiting { get; } = [];
-
-        /// <summary>Gives room to the waiting calls, or refuses them if no answer is left to wait for.</summary>
-        public void Admit()
-        {
-            while (Waiting is [var first, ..])
-            {
-                var fits = first.Call.TryHoldSingleAnswer(first.Bytes);
-                if (!fits && Answering.Count > 0)
-                {
-                    return;
-                }
-
-                Waiting.RemoveAt(0);
-                first.HasRoom.SetResult(fits);
-            }
-        }
     }
 }

@@ -27,35 +27,17 @@ internal sealed class CountedAnswers : Interceptor
     )
     {
         var room = CallBudget.Of(context);
-        var isRead = Array.Exists(Reads, read => context.Method.Contains(read, StringComparison.Ordinal));
-        var (answer, bytes) = await AskAsync();
-        if (answer is not null)
+        var answer = await continuation(request, context);
+
+        // Only the buffer of a single answer waits for the process.
+        if (room.TryHoldAnswer(BytesOf(answer) / 2))
         {
             return answer;
         }
 
-        if (!isRead)
-        {
-            // A refusal would say that the write has not taken effect.
-            throw room.Reset();
-        }
-
-        // A read waits without its answer, because there is no room for it. So it has to ask again.
-        if (await room.HoldSingleAnswerAsync(bytes, context.CancellationToken))
-        {
-            (answer, _) = await AskAsync();
-        }
-
-        return answer ?? throw CallBudget.NoRoom();
-
-        async Task<(TResponse? Counted, long Bytes)> AskAsync()
-        {
-            var fresh = await continuation(request, context);
-
-            // Only the buffer of a single answer waits for the process.
-            var size = BytesOf(fresh) / 2;
-            return (room.TryHoldSingleAnswer(size, canWait: isRead) ? fresh : null, size);
-        }
+        // For a write, a refusal would say that it has not taken effect.
+        var isRead = Array.Exists(Reads, read => context.Method.Contains(read, StringComparison.Ordinal));
+        throw isRead ? CallBudget.NoRoom() : room.Reset();
     }
 
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(

@@ -6,7 +6,7 @@ namespace Concord.Agent.Forwarding;
 /// <summary>Passes a stream on in both directions, until one side ends it.</summary>
 internal static class Pump
 {
-    /// <param name="seen">Sees each message of the server before it is passed on. False drops it.</param>
+    /// <param name="seen">Sees each message of the server before it is passed on.</param>
     /// <param name="passing">Awaits each write to the process.</param>
     /// <exception cref="RpcException">The server ended the stream, or a request cannot be read.</exception>
     public static async Task RunAsync<TRequest, TResponse>(
@@ -15,7 +15,7 @@ internal static class Pump
         AsyncDuplexStreamingCall<TRequest, TResponse> server,
         UnreadRequests.Share unread,
         Func<TRequest, CancellationToken, ValueTask> asked,
-        Func<TResponse, ValueTask<bool>> seen,
+        Func<TResponse, ValueTask> seen,
         CancellationToken process,
         Func<Task, Task>? passing = null
     )
@@ -27,11 +27,7 @@ internal static class Pump
         {
             while (await unread.ReceiveAsync(server.ResponseStream.MoveNext(ending.Token)))
             {
-                if (!await seen(server.ResponseStream.Current))
-                {
-                    continue;
-                }
-
+                await seen(server.ResponseStream.Current);
                 var write = responses.WriteAsync(server.ResponseStream.Current, process);
                 await unread.PassAsync(passing?.Invoke(write) ?? write);
             }

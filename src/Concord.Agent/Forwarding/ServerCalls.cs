@@ -1,10 +1,7 @@
 using Concord.Protocol.V1;
 using Google.Protobuf;
-using Google.Protobuf.Reflection;
-using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Grpc.Health.V1;
-using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace Concord.Agent.Forwarding;
 
@@ -15,18 +12,6 @@ namespace Concord.Agent.Forwarding;
 /// </summary>
 internal static class ServerCalls
 {
-    private static readonly ServiceDescriptor[] Services =
-    [
-        Configs.Descriptor,
-        Rollouts.Descriptor,
-        Registry.Descriptor,
-        Health.Descriptor,
-    ];
-
-    private static readonly Dictionary<string, MethodDescriptor> Methods = Services
-        .SelectMany(static service => service.Methods)
-        .ToDictionary(static method => $"/{method.Service.FullName}/{method.Name}");
-
     private static readonly ErrorDetail Refusal = new()
     {
         Code = "not_served",
@@ -40,15 +25,6 @@ internal static class ServerCalls
         Message = "An agent answers here: it serves only the processes of its host, and no proxy.",
         Remedy = "Call the agent directly, or call a server.",
     };
-
-    /// <summary>The type of the requests of a call. Null: no method will parse them.</summary>
-    public static MessageDescriptor? RequestOf(HttpContext http) =>
-        http.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc
-            ? Methods[grpc.Method.FullName].InputType
-            : null;
-
-    /// <summary>Null: the agent does not pass this method on.</summary>
-    public static MethodDescriptor? MethodOf(string path) => Methods.GetValueOrDefault(path);
 
     public static void Refuse(this IApplicationBuilder app) =>
         app.Use(

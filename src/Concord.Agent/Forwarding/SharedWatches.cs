@@ -447,7 +447,7 @@ internal sealed class SharedWatches(Upstream upstream, AnswerStore store, TimePr
 
         public InstanceTable Table { get; } = new();
 
-        /// <summary>What the servers can send while a long message waits for its place.</summary>
+        /// <summary>What the servers can send while a long message waits for its permit.</summary>
         public long UnreadBytes { get; set; }
 
         public List<Reader> Readers { get; } = [];

@@ -158,10 +158,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
 
     private SettingsSnapshot? Load()
     {
-        if (
-            _options.Cache is not { } cache
-            || !cache.TryLoad(out var saved)
-        )
+        if (_options.Cache is not { } cache || !cache.TryLoad(out var saved))
         {
             return null;
         }

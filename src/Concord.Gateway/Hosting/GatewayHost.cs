@@ -162,7 +162,7 @@ internal static class GatewayHost
                 {
                     Tls = client.Tls with { DownloadIssuers = false },
                     MaxReceiveBytes = Math.Min(client.MaxReceiveBytes, settings.Capacity.MessageBytes),
-                    WrapHandler = new LongLists(admission, settings.Capacity.MessageBytes).Wrap,
+                    WrapHandler = new LongLists(admission, settings.Capacity.MessageBytes, TimeProvider.System).Wrap,
                 };
             };
         });

@@ -23,7 +23,10 @@ internal sealed class MetricsPage(AdmissionControl admission) : IDisposable
     ];
 
     /// <summary>From one millisecond to half a minute.</summary>
-    private static readonly double[] Bounds = [.. Enumerable.Range(0, 16).Select(static power => (1 << power) / 1000.0)];
+    private static readonly double[] Bounds =
+    [
+        .. Enumerable.Range(0, 16).Select(static power => (1 << power) / 1000.0),
+    ];
 
     private readonly PrometheusText _text = new(FamilyOf);
 

@@ -162,14 +162,22 @@ public sealed partial record WorkClass
     /// <summary>A very long file can take a second, and must delay no short one.</summary>
     public static WorkClass AgentCacheLongRead { get; } = new("agent_cache_long_read", 1, Target);
 
-    /// <summary>Chooses the long message of the servers that is received next.</summary>
-    public static WorkClass AgentReceive { get; } = new("agent_receive", 1, Connection);
+    /// <summary>
+    /// Messages of the servers from 64 KiB to 1 MiB. Each holds its permit for several round trips, so with few permits
+    /// and a distant server, the reads of a burst would miss their deadline.
+    /// </summary>
+    public static WorkClass AgentReceive(long budget) =>
+        new("agent_receive", (int)Math.Clamp(budget / (32 << 20), 4, int.MaxValue), Connection);
+
+    /// <summary>Longer messages. Parsing multiplies their size.</summary>
+    public static WorkClass AgentLongReceive(long budget) =>
+        new("agent_long_receive", (int)Math.Clamp(budget / (256 << 20), 1, int.MaxValue), Connection);
 
     /// <summary>Short messages of the servers. One change can reach thousands of streams.</summary>
     public static WorkClass AgentParse(long budget) =>
         Cpu("agent_parse", (int)Math.Clamp(budget / (32 << 20), 4, int.MaxValue), Connection);
 
-    /// <summary>Encoding a long message for a process, or decompressing one.</summary>
+    /// <summary>Encoding a long message for a process.</summary>
     public static WorkClass AgentEncode { get; } = Cpu("agent_encode", SpareCores, Connection);
 
     // Gateway

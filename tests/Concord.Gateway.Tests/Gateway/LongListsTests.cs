@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Concord.Gateway.Admission;
 using Concord.Tests.Configs.Rest;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Gateway;
 
@@ -8,23 +9,23 @@ public sealed class LongListsTests
 {
     private const int PrefixBytes = 5;
 
-    private readonly LongLists _lists = new(TestAdmission.Create(), messageBytes: 0);
+    private readonly LongLists _lists = new(TestAdmission.Create(), messageBytes: 0, new FakeTimeProvider());
 
     private static CancellationToken Patience => RestServer.Patience;
 
     [Theory]
     [InlineData(LongLists.ShortBytes + 1)]
     [InlineData(LongLists.UsualBytes + 1)]
-    public async Task A_long_list_waits_until_the_one_before_it_is_parsed(int bytes)
+    public async Task A_long_list_waits_until_the_one_before_it_is_received(int bytes)
     {
         using Stream first = Call(bytes),
             second = Call(bytes);
-        await first.ReadExactlyAsync(new byte[PrefixBytes + bytes], Patience);
+        await first.ReadExactlyAsync(new byte[PrefixBytes + bytes - 1], Patience);
 
         var waiting = BeginAsync(second, Patience);
         Assert.False(waiting.IsCompleted);
 
-        Assert.Equal(0, await first.ReadAsync(new byte[1], Patience));
+        Assert.Equal(1, await first.ReadAsync(new byte[1], Patience));
         await waiting;
     }
 
@@ -49,7 +50,8 @@ public sealed class LongListsTests
         await ended.DisposeAsync();
         await reading.DisposeAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
+        await waiting[0];
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting[1]);
         await BeginAsync(Long(), Patience);
 
         Stream Long() => Call(LongLists.UsualBytes + 1);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Compression;
 using System.IO.Pipelines;
 using Concord.Admission;
 using Concord.Agent;
@@ -8,9 +7,7 @@ using Concord.Agent.Forwarding;
 using Concord.Protocol.V1;
 using Concord.Tests.Client;
 using Concord.Transport.Streams;
-using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Net.Compression;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
@@ -20,16 +17,19 @@ namespace Concord.Tests.Agent;
 /// <summary>The parts that limit the memory and the descriptors of an agent.</summary>
 public sealed class AgentLimitsTests
 {
+    /// <summary>For each class of messages up to 1 MiB, in an agent with little memory.</summary>
+    private const int Permits = 4;
+
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(0, LongAnswers.PlacesMin)]
-    [InlineData(16 * LongAnswers.BytesPerPlace, 16)]
+    [InlineData(0, Permits)]
+    [InlineData(512 << 20, 16)]
     public async Task A_long_answer_waits_until_another_one_is_complete_or_overdue(long callBytesMax, int places)
     {
         const int Long = LongAnswers.ShortBytes + 1;
         var time = new FakeTimeProvider();
-        using var answers = new LongAnswers(TestAdmission.Create(), callBytesMax, time);
+        var answers = new LongAnswers(TestAdmission.Create(), callBytesMax, time);
         var bodies = Enumerable.Range(0, places + 2).Select(_ => Body(Long)).ToList();
         var prefixes = bodies.ConvertAll(body => body.ReadAsync(new byte[5], Stop).AsTask());
         Assert.Equal(places, prefixes.Count(static prefix => prefix.IsCompleted));
@@ -39,7 +39,7 @@ public sealed class AgentLimitsTests
         await prefixes[^2];
         Assert.False(prefixes[^1].IsCompleted);
 
-        time.Advance(LongAnswers.TurnMax);
+        time.Advance(LongAnswers.PermitTimeLimit);
         await prefixes[^1];
 
         Stream Body(int length)
@@ -53,7 +53,7 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_stream_that_ends_while_it_gets_its_place_gives_it_back()
     {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+        var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         var receiving = await TakeAllPlacesAsync(answers);
         var ended = answers.Wrap(new MemoryStream(Framed(LongAnswers.ShortBytes + 1)));
         var prefix = ended.ReadExactlyAsync(new byte[5], Stop).AsTask();
@@ -68,11 +68,13 @@ public sealed class AgentLimitsTests
 
     [Theory]
     [InlineData(LongAnswers.ShortBytes + 1, true)]
-    [InlineData(LongAnswers.MessageBytesPerPlace + 1, false)]
+    [InlineData(LongAnswers.UsualBytes + 1, false)]
     public async Task A_first_answer_gets_a_place_before_the_changes_of_other_streams(int length, bool isAhead)
     {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+        var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         var receiving = await TakeAllPlacesAsync(answers);
+        var veryLong = answers.Wrap(new MemoryStream(Framed(LongAnswers.UsualBytes + 1)));
+        await veryLong.ReadExactlyAsync(new byte[5], Stop);
         var order = new System.Collections.Concurrent.ConcurrentQueue<string>();
         List<Task> reads = [];
         for (var i = 0; i < 3; i++)
@@ -83,11 +85,10 @@ public sealed class AgentLimitsTests
         }
 
         reads.Add(ReceiveAsync(answers.Wrap(new MemoryStream(Framed(length))), "first"));
-        receiving.Take(isAhead ? 1 : 2).ToList().ForEach(static body => body.Dispose());
+        await (isAhead ? receiving[0] : veryLong).DisposeAsync();
         await Task.WhenAll(reads);
 
-        // One change has left the line already, and waits for the places themselves.
-        Assert.Equal(isAhead ? 1 : 3, order.ToList().IndexOf("first"));
+        Assert.Equal(isAhead ? 0 : 3, order.ToList().IndexOf("first"));
 
         async Task ReceiveAsync(Stream body, string name)
         {
@@ -100,15 +101,10 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_first_answer_is_parsed_before_the_changes_of_other_streams()
     {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
-        await Task.WhenAll(
-            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.OccupyAsync("other", Stop))
-        );
+        var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+        await Task.WhenAll(Enumerable.Range(0, Permits).Select(_ => answers.Parsing.OccupyAsync("other", Stop)));
         var change = answers.Parsing.OccupyAsync("other", Stop);
-        var body = answers.Wrap(
-            new MemoryStream([.. Framed(4096), .. Framed(4096)]),
-            ServerCalls.MethodOf("/concord.v1.Registry/Watch")
-        );
+        var body = answers.Wrap(new MemoryStream([.. Framed(4096), .. Framed(4096)]));
         var first = body.ReadExactlyAsync(new byte[5 + 4096], Stop).AsTask();
         var otherChange = answers.Parsing.OccupyAsync("third", Stop);
 
@@ -153,18 +149,18 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task Connections_take_turns_for_long_answers()
     {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+        var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         List<Task<Stream>> burst = [BeginAsync("a"), BeginAsync("a"), BeginAsync("a"), BeginAsync("a")];
         var other = BeginAsync("b");
 
-        foreach (var one in burst[..^1])
+        foreach (var one in burst[..^2])
         {
             await (await one).DisposeAsync();
         }
 
-        Assert.Same(other, await Task.WhenAny(burst[^1], other));
+        Assert.Same(other, await Task.WhenAny(burst[^2], other));
         await (await other).DisposeAsync();
-        await burst[^1];
+        await burst[^2];
 
         async Task<Stream> BeginAsync(string connection)
         {
@@ -182,74 +178,52 @@ public sealed class AgentLimitsTests
     [InlineData(1, true)]
     public async Task Only_a_compressed_request_waits_for_a_turn(byte flag, bool waits)
     {
-        var room = new CallBudget(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
+        var admission = TestAdmission.With(WorkClass.Parsing, 1);
+        var (room, parsing) = (new CallBudget(admission, 1 << 20), admission.Scheduler(WorkClass.Parsing));
         var http = new DefaultHttpContext { Connection = { Id = "one" } };
         http.Request.Body = new MemoryStream([flag, 0, 0, 0, 1, 0]);
-        await room.Encoding.OccupyAsync("other", Stop);
+        await parsing.OccupyAsync("other", Stop);
 
-        var serving = room.ServeAsync(http, async _ => await CallBudget.Current!.ReadAsync(Stop));
+        var serving = room.ServeAsync(http, async _ => await http.Request.BodyReader.ReadAsync(Stop));
 
-        Assert.Equal(waits, room.Encoding.HasWaitingBesides("other"));
-        room.Encoding.Vacate();
+        Assert.Equal(waits, parsing.HasWaitingBesides("other"));
+        parsing.Vacate();
         await serving;
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1000)]
-    public void The_objects_of_an_answer_are_counted_in_parts_of_any_size(int size)
-    {
-        var instance = new ServiceInstance { Id = new('*', 200), Weight = -1 };
-        instance.Metadata["k"] = "v";
-        var list = new ListServiceInstancesResponse { View = ulong.MaxValue, Next = "n" };
-        list.Instances.Add([instance, new(), instance]);
-        var objects = new ObjectCount(ListServiceInstancesResponse.Descriptor);
-
-        Assert.Equal(12, list.ToByteArray().Chunk(size).Max(part => objects.Add(part)));
-    }
-
     [Fact]
-    public async Task A_very_long_answer_keeps_its_places_until_the_next_read()
-    {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
-        byte[] bytes = [0, 0, 48, 0, 0, .. new byte[3 << 20]];
-        var body = answers.Wrap(new MemoryStream(bytes), ServerCalls.MethodOf("/concord.v1.Registry/Watch"));
-        await body.ReadExactlyAsync(new byte[bytes.Length], Stop);
-        var next = answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadAsync(new byte[5], Stop).AsTask();
-        Assert.False(next.IsCompleted);
-
-        Assert.Equal(0, await body.ReadAsync(new byte[5], Stop));
-        await next;
-    }
-
-    [Fact]
-    public async Task A_very_long_answer_takes_all_places()
+    public async Task Only_very_long_answers_wait_for_a_very_long_one()
     {
         var time = new FakeTimeProvider();
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, time);
-        await answers.Wrap(new MemoryStream([0, 1, 0, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
-        var next = answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadAsync(new byte[5], Stop).AsTask();
+        var answers = new LongAnswers(TestAdmission.Create(), 0, time);
+        await BeginAsync(LongAnswers.UsualBytes + 1);
+        var next = BeginAsync(LongAnswers.UsualBytes + 1);
+        await BeginAsync(LongAnswers.UsualBytes);
         Assert.False(next.IsCompleted);
 
-        time.Advance(LongAnswers.TurnMax);
+        time.Advance(LongAnswers.PermitTimeLimit);
         await next;
+
+        Task BeginAsync(int length) =>
+            answers.Wrap(new MemoryStream(Framed(length))).ReadExactlyAsync(new byte[5], Stop).AsTask();
     }
 
     [Fact]
     public async Task A_read_that_gets_its_turn_after_the_end_of_its_call_returns_no_bytes()
     {
-        var room = new CallBudget(TestAdmission.With(WorkClass.AgentEncode, 1), 1 << 20);
+        var admission = TestAdmission.With(WorkClass.Parsing, 1);
+        var (room, parsing) = (new CallBudget(admission, 1 << 20), admission.Scheduler(WorkClass.Parsing));
         var http = new DefaultHttpContext { Connection = { Id = "one" } };
         http.Request.Body = new MemoryStream([1, 0, 0, 0, 1, 0]);
-        await room.Encoding.OccupyAsync("other", Stop);
+        await parsing.OccupyAsync("other", Stop);
         var read = Task.CompletedTask;
         await room.ServeAsync(http, _ =>
         {
-            read = CallBudget.Current!.ReadAsync(Stop).AsTask();
+            read = http.Request.BodyReader.ReadAsync(Stop).AsTask();
             return Task.CompletedTask;
         });
 
-        room.Encoding.Vacate();
+        parsing.Vacate();
 
         await Assert.ThrowsAsync<OperationCanceledException>(() => read);
     }
@@ -260,7 +234,7 @@ public sealed class AgentLimitsTests
             new DefaultHttpContext { Connection = { Id = "one" } },
             async _ =>
             {
-                using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+                var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
                 CallBudget.Current!.PassesMessages = true;
                 await answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadExactlyAsync(new byte[5], Stop);
 
@@ -327,32 +301,6 @@ public sealed class AgentLimitsTests
     }
 
     [Fact]
-    public async Task A_notice_about_a_lost_instance_lets_no_long_request_pass()
-    {
-        using var share = new RequestWindow().Open();
-        var sent = new TaskCompletionSource<RegisterRequest>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var window = new RegisterWindow(share, (request, _) => Task.FromResult(sent.TrySetResult(request)));
-        var request = new RegisterRequest { Remove = new() { Id = new('x', RequestWindow.StreamBytesMax) } };
-        await window.EnterAsync(new() { Heartbeat = new() }, Stop);
-        var second = window.EnterAsync(request, Stop).AsTask();
-
-        Assert.True(window.Answered(new() { Refused = new() }));
-        Assert.Same(sent.Task, await Task.WhenAny(second, sent.Task));
-        Assert.NotNull((await sent.Task).Heartbeat);
-
-        // The process gets the answer to its own heartbeat, but not that to the agent's.
-        Assert.True(window.Answered(new() { Heartbeat = new() }));
-        Assert.False(second.IsCompleted);
-        Assert.False(window.Answered(new() { Heartbeat = new() }));
-        await second;
-
-        var third = window.EnterAsync(request, Stop).AsTask();
-        Assert.False(third.IsCompleted);
-        Assert.True(window.Answered(new() { Removed = new() }));
-        await third;
-    }
-
-    [Fact]
     public void A_view_counts_until_its_subscription_ends()
     {
         var table = new ConfigTable();
@@ -365,63 +313,16 @@ public sealed class AgentLimitsTests
         Assert.Equal(0, table.Bytes);
     }
 
-    [Fact]
-    public async Task A_compressed_request_counts_with_its_real_size()
-    {
-        var room = new CallBudget(TestAdmission.Create(), 4 * CallBudget.CallBytes);
-        var gzip = new CountedCompression(new GzipCompressionProvider(CompressionLevel.Fastest));
-        const int Longest = (CallBudget.CallBytes + CallBudget.IncludedBytes) / CallBudget.RequestCopies;
-
-        await ReadAsync(Longest);
-        await Assert.ThrowsAsync<RpcException>(() => ReadAsync(Longest + 1));
-
-        Task ReadAsync(int bytes)
-        {
-            var packed = new MemoryStream();
-            using (var packing = gzip.CreateCompressionStream(packed, null))
-            {
-                packing.Write(new byte[bytes]);
-            }
-
-            packed.Position = 0;
-            return room.ServeAsync(new DefaultHttpContext { Connection = { Id = "one" } }, _ =>
-            {
-                Assert.Equal(bytes, gzip.CreateDecompressionStream(packed).Length);
-                return Task.CompletedTask;
-            });
-        }
-    }
-
-    [Fact]
-    public async Task A_read_waits_for_room_only_while_its_connection_has_other_answers()
-    {
-        const int Answer = 600 << 10;
-        var room = new CallBudget(TestAdmission.Create(), 2 << 20);
-        var (first, second, third) = (Begin(room), Begin(room), Begin(room));
-        Assert.True(first.TryHoldSingleAnswer(Answer));
-        var fitting = second.HoldSingleAnswerAsync(Answer, Stop);
-        var tooLong = third.HoldSingleAnswerAsync(2 * Answer, Stop);
-        Assert.False(fitting.IsCompleted);
-
-        first.End();
-        Assert.True(await fitting);
-        second.End();
-        Assert.False(await tooLong);
-    }
-
     [Theory]
-    [InlineData("Watch", LongAnswers.TinyBytes + 1, true)]
-    [InlineData("Watch", LongAnswers.TinyBytes, false)]
-    [InlineData("GetEffective", LongAnswers.TinyBytes + 1, false)]
-    public async Task A_message_of_a_stream_is_parsed_in_a_turn(string method, int length, bool waits)
+    [InlineData(LongAnswers.TinyBytes + 1, true)]
+    [InlineData(LongAnswers.TinyBytes, false)]
+    public async Task A_message_of_a_stream_is_parsed_in_a_turn(int length, bool waits)
     {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
-        await Task.WhenAll(
-            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.OccupyAsync("other", Stop))
-        );
+        var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+        await Task.WhenAll(Enumerable.Range(0, Permits).Select(_ => answers.Parsing.OccupyAsync("other", Stop)));
         var bytes = new byte[5 + length];
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), length);
-        var body = answers.Wrap(new MemoryStream(bytes), ServerCalls.MethodOf($"/concord.v1.Configs/{method}"));
+        var body = answers.Wrap(new MemoryStream(bytes));
 
         var reading = body.CopyToAsync(Stream.Null, Stop);
 
@@ -434,15 +335,11 @@ public sealed class AgentLimitsTests
     [Fact]
     public async Task A_message_stays_in_its_window_while_it_waits_for_a_turn()
     {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
-        await Task.WhenAll(
-            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.OccupyAsync("other", Stop))
-        );
+        var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+        await Task.WhenAll(Enumerable.Range(0, Permits).Select(_ => answers.Parsing.OccupyAsync("other", Stop)));
         var window = new MemoryStream([0, 0, 0, 16, 0, .. new byte[4096]]);
 
-        var reading = answers
-            .Wrap(window, ServerCalls.MethodOf("/concord.v1.Configs/Watch"))
-            .CopyToAsync(Stream.Null, Stop);
+        var reading = answers.Wrap(window).CopyToAsync(Stream.Null, Stop);
 
         Assert.Equal(5, window.Position);
         answers.Parsing.Vacate();
@@ -450,29 +347,22 @@ public sealed class AgentLimitsTests
     }
 
     [Fact]
-    public async Task A_message_that_arrives_in_parts_takes_another_turn()
+    public async Task A_message_that_arrives_in_parts_keeps_its_permit_until_it_is_complete()
     {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
-        var network = new Pipe();
-        var body = answers.Wrap(network.Reader.AsStream(), ServerCalls.MethodOf("/concord.v1.Configs/Watch"));
-        await network.Writer.WriteAsync(new byte[] { 0, 0, 0, 16, 0 }, Stop);
+        var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+        var body = answers.Wrap(new MemoryStream(Framed(4096)));
+
+        await body.ReadExactlyAsync(new byte[4096], Stop);
+        Assert.Equal(1, answers.Parsing.InUse);
+
         await body.ReadExactlyAsync(new byte[5], Stop);
-        await Task.WhenAll(
-            Enumerable.Range(0, LongAnswers.PlacesMin).Select(_ => answers.Parsing.OccupyAsync("other", Stop))
-        );
-
-        var reading = body.ReadExactlyAsync(new byte[4096], Stop).AsTask();
-        await network.Writer.WriteAsync(new byte[4096], Stop);
-
-        await Wait.UntilAsync(() => answers.Parsing.HasWaitingBesides("other"), "the message waits for a turn");
-        answers.Parsing.Vacate();
-        await reading;
+        Assert.Equal(0, answers.Parsing.InUse);
     }
 
     [Fact]
     public async Task A_read_of_a_cancelled_call_does_not_blame_the_server()
     {
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
+        var answers = new LongAnswers(TestAdmission.Create(), 0, new FakeTimeProvider());
         var body = answers.Wrap(new AbortedStream());
 
         await Assert.ThrowsAsync<IOException>(() => body.ReadAsync(new byte[5], Stop).AsTask());
@@ -581,16 +471,16 @@ public sealed class AgentLimitsTests
             async _ =>
             {
                 var time = new FakeTimeProvider();
-                using var answers = new LongAnswers(TestAdmission.Create(), 0, time);
+                var answers = new LongAnswers(TestAdmission.Create(), 0, time);
                 List<Task<int>> prefixes = [];
-                while (prefixes.Count <= LongAnswers.PlacesMin)
+                while (prefixes.Count <= Permits)
                 {
                     prefixes.Add(answers.Wrap(new MemoryStream([0, 0, 2, 0, 0])).ReadAsync(new byte[5], Stop).AsTask());
                 }
 
                 Assert.False(CallBudget.Current!.TryHoldViews(LongAnswers.ShortBytes));
 
-                time.Advance(LongAnswers.TurnMax);
+                time.Advance(LongAnswers.PermitTimeLimit);
                 await Task.WhenAll(prefixes);
                 Assert.True(CallBudget.Current.TryHoldViews(LongAnswers.ShortBytes));
             }
@@ -647,7 +537,7 @@ public sealed class AgentLimitsTests
     private static async Task<List<Stream>> TakeAllPlacesAsync(LongAnswers answers)
     {
         List<Stream> bodies = [];
-        while (bodies.Count < LongAnswers.PlacesMin)
+        while (bodies.Count < Permits)
         {
             bodies.Add(answers.Wrap(new MemoryStream(Framed(LongAnswers.ShortBytes + 1))));
             await bodies[^1].ReadExactlyAsync(new byte[5], Stop);

@@ -1,3 +1,4 @@
+using Concord.Admission;
 using Concord.Agent;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
@@ -133,17 +134,14 @@ public sealed class AgentMemoryTests : IDisposable
     public async Task Streams_that_begin_together_share_a_read_until_the_answer_changes()
     {
         var (view, parser, stop) = (new ViewId(), EffectiveConfiguration.Parser, TestContext.Current.CancellationToken);
-        var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
+        var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.UsualBytes) };
         _folder.Save(Options(), "ConfigView", view, saved);
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, TimeProvider.System);
-        var store = new AnswerStore(TestAdmission.Create(), Options(), new(NullLogger.Instance), answers)
-        {
-            SoonMax = Wait.Bound,
-        };
+        var admission = TestAdmission.Create();
+        var store = new AnswerStore(admission, Options(), new(NullLogger.Instance)) { SoonMax = Wait.Bound };
         Task<EffectiveConfiguration?> first,
             second;
 
-        using (await answers.EnterSavedAsync(long.MaxValue, stop))
+        using (await admission.Scheduler(WorkClass.AgentCacheLongRead).AcquireAsync("other", stop))
         {
             (first, second) = (RecallAsync(), RecallAsync());
         }
@@ -151,7 +149,7 @@ public sealed class AgentMemoryTests : IDisposable
         Assert.Equal(saved, await first);
         Assert.Same(await first, await second);
 
-        using (await answers.EnterSavedAsync(long.MaxValue, stop))
+        using (await admission.Scheduler(WorkClass.AgentCacheLongRead).AcquireAsync("other", stop))
         {
             first = RecallAsync();
             store.Remember("ConfigView", view, new EffectiveConfiguration { Release = 2 });
@@ -164,34 +162,17 @@ public sealed class AgentMemoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_very_long_saved_answer_waits_for_the_places_of_long_answers()
-    {
-        var (view, stop) = (new ViewId(), TestContext.Current.CancellationToken);
-        var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
-        _folder.Save(Options(), "ConfigView", view, saved);
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, TimeProvider.System);
-        var store = new AnswerStore(TestAdmission.Create(), Options(), new(NullLogger.Instance), answers);
-
-        using (await answers.EnterSavedAsync(long.MaxValue, stop))
-        {
-            Assert.Null(await store.RecallSoonAsync("ConfigView", view, EffectiveConfiguration.Parser, stop));
-        }
-
-        Assert.Equal(saved, await store.RecallAsync("ConfigView", view, EffectiveConfiguration.Parser, stop));
-    }
-
-    [Fact]
     public async Task A_short_saved_answer_does_not_wait_for_very_long_ones()
     {
         var (view, parser, stop) = (new ViewId(), EffectiveConfiguration.Parser, TestContext.Current.CancellationToken);
-        var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.MessageBytesPerPlace) };
+        var saved = new EffectiveConfiguration { Version = new('v', LongAnswers.UsualBytes) };
         _folder.Save(Options(), "Long", view, saved);
         _folder.Save(Options(), "Short", view, new EffectiveConfiguration());
-        using var answers = new LongAnswers(TestAdmission.Create(), 0, TimeProvider.System);
-        var store = new AnswerStore(TestAdmission.Create(), Options(), new(NullLogger.Instance), answers);
+        var admission = TestAdmission.Create();
+        var store = new AnswerStore(admission, Options(), new(NullLogger.Instance));
         Task waiting;
 
-        using (await answers.EnterSavedAsync(long.MaxValue, stop))
+        using (await admission.Scheduler(WorkClass.AgentCacheLongRead).AcquireAsync("other", stop))
         {
             waiting = Task.WhenAll(Enumerable.Range(0, 5).Select(_ => store.RecallAsync("Long", view, parser, stop)));
             Assert.NotNull(await store.RecallAsync("Short", view, parser, stop).WaitAsync(Wait.Bound, stop));

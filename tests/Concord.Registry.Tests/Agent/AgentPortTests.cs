@@ -146,12 +146,12 @@ public sealed class AgentPortTests : IAsyncLifetime
     [Theory]
     [InlineData("identity")]
     [InlineData("gzip")]
-    public async Task The_fields_of_a_request_count(string encoding)
+    public async Task A_long_request_is_refused(string encoding)
     {
         using var channel = GrpcChannel.ForAddress($"http://{_agent.Address}");
 
         await AskAsync(100);
-        await Assert.ThrowsAsync<RpcException>(() => AskAsync(10_000));
+        await Assert.ThrowsAsync<RpcException>(() => AskAsync(CallBudget.RequestBytesMax(CallBytesMax)));
 
         async Task AskAsync(int fields) =>
             await new ConfigsClient(channel).ListApplicationsAsync(

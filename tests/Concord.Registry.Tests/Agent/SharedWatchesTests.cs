@@ -70,7 +70,6 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     {
         _watches.Dispose();
         await _client.DisposeAsync();
-        _answers.Dispose();
         _patience.Dispose();
         _folder.Dispose();
     }
@@ -98,7 +97,7 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         await SendAsync(new() { Full = new() { Instances = { new ServiceInstance { Id = new('i', 2_000) } } } });
         await reader.NextAsync(Stop);
         Assert.False(counted.Task.IsCompleted);
-        await AnnounceAsync(LongAnswers.ShortBytes + 1);
+        await AnnounceAsync(LongAnswers.UsualBytes + 1);
 
         await counted.Task.WaitAsync(Stop);
     }
@@ -286,18 +285,6 @@ public sealed class SharedWatchesTests : IAsyncDisposable
         Assert.Equal((CallBudget.NoRoom().Status, 0), (refusal.Status, _watches.Count));
     }
 
-    [Fact]
-    public async Task A_view_with_too_many_objects_is_refused()
-    {
-        var instance = new ServiceInstance { Tags = { Enumerable.Repeat("", 2 << 20) } };
-        await SendAsync(new() { Full = new() { Instances = { instance } } });
-
-        using var reader = _watches.Open(new());
-
-        var refusal = await Assert.ThrowsAsync<RpcException>(() => reader.NextAsync(Stop));
-        Assert.Equal(CallBudget.NoRoom().Status, refusal.Status);
-    }
-
     [Theory]
     [InlineData(100, false)]
     [InlineData(100_000, true)]
@@ -393,9 +380,10 @@ public sealed class SharedWatchesTests : IAsyncDisposable
     {
         var (first, others) = (new TaskCompletionSource<ViewId>(), new TaskCompletionSource<ViewId>());
         var asked = new System.Collections.Concurrent.ConcurrentQueue<string>();
-        var slow = Enumerable.Range(1, LongAnswers.PlacesMin - 1).Select(_ => ReadAsync("slow", others.Task)).ToList();
+        var permits = WorkClass.AgentRead(0).Concurrency;
+        var slow = Enumerable.Range(1, permits - 1).Select(_ => ReadAsync("slow", others.Task)).ToList();
         List<Task> burst = [ReadAsync("a", first.Task)];
-        await Wait.UntilAsync(() => asked.Count == LongAnswers.PlacesMin, "all permits are in use");
+        await Wait.UntilAsync(() => asked.Count == permits, "all permits are in use");
         burst.AddRange("aaab".Select(peer => ReadAsync($"{peer}", first.Task)));
 
         // A cancelled read does not wait for the disk.
@@ -468,7 +456,6 @@ public sealed class SharedWatchesTests : IAsyncDisposable
 
     private async Task SendAsync(WatchServicesResponse message)
     {
-        // One write, because a message that arrives in parts is charged differently.
         byte[] framed = [0, 0, 0, 0, 0, .. message.ToByteArray()];
         BinaryPrimitives.WriteInt32BigEndian(framed.AsSpan(1), message.CalculateSize());
         await _stream.Writer.WriteAsync(framed, Stop);

@@ -163,14 +163,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
                 ? () => _rules(service)
                 : (Func<RouteRulesFollower>?)null;
         var environment = _options.Environment ?? _options.Routing?.Environment ?? "";
-        followed = new FollowedService(
-            service,
-            environment,
-            _watch,
-            _clientOptions,
-            _options.CacheDirectory,
-            rules
-        );
+        followed = new FollowedService(service, environment, _watch, _clientOptions, _options.CacheDirectory, rules);
         _services.Add(service, followed);
         return followed;
     }

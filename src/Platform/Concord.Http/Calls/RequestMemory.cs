@@ -1,6 +1,7 @@
 using Concord.Admission;
 using Concord.Http.Grpc;
 using Concord.Http.Http2;
+using Concord.Transport.Calls;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
@@ -13,7 +14,9 @@ namespace Concord.Http.Calls;
 /// part of its response, and its watches. Connections of Redis clients count as requests.
 /// </summary>
 /// <param name="isWithin">The client is a part of this process, such as the JSON gateway.</param>
-public sealed class RequestMemory(MemoryBudget memory, string address, bool isWithin = false) : IDisposable
+public sealed class RequestMemory(MemoryBudget memory, string address, bool isWithin = false)
+    : IRequestMemory,
+        IDisposable
 {
     /// <summary>JSON is in memory as bytes, as elements and as the text or message that is made of it.</summary>
     public const int CopiesOfJson = 3;
@@ -105,11 +108,15 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
         {
             _ahead = new(http, this);
             http.Request.Body = _ahead.Reader.AsStream();
-            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new(_ahead.Reader, this, isSingle, parsing));
+            http.Features.Set<IRequestBodyPipeFeature>(
+                _pipe = new(_ahead.Reader, address, HoldBuffered, isSingle, parsing)
+            );
         }
         else if (isGrpc)
         {
-            http.Features.Set<IRequestBodyPipeFeature>(_pipe = new(http.Request.BodyReader, this, isSingle, parsing));
+            http.Features.Set<IRequestBodyPipeFeature>(
+                _pipe = new(http.Request.BodyReader, address, HoldBuffered, isSingle, parsing)
+            );
         }
         else if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true)
         {
@@ -251,6 +258,15 @@ public sealed class RequestMemory(MemoryBudget memory, string address, bool isWi
             var hasRoom = TrySet(ref _unread, sum > LeanCall.SmallBytes ? sum : 0);
             _unreadBytes = hasRoom ? sum : _unreadBytes;
             return hasRoom;
+        }
+    }
+
+    private void HoldBuffered(long bytes, long newBytes)
+    {
+        Read(newBytes);
+        if (HasLostBody || !TryHold(bytes))
+        {
+            throw GrpcCharges.Refusal();
         }
     }
 

@@ -299,12 +299,6 @@ public static partial class LeanCall
     public static bool IsMessage(ReadOnlySequence<byte> buffer) =>
         buffer.Length >= PrefixBytes && Prefix(buffer) is (0, var length) && length == buffer.Length - PrefixBytes;
 
-    /// <summary>Describes the first message. Null if it is not complete.</summary>
-    public static (bool IsCompressed, bool HasMore, uint Length)? FirstMessage(ReadOnlySequence<byte> buffer) =>
-        buffer.Length - PrefixBytes is >= 0 and var rest && Prefix(buffer) is var (compressed, length) && length <= rest
-            ? (compressed != 0, length < rest, length)
-            : null;
-
     private static (byte Compressed, uint Length) Prefix(ReadOnlySequence<byte> buffer)
     {
         Span<byte> prefix = stackalloc byte[PrefixBytes];

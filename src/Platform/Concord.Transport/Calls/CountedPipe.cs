@@ -1,17 +1,23 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Concord.Admission;
-using Concord.Http.Grpc;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Concord.Http.Calls;
+namespace Concord.Transport.Calls;
 
-/// <summary>Counts messages that are read one by one. The bytes in the pipe are the bytes in memory.</summary>
+/// <summary>Counts the requests of a gRPC call. The bytes in the pipe are the bytes in memory.</summary>
+/// <param name="client">The client of the scheduler that parses long requests.</param>
+/// <param name="hold">Gets the bytes that a read returns, and how many of them are new. It charges them to the call,
+/// and throws the program's refusal if they do not fit.</param>
 /// <param name="isSingle">The method takes one message.</param>
-internal sealed class CountedPipe(PipeReader inner, RequestMemory memory, bool isSingle, FairScheduler? parsing)
-    : PipeReader,
-        IRequestBodyPipeFeature
+public sealed class CountedPipe(
+    PipeReader inner,
+    string client,
+    Action<long, long> hold,
+    bool isSingle,
+    FairScheduler? parsing
+) : PipeReader, IRequestBodyPipeFeature
 {
     /// <summary>Such a message has at most two thousand fields, which take less than a millisecond.</summary>
     private const uint BytesWithoutPermit = 4 << 10;
@@ -92,15 +98,25 @@ internal sealed class CountedPipe(PipeReader inner, RequestMemory memory, bool i
 
     public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
 
+    /// <summary>Null until the first message is complete.</summary>
+    private static (bool IsCompressed, bool HasMore, uint Length)? FirstMessage(ReadOnlySequence<byte> buffer)
+    {
+        var reader = new SequenceReader<byte>(buffer);
+        return
+            reader.TryRead(out var flag) && reader.TryReadBigEndian(out int length) && (uint)length <= reader.Remaining
+            ? (flag != 0, (uint)length < reader.Remaining, (uint)length)
+            : null;
+    }
+
     private static bool NeedsPermit(ReadOnlySequence<byte> buffer) =>
-        LeanCall.FirstMessage(buffer) is { IsCompressed: true } or { Length: > BytesWithoutPermit };
+        FirstMessage(buffer) is { IsCompressed: true } or { Length: > BytesWithoutPermit };
 
     /// <summary>
     /// The framework would parse a single message at once, and keep it until the client ends the request. It can
     /// be a thousand times as large then, and it counts with that size only when its method begins.
     /// </summary>
     private bool LacksEnd(in ReadResult result) =>
-        isSingle && !result.IsCompleted && !result.IsCanceled && LeanCall.FirstMessage(result.Buffer) is not null;
+        isSingle && !result.IsCompleted && !result.IsCanceled && FirstMessage(result.Buffer) is not null;
 
     private async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read, CancellationToken cancellation)
     {
@@ -110,7 +126,7 @@ internal sealed class CountedPipe(PipeReader inner, RequestMemory memory, bool i
         Hold(result);
         while (LacksEnd(result))
         {
-            var hasMore = LeanCall.FirstMessage(result.Buffer) is { HasMore: true };
+            var hasMore = FirstMessage(result.Buffer) is { HasMore: true };
             _hasWaitedForEnd = true;
             AdvanceTo(result.Buffer.Start);
             if (hasMore)
@@ -127,7 +143,7 @@ internal sealed class CountedPipe(PipeReader inner, RequestMemory memory, bool i
         {
             // A compressed message can also take megabytes that do not count yet. The reader advances
             // as soon as it has parsed the message, so no client can keep the permit.
-            KeepPermit(await parsing.AcquireAsync(memory.Address, CancellationToken.None).ConfigureAwait(false));
+            KeepPermit(await parsing.AcquireAsync(client, CancellationToken.None).ConfigureAwait(false));
         }
 
         return result;
@@ -149,10 +165,6 @@ internal sealed class CountedPipe(PipeReader inner, RequestMemory memory, bool i
     private void Hold(in ReadResult result)
     {
         _shown = result.Buffer;
-        memory.Read(_shown.Length - LeftBytes);
-        if (memory.HasLostBody || !memory.TryHold(_shown.Length))
-        {
-            throw GrpcCharges.Refusal();
-        }
+        hold(_shown.Length, _shown.Length - LeftBytes);
     }
 }
