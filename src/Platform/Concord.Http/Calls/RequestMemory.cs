@@ -14,9 +14,7 @@ namespace Concord.Http.Calls;
 /// part of its response, and its watches. Connections of Redis clients count as requests.
 /// </summary>
 /// <param name="isWithin">The client is a part of this process, such as the JSON gateway.</param>
-public sealed class RequestMemory(MemoryBudget memory, string address, bool isWithin = false)
-    : IRequestMemory,
-        IDisposable
+public sealed class RequestMemory(MemoryBudget memory, string address, bool isWithin = false) : IDisposable
 {
     /// <summary>JSON is in memory as bytes, as elements and as the text or message that is made of it.</summary>
     public const int CopiesOfJson = 3;

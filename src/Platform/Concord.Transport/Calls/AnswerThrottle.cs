@@ -24,7 +24,7 @@ public abstract class AnswerThrottle(TimeProvider time)
     /// <param name="inner">The messages of one call, each with the prefix of gRPC.</param>
     internal Stream Wrap(Stream inner) => new Body(this, inner, time);
 
-    /// <summary>Waits until a message may be received. The message holds the permit until its last byte is read.</summary>
+    /// <summary>Waits until a message may be received. It holds the permit until its last byte is read.</summary>
     /// <param name="earlierBytes">The length of all earlier messages of the same call.</param>
     /// <returns>Null if the message needs no permit.</returns>
     protected abstract ValueTask<Permit?> AcquireAsync(long bytes, long earlierBytes, CancellationToken cancellation);

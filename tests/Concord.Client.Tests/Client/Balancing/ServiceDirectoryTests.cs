@@ -1,6 +1,9 @@
+using Concord.Client;
 using Concord.Client.Balancing;
 using Concord.Client.Balancing.Following;
+using Concord.Client.Connection;
 using Concord.Tests.Extensions.Balancing;
+using Grpc.Core;
 
 namespace Concord.Tests.Client.Balancing;
 
@@ -36,6 +39,24 @@ public sealed class ServiceDirectoryTests
         await using var third = directory.Feed(one);
         await Wait.UntilAsync(() => one.Endpoints.Any(endpoint => endpoint.Instance.Id == "c"), "it is followed anew");
         Assert.Equal(2, _registry.Watches);
+    }
+
+    [Fact]
+    public async Task A_service_whose_list_is_too_long_keeps_its_last_instances_until_it_fits_again()
+    {
+        _registry.Set(Fleet.Instances(3));
+        await using var directory = _registry.Directory();
+        var pool = directory.Get(new(Fleet.Service));
+        await pool.Filled.WaitAsync(Wait.Bound);
+
+        _registry.Fail(
+            new ConcordServerException(StatusCode.ResourceExhausted, new() { Message = CallErrors.TooLong }, null)
+        );
+        await Wait.UntilAsync(() => _registry.Watches == 2, "the service is asked for again");
+        Assert.Equal((3, false), (pool.Endpoints.Count, pool.GetStatus().IsEmptyHeld));
+
+        _registry.Set(Fleet.Instances(2));
+        await Wait.UntilAsync(() => pool.Endpoints.Count == 2, "the shorter list is used");
     }
 
     [Fact]

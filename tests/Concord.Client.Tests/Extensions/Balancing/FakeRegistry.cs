@@ -44,6 +44,16 @@ internal sealed class FakeRegistry
         }
     }
 
+    /// <summary>Ends the open watches with an error. Later ones get no answer until <see cref="Set"/>.</summary>
+    public void Fail(ConcordException error)
+    {
+        IsAway = true;
+        lock (_gate)
+        {
+            _watches.ForEach(watch => watch.Writer.TryComplete(error));
+        }
+    }
+
     public void Interrupt()
     {
         IsAway = true;
