@@ -110,8 +110,8 @@ public sealed class TerminalTests : CliTests
                     ConfigurationPath.Parse("o/p"),
                     "banner",
                     ChangeKind.Changed,
-                    "one\ntwo\nthree\nfour\n",
-                    "one\n2\nthree\nfour\n"
+                    "one\ntwo\nthree\nfour\nfive\nsix\nseven\neight\n",
+                    "one\n2\nthree\nfour\nfive\nseven\n7.5\neight\n"
                 ),
             ],
             TextOnly = [],
@@ -127,6 +127,12 @@ public sealed class TerminalTests : CliTests
                   - two
                   + 2
                     three
+                    …
+                    five
+                  - six
+                    seven
+                  + 7.5
+                    eight
 
             """,
             written.ToString()
