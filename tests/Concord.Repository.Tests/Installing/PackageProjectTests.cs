@@ -19,8 +19,8 @@ public sealed class PackageProjectTests
                 "Concord.Extensions",
                 "Concord.Extensions.AspNetCore",
                 "Concord.Protocol",
-                "Concord.Shared",
                 "Concord.Server",
+                "Concord.Shared",
             ],
             Packages().Select(row => row.Data)
         );
