@@ -172,7 +172,7 @@ public sealed class AwkwardExportTests
     [Fact]
     public async Task Instances_stay_once_their_namespace_is_published()
     {
-        await using var store = new MigratedStore { Forces = false };
+        await using var store = new MigratedStore();
         var file = ("DEFAULT_GROUP/a.yaml", "n: 1\n");
         await store.MigrateAsync("nacos", new() { Namespace = "7f3a" }, file);
 

@@ -195,6 +195,7 @@ public sealed class RegionalRolloutTests : IAsyncLifetime
         await using var cluster = await TestCluster.StartAsync(3);
         _urls.Add(string.Join(',', Enumerable.Range(0, 3).Select(cluster.ClientUrl)));
         await ShowsAsync(0, $"region add big {_urls[3].Replace(',', ' ')} -o json", "\"big\"");
+        await OkAsync(3, "config put shop/prod mode=new");
         await StartAsync("shop", "--regions big,region0,region1", region: 3);
 
         await cluster.StopAsync(await cluster.LeaderAsync());
