@@ -46,14 +46,20 @@ internal sealed class FakeRegistryService : Protocol.V1.Registry.RegistryBase
     ) => Task.FromResult(new RegisterInstanceResponse { Generation = 41, Revision = 41 });
 
     public override Task<SetStateResponse> SetState(SetStateRequest request, ServerCallContext context) =>
-        All.Any(one => one.Service == request.Service && one.Id == request.Id)
-            ? Task.FromResult(new SetStateResponse { Revision = 41 })
+        IfKnown(request.Service, request.Id, new SetStateResponse { Revision = 41 });
+
+    public override Task<SetDrainResponse> SetDrain(SetDrainRequest request, ServerCallContext context) =>
+        IfKnown(request.Service, request.Id, new SetDrainResponse { Changed = true, State = InstanceState.Draining });
+
+    private static Task<T> IfKnown<T>(string service, string id, T response) =>
+        All.Any(one => one.Service == service && one.Id == id)
+            ? Task.FromResult(response)
             : throw FakeConcord.Refusal(
                 StatusCode.NotFound,
                 new()
                 {
                     Code = "not_found",
-                    Message = $"There is no instance {request.Service}/{request.Id}.",
+                    Message = $"There is no instance {service}/{id}.",
                     Field = "id",
                     Remedy = "Look at those that there are.",
                 }
