@@ -69,7 +69,7 @@ internal sealed class Invocation : IAsyncDisposable
     /// <summary>The user that signs in with a password. Null if there is none.</summary>
     public async Task<string?> UserAsync(CancellationToken stop) =>
         Client.Options.Credentials is { IsToken: true }
-            ? (await Client.Identities.WhoAmIAsync(stop)).User
+            ? Json.Optional((await Client.Identities.WhoAmIAsync(new(), cancellationToken: stop)).User)
             : Client.Options.Credentials?.User;
 
     public ConcordClient Client => _client ??= Connect(Endpoints);

@@ -1,16 +1,14 @@
 using Concord.Client.Approvals;
+using Concord.Client.Audit;
 using Concord.Client.Cluster;
 using Concord.Client.Configs;
 using Concord.Client.Connection;
 using Concord.Client.Coordination;
-using Concord.Client.FeatureFlags;
 using Concord.Client.Kv;
 using Concord.Client.Leases;
 using Concord.Client.Registry;
 using Concord.Client.Routing;
 using Concord.Client.Schemas;
-using Concord.Client.Secrets;
-using Concord.Client.Users;
 using Concord.Client.Webhooks;
 
 namespace Concord.Client;
@@ -49,20 +47,11 @@ public sealed partial class ConcordClient
     /// <summary>Pruning and pinning releases.</summary>
     public HistoryClient History => field ??= new HistoryClient(Invoker);
 
-    /// <summary>Compares, promotes, clones, deletes and restores environments.</summary>
-    public EnvironmentsClient Environments => field ??= new EnvironmentsClient(Invoker);
-
     /// <summary>Shares applications with their importers.</summary>
     public SharingClient Sharing => field ??= new SharingClient(Invoker);
 
-    /// <summary>Exports, drafts and applies the configurations of many applications.</summary>
-    public BulkClient Bulk => field ??= new BulkClient(Invoker);
-
     /// <summary>The schemas that releases are checked against.</summary>
     public SchemasClient Schemas => field ??= new SchemasClient(Invoker);
-
-    /// <summary>Lists, changes and explains feature flags.</summary>
-    public FlagsClient Flags => field ??= new FlagsClient(Invoker);
 
     /// <summary>Services and their instances: register, find and follow them.</summary>
     public RegistryClient Registry => field ??= new RegistryClient((FailoverInvoker)Invoker, Options);
@@ -84,21 +73,12 @@ public sealed partial class ConcordClient
         return new(this, service, environment, labels ?? new Dictionary<string, string>(), cacheDirectory);
     }
 
-    /// <summary>Manages tokens, trusted issuers and rights on configurations.</summary>
-    public IdentitiesClient Identities => field ??= new IdentitiesClient(Invoker);
-
-    /// <summary>Manages users, roles and access control.</summary>
-    public UsersClient Users => field ??= new UsersClient(Invoker);
-
-    /// <summary>Information about the servers, and changes of the cluster's members.</summary>
-    public ClusterClient Cluster => field ??= new ClusterClient(Invoker, Options.Endpoints.Count);
-
     /// <summary>Values that several clusters share.</summary>
     public RegionsClient Regions => field ??= new RegionsClient(Invoker);
 
-    /// <summary>The keys that encrypt secrets.</summary>
-    public SecretsClient Secrets => field ??= new SecretsClient(Invoker);
-
     /// <summary>Publishing in steps, and what instances have done with a release.</summary>
     public RolloutsClient Rollouts => field ??= new RolloutsClient(Invoker);
+
+    /// <summary>The audit log: who has changed what.</summary>
+    public AuditClient Audit => field ??= new AuditClient(Invoker);
 }

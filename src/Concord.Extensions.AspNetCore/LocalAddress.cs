@@ -34,7 +34,7 @@ internal sealed class LocalAddress(ConcordClient client, Func<Uri, Task<string?>
 
         try
         {
-            await client.Cluster.GetStatusAsync(cancellation).ConfigureAwait(false);
+            await client.Maintenance.StatusAsync(new(), cancellationToken: cancellation).ConfigureAwait(false);
         }
         catch (ConcordServerException refusal) when (refusal.Code == AgentsRefusal)
         {

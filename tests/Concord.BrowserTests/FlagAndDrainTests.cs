@@ -30,7 +30,11 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
         var chosen = new List<string>();
         foreach (var user in Enumerable.Range(0, 500).Select(static n => $"user{n}"))
         {
-            chosen.AddRange((await client.Flags.EvaluateAsync(Prod, "", user, [], Stop))[0].Enabled ? [user] : []);
+            var answer = await client.Flags.EvaluateFlagsAsync(
+                new() { Id = Prod.ToMessage(), User = user },
+                cancellationToken: Stop
+            );
+            chosen.AddRange(answer.Results[0].Enabled ? [user] : []);
         }
 
         Assert.InRange(chosen.Count, 35, 65);
@@ -63,7 +67,11 @@ public sealed class FlagAndDrainTests(ConsoleFixture console) : IClassFixture<Co
         await page.Locator("#reason").FillAsync("Too slow");
         await PressAsync(page, "Request review");
         await Expect(page.Locator("main")).ToContainTextAsync("new-checkout:enabled");
-        Assert.True((await client.Flags.ListAsync(Prod, Stop)).Flags[0].Enabled);
+        Assert.True(
+            (await client.Flags.ListFlagsAsync(new() { Id = Prod.ToMessage() }, cancellationToken: Stop))
+                .Flags[0]
+                .Enabled
+        );
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 using Concord.Client;
 using Concord.Client.Kv;
-using Concord.Client.Users;
+using Google.Protobuf;
 
 namespace Concord.IntegrationTests;
 
@@ -15,13 +15,19 @@ public sealed class AccessTests
         await using var cluster = await ClusterProcesses.StartAsync(3, "--auth-token-ttl", "1", "--bcrypt-cost", "4");
         await using (var nobody = Client(cluster, null))
         {
-            await nobody.Users.AddUserAsync("root", "root");
-            await nobody.Users.GrantRoleAsync("root", "root");
-            await nobody.Users.AddUserAsync("app", "app");
-            await nobody.Users.AddRoleAsync("app");
-            await nobody.Users.GrantRoleAsync("app", "app");
-            await nobody.Users.GrantPermissionAsync("app", new(KeyAccess.ReadWrite, KeyRange.Prefix("app/")));
-            await nobody.Users.EnableAsync();
+            await nobody.Auth.UserAddAsync(new() { Name = "root", Password = "root" });
+            await nobody.Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+            await nobody.Auth.UserAddAsync(new() { Name = "app", Password = "app" });
+            await nobody.Auth.RoleAddAsync(new() { Name = "app" });
+            await nobody.Auth.UserGrantRoleAsync(new() { User = "app", Role = "app" });
+            var permission = new Protocol.Etcd.Permission
+            {
+                PermType = Protocol.Etcd.Permission.Types.Type.Readwrite,
+                Key = ByteString.CopyFromUtf8("app/"),
+                RangeEnd = ByteString.CopyFromUtf8("app0"),
+            };
+            await nobody.Auth.RoleGrantPermissionAsync(new() { Name = "app", Perm = permission });
+            await nobody.Auth.AuthEnableAsync(new());
         }
 
         await using var client = Client(cluster, new("app", "app"));

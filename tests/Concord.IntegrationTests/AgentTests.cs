@@ -4,8 +4,9 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Concord.Client;
 using Concord.Client.Configs;
-using Concord.Client.Members;
 using Concord.Client.Registry;
+using GossipMember = Concord.Protocol.V1.GossipMember;
+using GossipStatus = Concord.Protocol.V1.GossipStatus;
 
 namespace Concord.IntegrationTests;
 
@@ -243,7 +244,7 @@ public sealed partial class AgentTests(ITestOutputHelper output)
     }
 
     private static async Task<IReadOnlyList<GossipMember>> MembersAsync(ConcordClient client) =>
-        (await client.Members.ListAsync(Patience)).Members;
+        (await client.Gossip.ListGossipMembersAsync(new(), cancellationToken: Patience)).Members;
 
     private static async Task<InstanceState?> StateAsync(ConcordClient client, string service, string id)
     {

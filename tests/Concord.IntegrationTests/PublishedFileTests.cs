@@ -122,25 +122,39 @@ public sealed partial class PublishedFileTests
         Assert.Contains("url must have the format uri", output, StringComparison.Ordinal);
 
         // Microsoft's library binds the audience of a flag by reflection.
-        await nobody.Flags.ChangeAsync(
-            new("typed", "prod"),
-            new("f")
+        var change = new Protocol.V1.ChangeFlagRequest
+        {
+            Id = new() { Application = "typed", Environment = "prod" },
+            Flag = new()
             {
-                Author = "ann",
-                Create = true,
+                Name = "f",
                 Enabled = true,
-                Groups = [new("beta", 100)],
-                Variants = [new("a", 100, "7")],
+                Groups =
+                {
+                    new Protocol.V1.FlagInfo.Types.Group { Name = "beta", Percent = 100 },
+                },
+                Variants =
+                {
+                    new Protocol.V1.FlagInfo.Types.Variant
+                    {
+                        Name = "a",
+                        Percent = 100,
+                        Value = "7",
+                    },
+                },
             },
-            stop
-        );
+            Fields = { "enabled", "groups", "variants" },
+            Author = "ann",
+            Create = true,
+        };
+        await nobody.Flags.ChangeFlagAsync(change, cancellationToken: stop);
         using var context = new StringContent("""{"context": {"targetingKey": "ann", "groups": ["beta"]}}""");
         using var flags = await http.PostAsync("/v1/apps/typed/prod/ofrep/v1/evaluate/flags", context, stop);
         Assert.Matches("\"value\":7,.*\"enabled\":true", await flags.Content.ReadAsStringAsync(stop));
 
-        await nobody.Users.AddUserAsync("root", "secret", cancellationToken: stop);
-        await nobody.Users.GrantRoleAsync("root", "root", stop);
-        await nobody.Users.EnableAsync(stop);
+        await nobody.Auth.UserAddAsync(new() { Name = "root", Password = "secret" }, cancellationToken: stop);
+        await nobody.Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" }, cancellationToken: stop);
+        await nobody.Auth.AuthEnableAsync(new(), cancellationToken: stop);
         string[] put = ["kv", "put", "greeting", "hello", "--user", "root:secret", "--endpoints", server.Address];
         (exitCode, output) = await TestProcess.RunAsync(Built.CommandLine, put);
         Assert.True(exitCode == 0, output);

@@ -117,7 +117,9 @@ internal sealed class RightsWatch(ConcordClient client, AnswerStore store, TimeP
         CancellationToken stop
     ) =>
         credentials is { IsToken: true }
-            ? (await client.Identities.WhoAmIAsync(stop)).User
+            ? (await client.Identities.WhoAmIAsync(new(), cancellationToken: stop)).User is [_, ..] user
+                ? user
+                : null
             : UserName(credentials, tls);
 
     /// <summary>Without a password, the servers know the user by the common name of its certificate.</summary>

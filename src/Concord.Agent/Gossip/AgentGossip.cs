@@ -3,13 +3,12 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using Concord.Agent.Cache;
 using Concord.Client;
-using Concord.Client.Members;
 using Concord.Gossip;
 using Concord.Members;
 using Concord.Members.Keys;
 using Concord.Members.Wire;
 using Concord.Protocol;
-using GossipMember = Concord.Members.GossipMember;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Agent.Gossip;
 
@@ -242,7 +241,7 @@ internal sealed class AgentGossip(
         {
             try
             {
-                var group = await client.Members.ListAsync(stop);
+                var group = await client.Gossip.ListGossipMembersAsync(new(), cancellationToken: stop);
                 Note(group);
                 return group.ClusterId;
             }
@@ -285,7 +284,7 @@ internal sealed class AgentGossip(
             _asked = time.GetTimestamp();
             try
             {
-                var group = await client.Members.ListAsync(stop);
+                var group = await client.Gossip.ListGossipMembersAsync(new(), cancellationToken: stop);
                 Note(group);
                 if (group.ClusterId != _cluster)
                 {
@@ -303,13 +302,13 @@ internal sealed class AgentGossip(
         return _seeds;
     }
 
-    private void Note(GossipGroup group)
+    private void Note(V1.ListGossipMembersResponse group)
     {
         List<GossipAddress> servers = [];
         foreach (var member in group.Members)
         {
             if (
-                member is { Role: MemberMetadata.Server, Status: GossipStatus.Alive or GossipStatus.Suspect }
+                member is { Role: MemberMetadata.Server, Status: V1.GossipStatus.Alive or V1.GossipStatus.Suspect }
                 && IPEndPoint.TryParse(member.Address, out var endPoint)
                 && Addresses.From(endPoint.Address, endPoint.Port) is { } address
             )

@@ -1,4 +1,5 @@
-using Concord.Client.Users;
+using Concord.Cli.Output;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Access;
 
@@ -50,8 +51,61 @@ internal sealed record PermissionJson
 /// <param name="Done">created, revoked, added or deleted.</param>
 internal sealed record MachineChanged(string Name, string Done, string? Token = null);
 
-internal sealed record TokenList(IReadOnlyList<TokenInfo> Tokens);
+internal sealed record TokenList(IReadOnlyList<TokenJson> Tokens);
 
-internal sealed record TrustRuleList(IReadOnlyList<TrustRule> Rules);
+internal sealed record TrustRuleList(IReadOnlyList<TrustRuleJson> Rules);
 
-internal sealed record GrantList(IReadOnlyList<RoleGrant> Grants);
+internal sealed record GrantList(IReadOnlyList<GrantJson> Grants);
+
+/// <summary>Who the servers take the caller for.</summary>
+/// <param name="User">Null while access control is off.</param>
+/// <param name="Subject">The claim <c>sub</c>, if the caller has sent a JWT.</param>
+internal sealed record CallerIdentity(string? User, IReadOnlyList<string> Roles, string? Subject);
+
+internal sealed record TokenJson(
+    string Name,
+    IReadOnlyList<string> Roles,
+    string CreatedBy,
+    DateTimeOffset Created,
+    DateTimeOffset? Expires,
+    DateTimeOffset? LastUsed
+)
+{
+    public static TokenJson Of(V1.TokenSummary token) =>
+        new(
+            token.Name,
+            token.Roles,
+            token.CreatedBy,
+            DateTimeOffset.FromUnixTimeMilliseconds(token.CreatedUnixMs),
+            Json.OptionalTime(token.ExpiresUnixMs),
+            Json.OptionalTime(token.LastUsedUnixMs)
+        );
+}
+
+internal sealed record TrustRuleJson(
+    string Name,
+    string Issuer,
+    string Audience,
+    IReadOnlyDictionary<string, string> Claims,
+    IReadOnlyList<string> Roles,
+    string? Keys,
+    string? KeysUrl,
+    string? CertificateAuthority,
+    DateTimeOffset? LastUsed
+)
+{
+    public static TrustRuleJson Of(V1.JwtTrustRule rule) =>
+        new(
+            rule.Name,
+            rule.Issuer,
+            rule.Audience,
+            rule.Claims,
+            rule.Roles,
+            Json.Optional(rule.Keys),
+            Json.Optional(rule.KeysUrl),
+            Json.Optional(rule.CertificateAuthority),
+            Json.OptionalTime(rule.LastUsedUnixMs)
+        );
+}
+
+internal sealed record GrantJson(string Role, string Right, string Target);

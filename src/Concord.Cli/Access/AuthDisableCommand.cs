@@ -12,7 +12,7 @@ internal sealed class AuthDisableCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        await call.Client.Users.DisableAsync(stop);
+        await call.Client.Auth.AuthDisableAsync(new(), cancellationToken: stop);
         return AccessReport.Write(
             call,
             new AccessJson(Enabled: false, Revision: null),

@@ -32,7 +32,7 @@ internal sealed class AuthEnableCommand : CliCommand
             await AddRootAsync(call, await PasswordText.ReadAsync(call, given, stop), stop);
         }
 
-        await call.Client.Users.EnableAsync(stop);
+        await call.Client.Auth.AuthEnableAsync(new(), cancellationToken: stop);
         var exitCode = AccessReport.Write(
             call,
             new AccessJson(Enabled: true, Revision: null),
@@ -50,7 +50,7 @@ internal sealed class AuthEnableCommand : CliCommand
     {
         try
         {
-            await call.Client.Users.AddUserAsync("root", password, stop);
+            await call.Client.Auth.UserAddAsync(new() { Name = "root", Password = password }, cancellationToken: stop);
         }
         catch (ConcordServerException error)
             when (error is { Status: StatusCode.FailedPrecondition }
@@ -64,6 +64,6 @@ internal sealed class AuthEnableCommand : CliCommand
             );
         }
 
-        await call.Client.Users.GrantRoleAsync("root", "root", stop);
+        await call.Client.Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" }, cancellationToken: stop);
     }
 }

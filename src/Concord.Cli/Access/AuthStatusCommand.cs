@@ -11,10 +11,10 @@ internal sealed class AuthStatusCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var status = await call.Client.Users.GetStatusAsync(stop);
+        var status = await call.Client.Auth.AuthStatusAsync(new(), cancellationToken: stop);
         return AccessReport.Write(
             call,
-            new AccessJson(status.Enabled, status.Revision),
+            new AccessJson(status.Enabled, status.AuthRevision),
             status.Enabled ? "Every call is checked." : "Calls are not checked: everybody may do everything."
         );
     }

@@ -15,7 +15,8 @@ internal sealed class AuthWhoAmICommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var me = await call.Client.Identities.WhoAmIAsync(stop);
+        var answer = await call.Client.Identities.WhoAmIAsync(new(), cancellationToken: stop);
+        var me = new CallerIdentity(Json.Optional(answer.User), answer.Roles, Json.Optional(answer.Subject));
         var roles = me.Roles.Count > 0 ? string.Join(", ", me.Roles) : "none";
         var context = call.Context is { } used ? $", context: {used.Name}" : "";
         return AccessReport.Write(

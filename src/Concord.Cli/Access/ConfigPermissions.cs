@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Concord.Client;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Protocol.V1;
 using Grpc.Core;
 
@@ -75,6 +74,23 @@ internal static class ConfigPermissions
     public static ConfigurationGrant Grant(string target, string right) =>
         ConfigurationGrant.Parse(ConfigurationRight.Find(right)!, target);
 
+    /// <summary>Gives a role a right. The server turns it into permissions.</summary>
+    public static Task GrantRightAsync(
+        this ConcordClient client,
+        string role,
+        ConfigurationGrant grant,
+        CancellationToken stop
+    )
+    {
+        var request = new RoleRight
+        {
+            Role = role,
+            Right = grant.Right.Name,
+            Target = grant.Target,
+        };
+        return client.Identities.GrantRightAsync(request, cancellationToken: stop).ResponseAsync;
+    }
+
     /// <summary>Empty for an owner who may change the role's rights but not see all its permissions.</summary>
     public static async Task<IReadOnlyList<KeyPermission>> VisibleAsync(
         Invocation call,
@@ -84,7 +100,7 @@ internal static class ConfigPermissions
     {
         try
         {
-            return await call.Client.Users.GetRoleAsync(role, stop);
+            return await call.Client.GetPermissionsAsync(role, stop);
         }
         catch (ConcordServerException error) when (error.Status == StatusCode.PermissionDenied)
         {

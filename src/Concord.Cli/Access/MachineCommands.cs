@@ -17,7 +17,7 @@ internal static class MachineCommands
                 [("NAME", "The name of the token")],
                 static async (call, names, stop) =>
                 {
-                    await call.Client.Identities.RevokeTokenAsync(names[0], stop);
+                    await call.Client.Identities.RevokeTokenAsync(new() { Name = names[0] }, cancellationToken: stop);
                     var change = new MachineChanged(names[0], "revoked");
                     return AccessReport.Write(call, change, $"The token {names[0]} is revoked.");
                 }
@@ -36,7 +36,10 @@ internal static class MachineCommands
                 [("NAME", "The rule")],
                 static async (call, names, stop) =>
                 {
-                    await call.Client.Identities.DeleteTrustRuleAsync(names[0], stop);
+                    await call.Client.Identities.DeleteTrustRuleAsync(
+                        new() { Name = names[0] },
+                        cancellationToken: stop
+                    );
                     var change = new MachineChanged(names[0], "deleted");
                     return AccessReport.Write(call, change, $"The trust rule {names[0]} is deleted.");
                 }

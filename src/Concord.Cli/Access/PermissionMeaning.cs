@@ -1,4 +1,3 @@
-using Concord.Client.Users;
 using Concord.Protocol.V1;
 
 namespace Concord.Cli.Access;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Kv;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 
 namespace Concord.Cli.Access;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Protocol.V1;
 
 namespace Concord.Cli.Access;
@@ -41,16 +40,16 @@ internal sealed class RoleAddCommand : CliCommand
     {
         var name = call.Get(_name);
         var (grants, keys) = Permissions(call.Get(_template), call.Get(_target));
-        await call.Client.Users.AddRoleAsync(name, stop);
+        await call.Client.Auth.RoleAddAsync(new() { Name = name }, cancellationToken: stop);
         foreach (var grant in grants)
         {
-            await call.Client.Identities.GrantAsync(name, grant.Right.Name, grant.Target, stop);
+            await call.Client.GrantRightAsync(name, grant, stop);
         }
 
         foreach (var (key, isPrefix, writes) in keys)
         {
             var range = isPrefix ? KeyRange.Prefix(key) : KeyRange.Single(key);
-            await call.Client.Users.GrantPermissionAsync(
+            await call.Client.GrantPermissionAsync(
                 name,
                 new(writes ? KeyAccess.ReadWrite : KeyAccess.Read, range),
                 stop

@@ -22,7 +22,7 @@ internal static class RoleCommands
                 [("ROLE", "The role")],
                 static async (call, names, stop) =>
                 {
-                    await call.Client.Users.DeleteRoleAsync(names[0], stop);
+                    await call.Client.Auth.RoleDeleteAsync(new() { Role = names[0] }, cancellationToken: stop);
                     var change = new AccessChanged { Role = names[0], Done = "deleted" };
                     return AccessReport.Write(call, change, $"The role {Visible.Of(names[0])} is deleted.");
                 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Kv;
 using Concord.Cli.Output;
-using Concord.Client.Users;
 
 namespace Concord.Cli.Access;
 
@@ -27,7 +26,7 @@ internal sealed class RoleGrantCommand : CliCommand
     {
         var role = call.Get(_role);
         var permission = new KeyPermission(call.Get(_access), _range.RangeOf(call));
-        await call.Client.Users.GrantPermissionAsync(role, permission, stop);
+        await call.Client.GrantPermissionAsync(role, permission, stop);
         var change = new AccessChanged
         {
             Role = role,

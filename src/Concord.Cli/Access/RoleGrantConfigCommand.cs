@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Client.Users;
 using Concord.Protocol.V1;
 
 namespace Concord.Cli.Access;
@@ -51,7 +50,7 @@ internal sealed class RoleGrantConfigCommand : CliCommand
                 needed.Range
             ))
             .ToList();
-        await call.Client.Identities.GrantAsync(role, right, grant.Target, stop);
+        await call.Client.GrantRightAsync(role, grant, stop);
 
         var change = new AccessChanged
         {

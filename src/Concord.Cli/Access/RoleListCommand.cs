@@ -11,7 +11,7 @@ internal sealed class RoleListCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var roles = await call.Client.Users.ListRolesAsync(stop);
+        var roles = (await call.Client.Auth.RoleListAsync(new(), cancellationToken: stop)).Roles;
         if (call.WantsJson)
         {
             call.WriteJson(new(roles), OutputJson.Pretty.RoleList);

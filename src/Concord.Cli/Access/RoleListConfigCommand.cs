@@ -22,7 +22,11 @@ internal sealed class RoleListConfigCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var grants = await call.Client.Identities.ListGrantsAsync(call.GetOptional(_application), stop);
+        var list = await call.Client.Identities.ListRightsAsync(
+            new() { Application = call.GetOptional(_application) ?? "" },
+            cancellationToken: stop
+        );
+        var grants = list.Rights.Select(static one => new GrantJson(one.Role, one.Right, one.Target)).ToList();
         var table = new TableView(new("ROLE"), new("RIGHT", KeepWidth: true), new("ON"));
         foreach (var grant in grants)
         {

@@ -22,7 +22,7 @@ internal sealed class RoleRevokeCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var (role, range) = (call.Get(_role), _range.RangeOf(call));
-        await call.Client.Users.RevokePermissionAsync(role, range, stop);
+        await call.Client.RevokePermissionAsync(role, range, stop);
         return AccessReport.Write(
             call,
             new AccessChanged { Role = role, Done = "revoked" },

@@ -32,7 +32,13 @@ internal sealed class RoleRevokeConfigCommand : CliCommand
     {
         var (role, target, right) = (call.Get(_role), call.Get(_target), call.Get(_right));
         var present = await ConfigPermissions.VisibleAsync(call, role, stop);
-        await call.Client.Identities.RevokeAsync(role, right, target, stop);
+        var request = new Protocol.V1.RoleRight
+        {
+            Role = role,
+            Right = right ?? "",
+            Target = target,
+        };
+        await call.Client.Identities.RevokeRightAsync(request, cancellationToken: stop);
         var revoked = present.Except(await ConfigPermissions.VisibleAsync(call, role, stop));
 
         var what = right is null ? "any permission" : $"the right {right}";

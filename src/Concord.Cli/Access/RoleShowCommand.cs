@@ -22,7 +22,7 @@ internal sealed class RoleShowCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var name = call.Get(_role);
-        var permissions = await call.Client.Users.GetRoleAsync(name, stop);
+        var permissions = await call.Client.GetPermissionsAsync(name, stop);
         if (call.WantsJson)
         {
             call.WriteJson(new(name, [.. permissions.Select(PermissionText.ToJson)]), OutputJson.Pretty.RoleJson);

@@ -31,7 +31,13 @@ internal sealed class TokenCreateCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var name = call.Get(_name);
-        var token = await call.Client.Identities.CreateTokenAsync(name, call.Get(_roles)!, call.Get(_expires), stop);
+        var request = new Protocol.V1.CreateTokenRequest
+        {
+            Name = name,
+            Roles = { call.Get(_roles)! },
+            LifetimeSeconds = (long)(call.Get(_expires)?.TotalSeconds ?? 0),
+        };
+        var token = (await call.Client.Identities.CreateTokenAsync(request, cancellationToken: stop)).Token;
         call.ErrorScreen.Hint("Keep this token now: it cannot be shown again. Use it as CONCORD_TOKEN.");
         if (call.WantsJson)
         {

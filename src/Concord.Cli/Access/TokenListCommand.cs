@@ -14,7 +14,8 @@ internal sealed class TokenListCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var tokens = await call.Client.Identities.ListTokensAsync(stop);
+        var list = await call.Client.Identities.ListTokensAsync(new(), cancellationToken: stop);
+        var tokens = list.Tokens.Select(TokenJson.Of).ToList();
         var time = call.Host.Time;
         var table = new TableView(
             new("NAME", KeepWidth: true),

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Client.Users;
 
 namespace Concord.Cli.Access;
 
@@ -84,13 +83,21 @@ internal sealed class TrustAddCommand : CliCommand
             }
         }
 
-        var rule = new TrustRule(call.Get(_name), call.Get(_issuer)!, call.Get(_audience)!, claims, call.Get(_roles)!)
+        var rule = new Protocol.V1.JwtTrustRule
         {
+            Name = call.Get(_name),
+            Issuer = call.Get(_issuer)!,
+            Audience = call.Get(_audience)!,
+            Claims = { claims },
+            Roles = { call.Get(_roles)! },
             Keys = await ReadAsync(call.Get(_keys), stop),
-            KeysUrl = call.Get(_keysUrl),
+            KeysUrl = call.Get(_keysUrl) ?? "",
             CertificateAuthority = await ReadAsync(call.Get(_authority), stop),
         };
-        await call.Client.Identities.AddTrustRuleAsync(rule, call.Get(_replace), stop);
+        await call.Client.Identities.AddTrustRuleAsync(
+            new() { Rule = rule, Replace = call.Get(_replace) },
+            cancellationToken: stop
+        );
         return AccessReport.Write(
             call,
             new MachineChanged(rule.Name, "added"),
@@ -101,12 +108,12 @@ internal sealed class TrustAddCommand : CliCommand
             claims.Values.Any(one => one.Contains(placeholder, StringComparison.Ordinal)) ? part : "";
     }
 
-    private static async Task<string?> ReadAsync(string? file, CancellationToken stop)
+    private static async Task<string> ReadAsync(string? file, CancellationToken stop)
     {
         try
         {
             // The servers would take an empty text for an option that was not given.
-            return file is null ? null
+            return file is null ? ""
                 : await File.ReadAllTextAsync(file, stop) is { Length: > 0 } text ? text
                 : throw new IOException("It is empty.");
         }

@@ -14,7 +14,8 @@ internal sealed class TrustListCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var rules = await call.Client.Identities.ListTrustRulesAsync(stop);
+        var list = await call.Client.Identities.ListTrustRulesAsync(new(), cancellationToken: stop);
+        var rules = list.Rules.Select(TrustRuleJson.Of).ToList();
         var table = new TableView(
             new("NAME", KeepWidth: true),
             new("ISSUER"),

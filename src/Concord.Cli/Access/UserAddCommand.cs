@@ -49,10 +49,16 @@ internal sealed class UserAddCommand : CliCommand
             call.Get(_noPassword) ? null
             : colon >= 0 ? text[(colon + 1)..]
             : await PasswordText.ReadAsync(call, PasswordText.FromInput, stop);
-        await call.Client.Users.AddUserAsync(name, password, stop);
+        var request = new Protocol.Etcd.AuthUserAddRequest
+        {
+            Name = name,
+            Password = password ?? "",
+            Options = new() { NoPassword = password is null },
+        };
+        await call.Client.Auth.UserAddAsync(request, cancellationToken: stop);
         foreach (var role in call.Get(_roles) ?? [])
         {
-            await call.Client.Users.GrantRoleAsync(name, role, stop);
+            await call.Client.Auth.UserGrantRoleAsync(new() { User = name, Role = role }, cancellationToken: stop);
         }
 
         return AccessReport.Write(

@@ -18,7 +18,10 @@ internal static class UserCommands
                 [("USER", "The user"), ("ROLE", "The role; 'root' may do everything")],
                 static async (call, names, stop) =>
                 {
-                    await call.Client.Users.GrantRoleAsync(names[0], names[1], stop);
+                    await call.Client.Auth.UserGrantRoleAsync(
+                        new() { User = names[0], Role = names[1] },
+                        cancellationToken: stop
+                    );
                     return Report(call, names[0], names[1], "granted", "has");
                 }
             ),
@@ -28,7 +31,10 @@ internal static class UserCommands
                 [("USER", "The user"), ("ROLE", "The role")],
                 static async (call, names, stop) =>
                 {
-                    await call.Client.Users.RevokeRoleAsync(names[0], names[1], stop);
+                    await call.Client.Auth.UserRevokeRoleAsync(
+                        new() { Name = names[0], Role = names[1] },
+                        cancellationToken: stop
+                    );
                     return Report(call, names[0], names[1], "revoked", "no longer has");
                 }
             ),

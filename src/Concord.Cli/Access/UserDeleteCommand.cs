@@ -22,7 +22,7 @@ internal sealed class UserDeleteCommand : CliCommand
     {
         var user = call.Get(_user);
         var (handover, problem) = await TryReadAsync(call, user, stop);
-        await call.Client.Users.DeleteUserAsync(user, stop);
+        await call.Client.Auth.UserDeleteAsync(new() { Name = user }, cancellationToken: stop);
 
         var deleted = UserDeleted.Of(user, handover);
         AccessReport.Write(call, deleted, OutputJson.Pretty.UserDeleted, $"The user {Visible.Of(user)} is deleted.");

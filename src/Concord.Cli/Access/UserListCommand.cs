@@ -11,7 +11,7 @@ internal sealed class UserListCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var users = await call.Client.Users.ListUsersAsync(stop);
+        var users = (await call.Client.Auth.UserListAsync(new(), cancellationToken: stop)).Users;
         if (call.WantsJson)
         {
             call.WriteJson(new(users), OutputJson.Pretty.UserList);

@@ -31,7 +31,10 @@ internal sealed class UserPasswordCommand : CliCommand
         var password = await PasswordText.ReadAsync(call, call.Get(_password), stop);
         try
         {
-            await call.Client.Users.ChangePasswordAsync(name, password, stop);
+            await call.Client.Auth.UserChangePasswordAsync(
+                new() { Name = name, Password = password },
+                cancellationToken: stop
+            );
         }
         catch (ConcordServerException error)
             when (error.Status == StatusCode.PermissionDenied
@@ -39,7 +42,10 @@ internal sealed class UserPasswordCommand : CliCommand
                 && own.User == name
             )
         {
-            await call.Client.Identities.ChangeOwnPasswordAsync(own.Password, password, stop);
+            await call.Client.Identities.ChangeOwnPasswordAsync(
+                new() { CurrentPassword = own.Password, NewPassword = password },
+                cancellationToken: stop
+            );
         }
 
         return AccessReport.Write(

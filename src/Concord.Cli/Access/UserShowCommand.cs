@@ -22,7 +22,7 @@ internal sealed class UserShowCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var name = call.Get(_user);
-        var roles = await call.Client.Users.GetUserAsync(name, stop);
+        var roles = (await call.Client.Auth.UserGetAsync(new() { Name = name }, cancellationToken: stop)).Roles;
         if (call.WantsJson)
         {
             call.WriteJson(new(name, roles), OutputJson.Pretty.UserJson);

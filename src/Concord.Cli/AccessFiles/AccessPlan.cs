@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Concord.Cli.Config;
+using Concord.Cli.Files;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.AccessFiles;

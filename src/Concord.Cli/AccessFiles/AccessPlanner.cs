@@ -1,8 +1,9 @@
+using Concord.Cli.Access;
 using Concord.Cli.Files;
 using Concord.Client;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;
-using Concord.Client.Users;
+using JwtTrustRule = Concord.Protocol.V1.JwtTrustRule;
 
 namespace Concord.Cli.AccessFiles;
 
@@ -129,7 +130,11 @@ internal sealed class AccessPlanner(
         if (cluster.IsRoot && !cluster.Roles.ContainsKey(role))
         {
             _plan.Changes.Add(
-                new(ChangeKind.Added, subject, []) { WriteAsync = stop => _client.Users.AddRoleAsync(role, stop) }
+                new(ChangeKind.Added, subject, [])
+                {
+                    WriteAsync = stop =>
+                        _client.Auth.RoleAddAsync(new() { Name = role }, cancellationToken: stop).ResponseAsync,
+                }
             );
         }
 
@@ -147,8 +152,8 @@ internal sealed class AccessPlanner(
                 {
                     WriteAsync = stop =>
                         right.Grant is { } grant
-                            ? _client.Identities.GrantAsync(role, grant.Right.Name, grant.Target, stop)
-                            : _client.Users.GrantPermissionAsync(role, permission, stop),
+                            ? _client.GrantRightAsync(role, grant, stop)
+                            : _client.GrantPermissionAsync(role, permission, stop),
                 }
             );
         }
@@ -164,7 +169,8 @@ internal sealed class AccessPlanner(
                 {
                     Warning = $"All users, tokens and trust rules lose the role {role}.",
                     Stage = Stage.AfterRelease,
-                    WriteAsync = stop => _client.Users.DeleteRoleAsync(role, stop),
+                    WriteAsync = stop =>
+                        _client.Auth.RoleDeleteAsync(new() { Role = role }, cancellationToken: stop).ResponseAsync,
                 }
             );
             return;
@@ -204,8 +210,8 @@ internal sealed class AccessPlanner(
         {
             await (
                 one.Access == KeyAccess.None
-                    ? _client.Users.RevokePermissionAsync(role, one.Range, stop)
-                    : _client.Users.GrantPermissionAsync(role, one, stop)
+                    ? _client.RevokePermissionAsync(role, one.Range, stop)
+                    : _client.GrantPermissionAsync(role, one, stop)
             );
         }
     }
@@ -213,10 +219,16 @@ internal sealed class AccessPlanner(
     /// <summary>An owner cannot write ranges. Revoking 'edit' takes 'read' with it, which may have to stay.</summary>
     private async Task RevokeAsync(string role, RoleRight right, List<RoleRight>? staying, CancellationToken stop)
     {
-        await _client.Identities.RevokeAsync(role, right.Grant!.Right.Name, right.Grant.Target, stop);
+        var request = new Protocol.V1.RoleRight
+        {
+            Role = role,
+            Right = right.Grant!.Right.Name,
+            Target = right.Grant.Target,
+        };
+        await _client.Identities.RevokeRightAsync(request, cancellationToken: stop);
         foreach (var one in staying?.Where(one => one.Permissions.IntersectBy(Ranges(right), Range).Any()) ?? [])
         {
-            await _client.Identities.GrantAsync(role, one.Grant!.Right.Name, one.Grant.Target, stop);
+            await _client.GrantRightAsync(role, one.Grant!, stop);
         }
 
         static Client.Kv.KeyRange Range(KeyPermission one) => one.Range;
@@ -309,14 +321,14 @@ internal sealed class AccessPlanner(
                     {
                         // The caller may have signed in by this rule, so it goes last.
                         await cluster.Applied.ForgetAsync($"trust {name}", stop);
-                        await _client.Identities.DeleteTrustRuleAsync(name, stop);
+                        await _client.Identities.DeleteTrustRuleAsync(new() { Name = name }, cancellationToken: stop);
                     },
                 }
             );
         }
     }
 
-    private void RequireRoles(TrustRule rule)
+    private void RequireRoles(JwtTrustRule rule)
     {
         var staying = prune && files.Roles is not null ? [] : cluster.Roles;
         foreach (var role in rule.Roles.Where(role => role != AccessSet.RootRole && !staying.ContainsKey(role)))
@@ -330,7 +342,7 @@ internal sealed class AccessPlanner(
         }
     }
 
-    private void SetRule(TrustRule? old, TrustRule rule)
+    private void SetRule(JwtTrustRule? old, JwtTrustRule rule)
     {
         var subject = $"trust {rule.Name}";
         if (Compare(subject, old is null ? null : AccessWriter.Lines(old), AccessWriter.Lines(rule)) is not { } change)
@@ -344,12 +356,11 @@ internal sealed class AccessPlanner(
         }
 
         var lost = old?.Roles.Except(rule.Roles).ToList() ?? [];
-        var acceptsSame =
-            old is null || AccessWriter.Lines(old with { Roles = rule.Roles }).SequenceEqual(AccessWriter.Lines(rule));
+        var acceptsSame = old is null || LinesWithoutRoles(old).SequenceEqual(LinesWithoutRoles(rule));
         if (acceptsSame && lost.Count > 0 && rule.Roles.Except(old!.Roles).Any())
         {
             // Its clients have the old and the new roles while the settings change.
-            var both = rule with { Roles = [.. rule.Roles, .. lost] };
+            var both = new JwtTrustRule(rule) { Roles = { lost } };
             SetRule(old, both);
             SetRule(both, rule);
             return;
@@ -366,7 +377,10 @@ internal sealed class AccessPlanner(
                 Stage = stage,
                 WriteAsync = async stop =>
                 {
-                    await _client.Identities.AddTrustRuleAsync(rule, replace: old is not null, stop);
+                    await _client.Identities.AddTrustRuleAsync(
+                        new() { Rule = rule, Replace = old is not null },
+                        cancellationToken: stop
+                    );
 
                     // The caller's own rule may no longer allow a write. The next apply records the match.
                     if (stage != Stage.Last)
@@ -378,8 +392,15 @@ internal sealed class AccessPlanner(
         );
     }
 
+    private static IEnumerable<string> LinesWithoutRoles(JwtTrustRule rule)
+    {
+        var copy = rule.Clone();
+        copy.Roles.Clear();
+        return AccessWriter.Lines(copy);
+    }
+
     /// <summary>Only the narrowest rule applies to a JWT, so a new one can take roles from running clients.</summary>
-    private string? Shadowing(TrustRule? old, TrustRule rule)
+    private string? Shadowing(JwtTrustRule? old, JwtTrustRule rule)
     {
         var warnings =
             from wider in old is null ? cluster.Set.Trust ?? [] : []

@@ -1,14 +1,15 @@
 using System.Globalization;
+using Concord.Cli.Access;
 using Concord.Cli.Files;
 using Concord.Cli.Kv;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Documents.Model;
 using ConfigurationGrant = Concord.Protocol.V1.ConfigurationGrant;
 using ConfigurationRight = Concord.Protocol.V1.ConfigurationRight;
 using Fields = System.Collections.Generic.Dictionary<string, Concord.Cli.AccessFiles.YamlValue>;
+using JwtTrustRule = Concord.Protocol.V1.JwtTrustRule;
 using RoleTemplate = Concord.Protocol.V1.RoleTemplate;
 
 namespace Concord.Cli.AccessFiles;
@@ -211,22 +212,21 @@ internal sealed class AccessReader
             );
     }
 
-    private static TrustRule Rule(YamlValue name, YamlValue value)
+    private static JwtTrustRule Rule(YamlValue name, YamlValue value)
     {
         string[] known = ["issuer", "audience", "claims", "roles", "jwks", "jwks-url", "issuer-ca"];
         var fields = value.Fields("a trust rule", known);
         var claims = Required(fields, "claims", name);
-        var rule = new TrustRule(
-            name.Text,
-            Filled(Required(fields, "issuer", name)),
-            Optional("audience") ?? "concord",
-            claims.Pairs.ToDictionary(static one => Filled(one.Key), static one => Filled(one.Value)),
-            [.. Required(fields, "roles", name).Items.Select(Filled).Distinct()]
-        )
+        var rule = new JwtTrustRule
         {
-            Keys = Optional("jwks"),
-            KeysUrl = Optional("jwks-url"),
-            CertificateAuthority = Optional("issuer-ca"),
+            Name = name.Text,
+            Issuer = Filled(Required(fields, "issuer", name)),
+            Audience = Optional("audience") ?? "concord",
+            Claims = { claims.Pairs.ToDictionary(static one => Filled(one.Key), static one => Filled(one.Value)) },
+            Roles = { Required(fields, "roles", name).Items.Select(Filled).Distinct() },
+            Keys = Optional("jwks") ?? "",
+            KeysUrl = Optional("jwks-url") ?? "",
+            CertificateAuthority = Optional("issuer-ca") ?? "",
         };
         if (rule.Name.Length is 0 or > 64 || !rule.Name.ToLowerInvariant().All(ConfigNames.IsNameCharacter))
         {
@@ -238,7 +238,7 @@ internal sealed class AccessReader
             throw claims.Place.Error("A rule needs a claim.", "Add one, such as sub: system:serviceaccount:shop:*");
         }
 
-        return rule.Keys is not null && (rule.KeysUrl ?? rule.CertificateAuthority) is not null
+        return rule.Keys.Length > 0 && (rule.KeysUrl.Length > 0 || rule.CertificateAuthority.Length > 0)
             ? throw name.Place.Error("A rule with 'jwks' loads no keys.", "Remove it, or 'jwks-url' and 'issuer-ca'.")
             : rule;
 

@@ -1,5 +1,5 @@
 using Concord.Client.Approvals;
-using Concord.Client.Users;
+using JwtTrustRule = Concord.Protocol.V1.JwtTrustRule;
 
 namespace Concord.Cli.AccessFiles;
 
@@ -18,7 +18,7 @@ internal sealed class AccessSet
 
     public HashSet<Share>? Shares { get; set; }
 
-    public Dictionary<string, TrustRule>? Trust { get; set; }
+    public Dictionary<string, JwtTrustRule>? Trust { get; set; }
 
     public Dictionary<string, PublishPolicy>? Policies { get; set; }
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Concord.Client.Approvals;
-using Concord.Client.Users;
 using static System.FormattableString;
+using JwtTrustRule = Concord.Protocol.V1.JwtTrustRule;
 
 namespace Concord.Cli.AccessFiles;
 
@@ -26,7 +26,7 @@ internal static partial class AccessWriter
     }
 
     /// <summary>Each field is one item. Two rules are the same if these are.</summary>
-    public static IEnumerable<string> Lines(TrustRule rule)
+    public static IEnumerable<string> Lines(JwtTrustRule rule)
     {
         var claims = rule
             .Claims.OrderBy(static one => one.Key, StringComparer.Ordinal)
@@ -37,9 +37,9 @@ internal static partial class AccessWriter
             $"audience: {Quoted(rule.Audience)}",
             $"claims: {{{string.Join(", ", claims)}}}",
             $"roles: {List(rule.Roles.Order(StringComparer.Ordinal))}",
-            rule.Keys is null ? null : $"jwks: {Block(rule.Keys)}",
-            rule.KeysUrl is null ? null : $"jwks-url: {Quoted(rule.KeysUrl)}",
-            rule.CertificateAuthority is null ? null : $"issuer-ca: {Block(rule.CertificateAuthority)}",
+            rule.Keys.Length == 0 ? null : $"jwks: {Block(rule.Keys)}",
+            rule.KeysUrl.Length == 0 ? null : $"jwks-url: {Quoted(rule.KeysUrl)}",
+            rule.CertificateAuthority.Length == 0 ? null : $"issuer-ca: {Block(rule.CertificateAuthority)}",
         ];
         return lines.OfType<string>();
     }

@@ -1,24 +1,24 @@
 using Concord.Cli.Access;
 using Concord.Client;
-using Concord.Client.Users;
 using ConfigurationGrant = Concord.Protocol.V1.ConfigurationGrant;
 using ConfigurationRight = Concord.Protocol.V1.ConfigurationRight;
+using WhoAmIResponse = Concord.Protocol.V1.WhoAmIResponse;
 
 namespace Concord.Cli.AccessFiles;
 
 /// <summary>
 /// What the caller sees of a cluster's access. Only root sees trust rules, and grants on what it does not own.
 /// </summary>
-internal sealed class ClusterAccess(CallerIdentity caller, AppliedAccess applied)
+internal sealed class ClusterAccess(WhoAmIResponse caller, AppliedAccess applied)
 {
     private List<ConfigurationGrant> _ownGrants = [];
 
-    public CallerIdentity Caller => caller;
+    public WhoAmIResponse Caller => caller;
 
     public AppliedAccess Applied => applied;
 
     /// <summary>Everybody is root while access control is off.</summary>
-    public bool IsRoot => string.IsNullOrEmpty(caller.User) || caller.Roles.Contains(AccessSet.RootRole);
+    public bool IsRoot => caller.User.Length == 0 || caller.Roles.Contains(AccessSet.RootRole);
 
     public Dictionary<string, List<RoleRight>> Roles { get; } = [];
 
@@ -26,7 +26,10 @@ internal sealed class ClusterAccess(CallerIdentity caller, AppliedAccess applied
 
     public static async Task<ClusterAccess> ReadAsync(ConcordClient client, CancellationToken stop)
     {
-        var cluster = new ClusterAccess(await client.Identities.WhoAmIAsync(stop), new(client));
+        var cluster = new ClusterAccess(
+            await client.Identities.WhoAmIAsync(new(), cancellationToken: stop),
+            new(client)
+        );
         var shares = await client.Sharing.ListAsync(null, stop);
         cluster.Set.Roles = cluster.Roles;
         cluster.Set.Shares = [.. shares.Select(static one => new Share(one.Application, one.With))];
@@ -44,10 +47,12 @@ internal sealed class ClusterAccess(CallerIdentity caller, AppliedAccess applied
     private async Task ReadAsRootAsync(ConcordClient client, CancellationToken stop)
     {
         await applied.ReadAsync(stop);
-        Set.Trust = (await client.Identities.ListTrustRulesAsync(stop)).ToDictionary(static one => one.Name);
-        foreach (var names in (await client.Users.ListRolesAsync(stop)).Except([AccessSet.RootRole]).Chunk(16))
+        var trust = await client.Identities.ListTrustRulesAsync(new(), cancellationToken: stop);
+        Set.Trust = trust.Rules.ToDictionary(static one => one.Name);
+        var list = await client.Auth.RoleListAsync(new(), cancellationToken: stop);
+        foreach (var names in list.Roles.Except([AccessSet.RootRole]).Chunk(16))
         {
-            var roles = await Task.WhenAll(names.Select(name => client.Users.GetRoleAsync(name, stop)));
+            var roles = await Task.WhenAll(names.Select(name => client.GetPermissionsAsync(name, stop)));
             foreach (var (name, permissions) in names.Zip(roles))
             {
                 Roles[name] = RoleRight.Describe(permissions);
@@ -57,7 +62,8 @@ internal sealed class ClusterAccess(CallerIdentity caller, AppliedAccess applied
 
     private async Task ReadAsOwnerAsync(ConcordClient client, CancellationToken stop)
     {
-        var grants = (await client.Identities.ListGrantsAsync(null, stop)).ToLookup(
+        var list = await client.Identities.ListRightsAsync(new(), cancellationToken: stop);
+        var grants = list.Rights.ToLookup(
             static one => one.Role,
             static one => ConfigPermissions.Grant(one.Target, one.Right)
         );

@@ -1,7 +1,6 @@
 using Concord.Cli.Access;
 using Concord.Cli.Kv;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Protocol.V1;
 
 namespace Concord.Cli.AccessFiles;

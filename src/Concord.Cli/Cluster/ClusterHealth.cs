@@ -1,9 +1,7 @@
 using System.Text.Json.Serialization;
 using Concord.Cli.Status;
 using Concord.Client;
-using Concord.Client.Cluster;
-using ClusterJudgement = Concord.Protocol.V1.ClusterJudgement;
-using MemberStates = Concord.Protocol.V1.MemberStates;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Cluster;
 
@@ -37,7 +35,10 @@ internal sealed class ClusterHealth(ClusterJudgement judgement, IReadOnlyList<Me
             asked =
             [
                 .. asked.Select(one =>
-                    (one.Member, Array.Find(own, answer => answer.Status?.MemberId == one.Member.Id) ?? one.Status)
+                    (
+                        one.Member,
+                        Array.Find(own, answer => answer.Status?.Header.MemberId == one.Member.Id) ?? one.Status
+                    )
                 ),
             ];
         }
@@ -46,11 +47,11 @@ internal sealed class ClusterHealth(ClusterJudgement judgement, IReadOnlyList<Me
     }
 
     /// <summary>The committed members. Without a leader, the list comes from any member that answers.</summary>
-    private static async Task<ClusterMembership> MembersAsync(Invocation call, CancellationToken stop)
+    private static async Task<ListMembersResponse> MembersAsync(Invocation call, CancellationToken stop)
     {
         try
         {
-            return await call.Client.Cluster.GetMembershipAsync(stop);
+            return await AgreedMembers.ListAsync(call, stop);
         }
         catch (ConcordException)
         {
@@ -59,7 +60,7 @@ internal sealed class ClusterHealth(ClusterJudgement judgement, IReadOnlyList<Me
                 var known = await EndpointStatus.AskAsync(call, endpoint, stop);
                 if (known.Members.Count > 0)
                 {
-                    return new(ClusterId: 0, LeaderId: 0, known.Members);
+                    return new() { Members = { known.Members.Select(Converted) } };
                 }
             }
 
@@ -67,9 +68,19 @@ internal sealed class ClusterHealth(ClusterJudgement judgement, IReadOnlyList<Me
         }
     }
 
-    private static async Task<(Member Member, EndpointStatus? Status)> AskMemberAsync(
+    private static ClusterMember Converted(Protocol.Etcd.Member member) =>
+        new()
+        {
+            Id = member.ID,
+            Name = member.Name,
+            PeerUrls = { member.PeerURLs },
+            ClientUrls = { member.ClientURLs },
+            IsLearner = member.IsLearner,
+        };
+
+    private static async Task<(ClusterMember Member, EndpointStatus? Status)> AskMemberAsync(
         Invocation call,
-        Member member,
+        ClusterMember member,
         CancellationToken stop
     )
     {
@@ -86,9 +97,9 @@ internal sealed class ClusterHealth(ClusterJudgement judgement, IReadOnlyList<Me
         return (member, status);
     }
 
-    private static ClusterHealth Of(IReadOnlyList<(Member Member, EndpointStatus? Status)> asked, bool hasEngine)
+    private static ClusterHealth Of(IReadOnlyList<(ClusterMember Member, EndpointStatus? Status)> asked, bool hasEngine)
     {
-        var newest = asked.Max(one => one.Status?.Status?.AppliedIndex ?? 0);
+        var newest = asked.Max(one => one.Status?.Status?.RaftAppliedIndex ?? 0);
         MemberHealth[] all = [.. asked.Select(one => MemberHealth.Of(one.Member, one.Status, newest, NameOf))];
         string[] voters = [.. all.Where(static one => one.Role == "voter").Select(static one => one.State)];
         return new(ClusterJudgement.Of(voters, hasEngine), all);
@@ -130,11 +141,11 @@ internal sealed record MemberHealth
 
     public IReadOnlyList<string>? Problems { get; init; }
 
-    public static MemberHealth Of(Member member, EndpointStatus? asked, ulong newest, Func<ulong, string> nameOf)
+    public static MemberHealth Of(ClusterMember member, EndpointStatus? asked, ulong newest, Func<ulong, string> nameOf)
     {
         var status = asked?.Status;
-        var isOther = status is not null && status.MemberId != member.Id;
-        var shown = MemberJson.Of(member, isOther || status?.LeaderId != member.Id ? 0 : member.Id);
+        var isOther = status is not null && status.Header.MemberId != member.Id;
+        var shown = MemberJson.Of(member, isOther || status?.Leader != member.Id ? 0 : member.Id);
         return new()
         {
             Id = shown.Id,
@@ -146,15 +157,15 @@ internal sealed record MemberHealth
                 : MemberStates.Of(
                     isStarted: asked is not null,
                     answers: status is not null,
-                    hasLeader: status is { LeaderId: not 0 },
+                    hasLeader: status is { Leader: not 0 },
                     hasErrors: isOther || status is { Errors.Count: > 0 }
                 ),
             PeerUrls = member.PeerUrls,
             ClientUrls = member.ClientUrls,
-            Revision = status?.Revision,
-            EntriesBehind = newest - status?.AppliedIndex,
-            Term = status?.Term,
-            SizeBytes = status?.SizeBytes,
+            Revision = status?.Header.Revision,
+            EntriesBehind = newest - status?.RaftAppliedIndex,
+            Term = status?.RaftTerm,
+            SizeBytes = status?.DbSize,
             Problems =
                 asked is null ? null
                 : status is null ? [asked.Problem!]
@@ -162,10 +173,10 @@ internal sealed record MemberHealth
                     ?
                     [
                         $"another member answers at {asked.Endpoint.GetLeftPart(UriPartial.Authority)}: "
-                            + $"{MemberArguments.Hex(status.MemberId)}",
+                            + $"{MemberArguments.Hex(status.Header.MemberId)}",
                     ]
                 : status.Errors.Count > 0 ? [.. status.Errors.Select(error => ServerProblem.Of(error, nameOf))]
-                : status.LeaderId == 0 ? ["it knows no leader"]
+                : status.Leader == 0 ? ["it knows no leader"]
                 : null,
         };
     }

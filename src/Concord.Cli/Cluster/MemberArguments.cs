@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Concord.Client.Cluster;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Cluster;
 
@@ -28,9 +28,9 @@ internal static class MemberArguments
         };
 
     /// <summary>An existing member, by name or id.</summary>
-    public static Member Find(IReadOnlyList<Member> members, string word)
+    public static ClusterMember Find(IReadOnlyList<ClusterMember> members, string word)
     {
-        Member[] named = [.. members.Where(member => member.Name == word)];
+        ClusterMember[] named = [.. members.Where(member => member.Name == word)];
         if (named.Length > 1)
         {
             throw new CommandException(
@@ -52,7 +52,7 @@ internal static class MemberArguments
     }
 
     /// <summary>The name of a member for people. A member that was never started has only its id.</summary>
-    public static string NameOf(Member member) => member.Name.Length > 0 ? member.Name : Hex(member.Id);
+    public static string NameOf(ClusterMember member) => member.Name.Length > 0 ? member.Name : Hex(member.Id);
 
     public static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Concord.Client.Cluster;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Cluster;
 
@@ -11,7 +11,7 @@ internal static class MemberStartCommand
     /// <param name="members">All members after the change; others that are not started have no name and are left
     /// out.</param>
     /// <param name="isOpen">The cluster has no access control.</param>
-    public static string Of(NewMemberArgument newcomer, IReadOnlyList<Member> members, bool isOpen)
+    public static string Of(NewMemberArgument newcomer, IReadOnlyList<ClusterMember> members, bool isOpen)
     {
         var cluster = members
             .Where(member => member.Name.Length > 0)

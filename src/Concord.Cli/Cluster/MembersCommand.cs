@@ -12,7 +12,7 @@ internal sealed class MembersCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var membership = await call.Client.Cluster.GetMembershipAsync(stop);
+        var membership = await AgreedMembers.ListAsync(call, stop);
         MemberJson[] members = [.. membership.Members.Select(member => MemberJson.Of(member, membership.LeaderId))];
         if (call.WantsJson)
         {

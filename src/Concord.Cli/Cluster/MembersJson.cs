@@ -1,4 +1,4 @@
-using Concord.Client.Cluster;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Cluster;
 
@@ -21,7 +21,7 @@ internal sealed record MemberJson
 
     public required IReadOnlyList<string> ClientUrls { get; init; }
 
-    public static MemberJson Of(Member member, ulong leader) =>
+    public static MemberJson Of(ClusterMember member, ulong leader) =>
         new()
         {
             Id = MemberArguments.Hex(member.Id),

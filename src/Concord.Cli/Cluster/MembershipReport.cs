@@ -1,5 +1,5 @@
 using Concord.Cli.Output;
-using Concord.Client.Cluster;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Cluster;
 
@@ -9,33 +9,40 @@ internal static class MembershipReport
     /// <param name="newcomers">The members to add, each with the voter that it replaces or null.</param>
     public static async Task<ExitCode> ChangeAsync(
         Invocation call,
-        IReadOnlyList<(NewMemberArgument Text, bool IsLearner, Member? Replaces)> newcomers,
-        IReadOnlyList<Member> leaving,
+        IReadOnlyList<(NewMemberArgument Text, bool IsLearner, ClusterMember? Replaces)> newcomers,
+        IReadOnlyList<ClusterMember> leaving,
         CancellationToken stop
     )
     {
-        NewMember[] add =
-        [
-            .. newcomers.Select(one => new NewMember(one.Text.PeerUrls, one.IsLearner, one.Replaces?.Id ?? 0)),
-        ];
+        var request = new ReconfigureRequest
+        {
+            Add =
+            {
+                newcomers.Select(one => new MemberAddition
+                {
+                    PeerUrls = { one.Text.PeerUrls },
+                    IsLearner = one.IsLearner,
+                    Replaces = one.Replaces?.Id ?? 0,
+                }),
+            },
+            Remove = { leaving.Select(member => member.Id) },
+        };
 
         // This comes first, because the cluster may have no quorum between the change and the start of a new member.
-        var isOpen = add.Length > 0 && !(await call.Client.Users.GetStatusAsync(stop)).Enabled;
-        var (ids, leader, members) = await call.Client.Cluster.ReconfigureAsync(
-            add,
-            [.. leaving.Select(member => member.Id)],
-            stop
-        );
+        var isOpen =
+            newcomers.Count > 0 && !(await call.Client.Auth.AuthStatusAsync(new(), cancellationToken: stop)).Enabled;
+        var changed = await call.Client.Cluster.ReconfigureAsync(request, cancellationToken: stop);
+        var members = changed.Members;
 
         // A member that is replaced at its own address has left already.
-        var replacedMembers = newcomers.Select(one => one.Replaces).OfType<Member>();
+        var replacedMembers = newcomers.Select(one => one.Replaces).OfType<ClusterMember>();
         leaving = [.. leaving, .. replacedMembers.Where(old => members.All(member => member.Id != old.Id))];
         MemberAdded[] added =
         [
             .. newcomers.Select(
                 (one, i) =>
                     new MemberAdded(
-                        MemberArguments.Hex(ids[i]),
+                        MemberArguments.Hex(changed.Added[i]),
                         one.Text.Name,
                         one.Text.PeerUrls,
                         one.Replaces is { } replaced ? MemberArguments.Hex(replaced.Id) : null,
@@ -50,7 +57,7 @@ internal static class MembershipReport
                 {
                     Added = added.Length > 0 ? added : null,
                     Removed = leaving.Count > 0 ? [.. leaving.Select(member => MemberArguments.Hex(member.Id))] : null,
-                    Members = [.. members.Select(member => MemberJson.Of(member, leader))],
+                    Members = [.. members.Select(member => MemberJson.Of(member, changed.LeaderId))],
                 },
                 OutputJson.Pretty.MembersChanged
             );
@@ -75,7 +82,7 @@ internal static class MembershipReport
         return ExitCode.Ok;
     }
 
-    private static void Write(Screen screen, MemberAdded added, bool isLearner, Member? replaced)
+    private static void Write(Screen screen, MemberAdded added, bool isLearner, ClusterMember? replaced)
     {
         var then =
             isLearner ? "added as a learner; 'concord cluster promote' gives it a vote"

@@ -21,12 +21,9 @@ internal sealed class PromoteCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var member = MemberArguments.Find(
-            (await call.Client.Cluster.GetMembershipAsync(stop)).Members,
-            call.Get(_member)
-        );
-        await call.Client.Cluster.PromoteAsync(member.Id, stop);
-        var after = await call.Client.Cluster.GetMembershipAsync(stop);
+        var member = MemberArguments.Find((await AgreedMembers.ListAsync(call, stop)).Members, call.Get(_member));
+        await call.Client.EtcdCluster.MemberPromoteAsync(new() { ID = member.Id }, cancellationToken: stop);
+        var after = await AgreedMembers.ListAsync(call, stop);
         if (call.WantsJson)
         {
             MemberJson[] members = [.. after.Members.Select(one => MemberJson.Of(one, after.LeaderId))];

@@ -27,7 +27,7 @@ internal sealed class RemoveCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var members = (await call.Client.Cluster.GetMembershipAsync(stop)).Members;
+        var members = (await AgreedMembers.ListAsync(call, stop)).Members;
         return await MembershipReport.ChangeAsync(
             call,
             [],

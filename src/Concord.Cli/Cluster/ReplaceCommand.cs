@@ -23,7 +23,7 @@ internal sealed class ReplaceCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var members = (await call.Client.Cluster.GetMembershipAsync(stop)).Members;
+        var members = (await AgreedMembers.ListAsync(call, stop)).Members;
         var old = MemberArguments.Find(members, call.Get(_old));
         return old.IsLearner
             ? throw new CommandException(

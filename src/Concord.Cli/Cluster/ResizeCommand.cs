@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Output;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Cluster;
 
@@ -35,7 +36,7 @@ internal sealed class ResizeCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var members = (await call.Client.Cluster.GetMembershipAsync(stop)).Members;
+        var members = (await AgreedMembers.ListAsync(call, stop)).Members;
         var (size, add, remove) = (call.Get(_size)!.Value, call.Get(_add) ?? [], call.Get(_remove) ?? []);
         var leaving = remove.Select(word => MemberArguments.Find(members, word)).ToArray();
         var voters = members.Count(CountsAsVoter);
@@ -52,13 +53,13 @@ internal sealed class ResizeCommand : CliCommand
 
         return await MembershipReport.ChangeAsync(
             call,
-            [.. add.Select(one => (one, false, (Client.Cluster.Member?)null))],
+            [.. add.Select(one => (one, false, (ClusterMember?)null))],
             leaving,
             stop
         );
     }
 
     /// <summary>A joining member counts as a voter, unless it replaces another one.</summary>
-    private static bool CountsAsVoter(Client.Cluster.Member member) =>
+    private static bool CountsAsVoter(ClusterMember member) =>
         !member.IsLearner || member is { BecomesVoter: true, Replaces: 0 };
 }

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Concord.Cli.Contexts;
 using Concord.Cli.Output;
 using Concord.Cli.Status;
-using Concord.Client.Cluster;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Cluster;
 
@@ -30,7 +30,7 @@ internal sealed class TransferLeaderCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var before = await call.Client.Cluster.GetMembershipAsync(stop);
+        var before = await AgreedMembers.ListAsync(call, stop);
         var target = call.GetOptional(_target) is { } word ? MemberArguments.Find(before.Members, word) : null;
         var leader = before.Members.FirstOrDefault(member => member.Id == before.LeaderId)
             ?? throw new CommandException(
@@ -59,14 +59,19 @@ internal sealed class TransferLeaderCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    private static async Task MoveAsync(Invocation call, Member leader, Member? target, CancellationToken stop)
+    private static async Task MoveAsync(
+        Invocation call,
+        ClusterMember leader,
+        ClusterMember? target,
+        CancellationToken stop
+    )
     {
         // Only the leader can transfer its leadership, so the request goes to it directly.
         await using var client = call.Connect(await EndpointsOfAsync(call, leader, stop));
-        await client.Cluster.MoveLeaderAsync(target?.Id ?? 0, stop);
+        await client.Maintenance.MoveLeaderAsync(new() { TargetID = target?.Id ?? 0 }, cancellationToken: stop);
     }
 
-    private static async Task<Uri[]> EndpointsOfAsync(Invocation call, Member leader, CancellationToken stop)
+    private static async Task<Uri[]> EndpointsOfAsync(Invocation call, ClusterMember leader, CancellationToken stop)
     {
         Uri[] named = [.. leader.ClientUrls.Select(static url => new Uri(url))];
         if (!call.WithholdsSession(named))
@@ -75,7 +80,7 @@ internal sealed class TransferLeaderCommand : CliCommand
         }
 
         var own = await EndpointStatus.AskContextAsync(call, stop);
-        return Array.Find(own, one => one.Status?.MemberId == leader.Id) is { } found
+        return Array.Find(own, one => one.Status?.Header.MemberId == leader.Id) is { } found
             ? [found.Endpoint]
             : throw new CommandException(
                 ExitCode.NotPermitted,
@@ -86,9 +91,13 @@ internal sealed class TransferLeaderCommand : CliCommand
             );
     }
 
-    private static async Task<Member> LeaderAfterAsync(Invocation call, Member before, CancellationToken stop)
+    private static async Task<ClusterMember> LeaderAfterAsync(
+        Invocation call,
+        ClusterMember before,
+        CancellationToken stop
+    )
     {
-        var after = await call.Client.Cluster.GetMembershipAsync(stop);
+        var after = await AgreedMembers.ListAsync(call, stop);
         return after.Members.FirstOrDefault(member => member.Id == after.LeaderId) ?? before;
     }
 }

@@ -131,12 +131,14 @@ internal static class ValueCompletion
         return masked.Settings.Select(one => one.Key + ending);
     }
 
-    private static async Task<IEnumerable<string>> FlagsAsync(
-        Invocation call,
-        TypedLine line,
-        CancellationToken stop
-    ) =>
-        line.Path is { } path
-            ? (await call.Client.Flags.ListAsync(path, stop)).Flags.Select(static one => one.Name)
-            : [];
+    private static async Task<IEnumerable<string>> FlagsAsync(Invocation call, TypedLine line, CancellationToken stop)
+    {
+        if (line.Path is not { } path)
+        {
+            return [];
+        }
+
+        var list = await call.Client.Flags.ListFlagsAsync(new() { Id = path.ToMessage() }, cancellationToken: stop);
+        return list.Flags.Select(static one => one.Name);
+    }
 }

@@ -33,9 +33,14 @@ internal sealed class DeleteCommand : CliCommand
     {
         if (call.Get(_all))
         {
-            var options = new DraftingOptions { Author = call.Author, Force = call.Get(_force) };
-            var drafted = await call.Client.Environments.DeleteAsync(Drafting.ScopeOf(call.Get(_path)), options, stop);
-            return Drafting.Report(call, drafted, options);
+            var request = new Protocol.V1.ChangeScopeRequest
+            {
+                Scope = Drafting.ScopeOf(call.Get(_path)),
+                Author = call.Author,
+                Force = call.Get(_force),
+            };
+            var drafted = await call.Client.Environments.DeleteScopeAsync(request, cancellationToken: stop);
+            return Drafting.Report(call, drafted, isDryRun: false);
         }
 
         if (!ConfigurationPath.TryParse(call.Get(_path), out var path, out var problem))

@@ -29,6 +29,17 @@ internal sealed class DraftTargets
         });
     }
 
+    /// <summary>The drafts that nobody but this author has edited.</summary>
+    public static async Task<List<ConfigurationPath>> OwnAsync(
+        ConcordClient client,
+        string author,
+        CancellationToken stop
+    )
+    {
+        var list = await client.Bulk.ListOwnDraftsAsync(new() { Author = author }, cancellationToken: stop);
+        return [.. list.Drafts.Select(ConfigsMapping.ToRecord)];
+    }
+
     public ConcordClient Client(Invocation call) => call.Get(_all) ? call.PatientClient : call.Client;
 
     public async Task<ReleaseTarget[]> FindAsync(Invocation call, CancellationToken stop) =>
@@ -36,7 +47,7 @@ internal sealed class DraftTargets
 
     private async Task<ReleaseTarget[]> WholeAsync(Invocation call, CancellationToken stop) =>
         !call.Get(_all) ? call.Get(_named)
-        : await call.Client.Bulk.ListOwnDraftsAsync(call.Author, stop) is { Count: > 0 } own
+        : await OwnAsync(call.Client, call.Author, stop) is { Count: > 0 } own
             ? [.. own.Select(static path => ReleaseTarget.Of(path))]
         : throw new CommandException(
             ExitCode.Usage,

@@ -72,7 +72,7 @@ internal sealed class BrowserLogin(Invocation call, SavedContext context)
             await using var client = call.Connect(context with { Endpoints = [endpoint], Session = null });
             try
             {
-                return (await client.Identities.Api.StartLoginAsync(request, cancellationToken: stop), endpoint);
+                return (await client.Identities.StartLoginAsync(request, cancellationToken: stop), endpoint);
             }
             catch (ConcordException error) when (IsTemporary(error) && at + 1 < context.Endpoints.Count)
             {
@@ -91,7 +91,7 @@ internal sealed class BrowserLogin(Invocation call, SavedContext context)
             await Task.Delay(interval, time, stop);
             try
             {
-                var answer = await client.Identities.Api.PollLoginAsync(
+                var answer = await client.Identities.PollLoginAsync(
                     new() { Token = start.Token },
                     cancellationToken: stop
                 );

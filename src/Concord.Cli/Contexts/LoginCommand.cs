@@ -132,7 +132,7 @@ internal sealed class LoginCommand : CliCommand
             await using var client = call.Connect(context with { Session = null });
             var login = string.IsNullOrEmpty(user)
                 ? await new BrowserLogin(call, context).RunAsync(client, opens: !call.Get(_noBrowser), stop)
-                : await client.Identities.Api.LoginAsync(await RequestAsync(call, user, stop), cancellationToken: stop);
+                : await client.Identities.LoginAsync(await RequestAsync(call, user, stop), cancellationToken: stop);
             return login.Session is { } made
                 ? new(made.Id, made.User, DateTimeOffset.FromUnixTimeMilliseconds(made.ExpiresUnixMs), login.Token)
                 : null;

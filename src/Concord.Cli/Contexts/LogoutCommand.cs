@@ -26,7 +26,7 @@ internal sealed class LogoutCommand : CliCommand
         await using var client = call.Connect(context);
         try
         {
-            await client.Identities.Api.RevokeSessionAsync(new() { Id = session.Id }, cancellationToken: stop);
+            await client.Identities.RevokeSessionAsync(new() { Id = session.Id }, cancellationToken: stop);
         }
         catch (ConcordServerException error)
             when (ServerErrors.RefusesToken(error) || error.Status == StatusCode.NotFound)

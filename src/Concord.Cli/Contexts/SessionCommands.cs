@@ -32,10 +32,7 @@ internal static class SessionCommands
                 [("ID", "The session")],
                 static async (call, names, stop) =>
                 {
-                    await call.Client.Identities.Api.RevokeSessionAsync(
-                        new() { Id = names[0] },
-                        cancellationToken: stop
-                    );
+                    await call.Client.Identities.RevokeSessionAsync(new() { Id = names[0] }, cancellationToken: stop);
                     var change = new MachineChanged(names[0], "revoked");
                     return AccessReport.Write(call, change, $"The session {names[0]} is revoked.");
                 }
@@ -44,7 +41,7 @@ internal static class SessionCommands
 
     private static async Task<ExitCode> ListAsync(Invocation call, CancellationToken stop)
     {
-        var found = await call.Client.Identities.Api.ListSessionsAsync(new(), cancellationToken: stop);
+        var found = await call.Client.Identities.ListSessionsAsync(new(), cancellationToken: stop);
         var sessions = found
             .Sessions.Select(static one => new SessionJson(
                 one.Id,

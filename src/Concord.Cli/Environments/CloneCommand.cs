@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Client.Configs;
 
 namespace Concord.Cli.Environments;
 
@@ -24,8 +23,14 @@ internal sealed class CloneCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var (from, to) = (Drafting.ScopeOf(call.Get(_from)), Drafting.ScopeOf(call.Get(_to)));
-        var options = new DraftingOptions { Author = call.Author, DryRun = call.Get(_dryRun) };
-        return Drafting.Report(call, await call.Client.Environments.CloneAsync(from, to, options, stop), options);
+        var request = new Protocol.V1.CloneScopeRequest
+        {
+            From = Drafting.ScopeOf(call.Get(_from)),
+            To = Drafting.ScopeOf(call.Get(_to)),
+            Author = call.Author,
+            DryRun = call.Get(_dryRun),
+        };
+        var drafted = await call.Client.Environments.CloneScopeAsync(request, cancellationToken: stop);
+        return Drafting.Report(call, drafted, request.DryRun);
     }
 }

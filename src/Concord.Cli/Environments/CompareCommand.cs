@@ -39,11 +39,22 @@ internal sealed class CompareCommand : CliCommand
             );
         }
 
-        var compared = await call.Client.Environments.CompareAsync(
-            targets.Select(static one => new ConfigurationScope(one.Application, one.Environment)),
-            names.SingleOrDefault(),
-            call.Get(_labels),
-            stop
+        var request = new Protocol.V1.CompareEnvironmentsRequest
+        {
+            Columns =
+            {
+                targets.Select(static one => new Protocol.V1.ScopeId
+                {
+                    Application = one.Application,
+                    Environment = one.Environment,
+                }),
+            },
+            Name = names.SingleOrDefault() ?? "",
+            Labels = { call.Get(_labels) ?? [] },
+            OnlyDifferent = true,
+        };
+        var compared = EnvironmentDifferences.Of(
+            await call.Client.Environments.CompareEnvironmentsAsync(request, cancellationToken: stop)
         );
         if (compared.Environments.FirstOrDefault(static one => one.Restricted) is { Name: var hidden })
         {

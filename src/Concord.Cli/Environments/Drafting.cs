@@ -2,6 +2,7 @@ using System.CommandLine;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Environments;
 
@@ -11,27 +12,32 @@ internal static class Drafting
     public static Option<bool> DryRunOption() =>
         new("--dry-run") { Description = "Show what would be drafted, write nothing" };
 
-    public static ConfigurationScope ScopeOf(string text) =>
+    public static V1.ScopeId ScopeOf(string text) =>
         text.Split('/') switch
         {
-            [[_, ..] application] => new(application),
-            [[_, ..] application, [_, ..] environment] => new(application, environment),
+            [[_, ..] application] => new() { Application = application },
+            [[_, ..] application, [_, ..] environment] => new()
+            {
+                Application = application,
+                Environment = environment,
+            },
             _ => throw new CommandException(ExitCode.Usage, $"'{text}' is not APP or APP/ENV."),
         };
 
-    public static string Words(SkipReason reason) =>
+    public static string Words(V1.StayReason reason) =>
         reason switch
         {
-            SkipReason.Secret => "secret",
-            SkipReason.EnvironmentKey => "belongs to the environment",
-            SkipReason.OnlyInTarget => "only the target sets it; name the key to remove it",
-            SkipReason.Imported => "comes from an import",
-            SkipReason.FlagOff => "the flag is off there; name it to switch it on",
+            V1.StayReason.Secret => "secret",
+            V1.StayReason.EnvironmentKey => "belongs to the environment",
+            V1.StayReason.OnlyInTarget => "only the target sets it; name the key to remove it",
+            V1.StayReason.Imported => "comes from an import",
+            V1.StayReason.FlagOff => "the flag is off there; name it to switch it on",
             _ => "",
         };
 
-    public static ExitCode Report(Invocation call, DraftedChanges drafted, DraftingOptions options)
+    public static ExitCode Report(Invocation call, V1.DraftedSettings response, bool isDryRun)
     {
+        var drafted = DraftedChanges.Of(response);
         foreach (var note in ImpactReport.Others(drafted.Impact, drafted.Notes))
         {
             call.ErrorScreen.Line(new Ink("note: ", Palette.Warning), Visible.Of(note));
@@ -63,7 +69,7 @@ internal static class Drafting
         );
         call.Screen.Line(
             drafted.Drafts.Count == 0 ? "No new drafts."
-            : options.DryRun ? $"Dry run: {ChangeList.Summary(diff)}. Nothing is written."
+            : isDryRun ? $"Dry run: {ChangeList.Summary(diff)}. Nothing is written."
             : $"Drafted: {ChangeList.Summary(diff)}. Next: concord config publish {targets} -m REASON"
                 + " (for an approval: concord review request)"
         );

@@ -32,17 +32,28 @@ internal sealed class EnvironmentKeysCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var (application, add, remove) = (call.Get(_application), call.Get(_add) ?? [], call.Get(_remove) ?? []);
-        var keys =
+        var edit = new Protocol.V1.EditEnvironmentKeysRequest
+        {
+            Application = application,
+            Add = { add },
+            Remove = { remove },
+            Author = call.Author,
+        };
+        var environments = call.Client.Environments;
+        var list =
             add.Length + remove.Length == 0
-                ? await call.Client.Environments.GetKeysAsync(application, stop)
-                : await call.Client.Environments.EditKeysAsync(application, add, remove, call.Author, stop);
+                ? await environments.GetEnvironmentKeysAsync(
+                    new() { Application = application },
+                    cancellationToken: stop
+                )
+                : await environments.EditEnvironmentKeysAsync(edit, cancellationToken: stop);
         if (call.WantsJson)
         {
-            call.WriteJson(new(keys), OutputJson.Pretty.EnvironmentKeysJson);
+            call.WriteJson(new(list.Keys), OutputJson.Pretty.EnvironmentKeysJson);
         }
         else
         {
-            call.Screen.Line(string.Join('\n', keys.Select(Visible.Of).DefaultIfEmpty("No key is marked.")));
+            call.Screen.Line(string.Join('\n', list.Keys.Select(Visible.Of).DefaultIfEmpty("No key is marked.")));
         }
 
         return ExitCode.Ok;

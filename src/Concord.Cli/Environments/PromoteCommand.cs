@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
-using Concord.Client.Configs;
 
 namespace Concord.Cli.Environments;
 
@@ -61,20 +60,18 @@ internal sealed class PromoteCommand : CliCommand
             );
         }
 
-        var options = new DraftingOptions
+        var request = new Protocol.V1.PromoteSettingsRequest
         {
+            Application = from.Application,
+            From = from.Environment,
+            To = to.Environment,
+            Name = name ?? "",
+            Keys = { call.GetOptional(_keys) ?? [] },
             Author = call.Author,
             DryRun = call.Get(_dryRun),
             Force = call.Get(_force),
         };
-        var drafted = await call.Client.Environments.PromoteAsync(
-            new(from.Application, from.Environment),
-            to.Environment,
-            name,
-            call.GetOptional(_keys) ?? [],
-            options,
-            stop
-        );
-        return Drafting.Report(call, drafted, options);
+        var drafted = await call.Client.Environments.PromoteSettingsAsync(request, cancellationToken: stop);
+        return Drafting.Report(call, drafted, request.DryRun);
     }
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Concord.Cli.Output;
-using Concord.Client.Configs;
 
 namespace Concord.Cli.Environments;
 
@@ -26,13 +25,14 @@ internal sealed class RestoreCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var options = new DraftingOptions
+        var request = new Protocol.V1.ChangeScopeRequest
         {
+            Scope = Drafting.ScopeOf(call.Get(_scope)),
             Author = call.Author,
             DryRun = call.Get(_dryRun),
             Force = call.Get(_force),
         };
-        var drafted = await call.Client.Environments.RestoreAsync(Drafting.ScopeOf(call.Get(_scope)), options, stop);
-        return Drafting.Report(call, drafted, options);
+        var drafted = await call.Client.Environments.RestoreScopeAsync(request, cancellationToken: stop);
+        return Drafting.Report(call, drafted, request.DryRun);
     }
 }

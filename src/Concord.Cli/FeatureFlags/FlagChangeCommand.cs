@@ -2,13 +2,13 @@ using System.CommandLine;
 using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
-using Concord.Client.FeatureFlags;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.FeatureFlags;
 
 /// <param name="Release">Null for a draft, and if nothing had to change.</param>
 internal sealed record FlagChangedJson(
-    FlagDetails? Flag,
+    FlagJson? Flag,
     bool Created,
     long? Release,
     bool Drafted,
@@ -22,7 +22,7 @@ internal sealed class FlagChangeCommand : CliCommand
     private readonly Argument<ConfigurationPath> _path = FlagCommands.Path();
     private readonly Argument<string> _flag = new("FLAG") { Description = "The flag, such as new-checkout" };
     private readonly FlagOptions? _definition;
-    private readonly PublishArguments _publish = new([Protocol.V1.Harms.LockOut], needsMessage: false);
+    private readonly PublishArguments _publish = new([V1.Harms.LockOut], needsMessage: false);
     private readonly Option<bool> _draft = new("--draft")
     {
         Description = "Only save a draft, for a review or a rollout",
@@ -46,23 +46,35 @@ internal sealed class FlagChangeCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var (path, options) = (call.Get(_path), _publish.Options(call));
-        var change = new FlagChange(call.Get(_flag))
+        var change = new V1.ChangeFlagRequest
         {
+            Id = path.ToMessage(),
+            Flag = new() { Name = call.Get(_flag), Enabled = Name == "on" },
             Author = options.Author,
             Message = options.Message,
             DryRun = options.DryRun,
             Emergency = options.Emergency,
-            Enabled = Name is "on" or "off" ? Name == "on" : null,
             Remove = Name == "delete",
-            AsDraft = call.Get(_draft) && !options.DryRun,
+            Draft = call.Get(_draft) && !options.DryRun,
         };
-        change = _definition?.ApplyTo(change, call) ?? change;
+        if (Name is "on" or "off")
+        {
+            change.Fields.Add("enabled");
+        }
+
+        _definition?.ApplyTo(change, call);
         var result = await _publish.SendAsync(
             call,
-            given => call.Client.Flags.ChangeAsync(path, change with { Confirm = given.Confirm }, stop),
+            given =>
+                call.Client.Flags.ChangeFlagAsync(
+                    new(change) { Confirm = { given.Confirm } },
+                    cancellationToken: stop
+                ).ResponseAsync,
             stop
         );
-        var (flag, created, release, draft) = result;
+        var flag = result.Flag is null ? null : new FlagJson(result.Flag);
+        var (created, release, draft) = (result.Created, result.Release?.ToRecord(), result.Draft?.ToRecord());
+        var overlays = result.Overlays.Select(ConfigsMapping.ToRecord).ToList();
         PublishReport.Warn(
             call,
             result.AbortedRollouts.Select(static one => $"Rollout {one} is aborted, because it changes this flag.")
@@ -96,18 +108,18 @@ internal sealed class FlagChangeCommand : CliCommand
             : $"off (audience: {flag.Audience})";
         call.Screen.Line(
             $"{outcome}: {(created ? "the new flag " : "")}",
-            Ink.Strong(Visible.Of(flag?.Name ?? change.Name)),
+            Ink.Strong(Visible.Of(flag?.Name ?? change.Flag.Name)),
             $" {(draft is not null || release is { DryRun: true } ? "would be" : "is")} {Visible.Of(state)}",
             change.Remove && flag is not null ? $", as inherited from {flag.Source}." : "."
         );
-        WriteOff(call.Screen, result);
+        WriteOff(call.Screen, flag, overlays);
         if (release is { DryRun: true })
         {
             ChangeList.Write(call.Screen, release.Diff);
         }
         else if (draft is not null)
         {
-            var paths = string.Join(' ', result.Overlays.Prepend(draft.Path));
+            var paths = string.Join(' ', overlays.Prepend(draft.Path));
             call.Screen.Hint($"Publish it, or ask for a review:  concord review request {paths} -m 'why'");
         }
 
@@ -115,15 +127,15 @@ internal sealed class FlagChangeCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    private static void WriteOff(Screen screen, FlagChangeResult result)
+    private static void WriteOff(Screen screen, FlagJson? flag, List<ConfigurationPath> overlays)
     {
-        if (result.Overlays.Count > 0)
+        if (overlays.Count > 0)
         {
-            screen.Line(Visible.Of($"That includes {string.Join(", ", result.Overlays)}."));
+            screen.Line(Visible.Of($"That includes {string.Join(", ", overlays)}."));
         }
 
         if (
-            result.Flag is { Enabled: false } flag
+            flag is { Enabled: false }
             && flag.Variants.FirstOrDefault(one => one.Name == flag.DefaultVariant) is { } variant
         )
         {

@@ -45,20 +45,21 @@ internal sealed class FlagEvalCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var results = await call.Client.Flags.EvaluateAsync(
-            call.Get(_path),
-            call.GetOptional(_flag) ?? "",
-            call.Get(_user)!,
-            call.Get(_groups) ?? [],
-            stop
-        );
+        var request = new Protocol.V1.EvaluateFlagsRequest
+        {
+            Id = call.Get(_path).ToMessage(),
+            Flag = call.GetOptional(_flag) ?? "",
+            User = call.Get(_user)!,
+            Groups = { call.Get(_groups) ?? [] },
+        };
+        var results = (await call.Client.Flags.EvaluateFlagsAsync(request, cancellationToken: stop)).Results;
         if (call.WantsJson)
         {
             var flags = results.Select(static one => new FlagResultJson(
                 one.Name,
                 one.Enabled,
-                one.Variant,
-                JsonNode.Parse(one.Value ?? "null"),
+                Json.Optional(one.Variant),
+                JsonNode.Parse(Json.Optional(one.Value) ?? "null"),
                 one.Explanation
             ));
             call.WriteJson(new([.. flags]), OutputJson.Pretty.FlagResultsJson);
@@ -72,18 +73,13 @@ internal sealed class FlagEvalCommand : CliCommand
             var table = new TableView(new("FLAG"), new("RESULT"), new("VALUE"), new("WHY"));
             foreach (var one in results)
             {
-                var state = one.Value is null ? new("error", Palette.Problem) : FlagCommands.State(one.Enabled);
-                table.Row(
-                    Ink.Strong(Visible.Of(one.Name)),
-                    state,
-                    Visible.Of(one.Value ?? ""),
-                    Visible.Of(one.Explanation)
-                );
+                var state = one.Value.Length == 0 ? new("error", Palette.Problem) : FlagCommands.State(one.Enabled);
+                table.Row(Ink.Strong(Visible.Of(one.Name)), state, Visible.Of(one.Value), Visible.Of(one.Explanation));
             }
 
             call.Screen.Table(table);
         }
 
-        return results.Any(static one => one.Value is null) ? ExitCode.Failure : ExitCode.Ok;
+        return results.Any(static one => one.Value.Length == 0) ? ExitCode.Failure : ExitCode.Ok;
     }
 }

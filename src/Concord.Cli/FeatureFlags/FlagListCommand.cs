@@ -23,10 +23,11 @@ internal sealed class FlagListCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var path = call.Get(_path);
-        var list = await call.Client.Flags.ListAsync(path, stop);
+        var list = await call.Client.Flags.ListFlagsAsync(new() { Id = path.ToMessage() }, cancellationToken: stop);
         if (call.WantsJson)
         {
-            call.WriteJson(list, OutputJson.Pretty.FlagList);
+            FlagJson[] flags = [.. list.Flags.Select(static one => new FlagJson(one))];
+            call.WriteJson(new(flags, list.Ignored, list.Release), OutputJson.Pretty.FlagList);
             return ExitCode.Ok;
         }
 
@@ -64,7 +65,7 @@ internal sealed class FlagListCommand : CliCommand
         PublishReport.Warn(
             call,
             from one in list.Flags
-            where one.Problem is not null
+            where one.Problem.Length > 0
             select $"{one.Name}: {one.Problem}"
         );
         if (list.Ignored.Count > 0)

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Concord.Client.FeatureFlags;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.FeatureFlags;
 
@@ -20,7 +20,7 @@ internal sealed class FlagOptions
         Description = "Users who always get it. Each list replaces the present one, and '' clears it",
         CustomParser = FlagCommands.Items,
     };
-    private readonly Option<FlagGroup[]> _groups = new("--groups")
+    private readonly Option<FlagInfo.Types.Group[]> _groups = new("--groups")
     {
         HelpName = "GROUP[=PERCENT],…",
         Description = "Groups that get it, wholly or in part",
@@ -32,7 +32,7 @@ internal sealed class FlagOptions
         Description = "Users who never get it",
         CustomParser = FlagCommands.Items,
     };
-    private readonly Option<FlagVariant[]> _variants = new("--variant")
+    private readonly Option<FlagInfo.Types.Variant[]> _variants = new("--variant")
     {
         HelpName = "NAME=PERCENT[:VALUE]",
         Description =
@@ -63,36 +63,49 @@ internal sealed class FlagOptions
             command.Add
         );
 
-    public FlagChange ApplyTo(FlagChange change, Invocation call)
+    /// <summary>A field whose option is not given stays as it is.</summary>
+    public void ApplyTo(ChangeFlagRequest request, Invocation call)
     {
-        return change with
-        {
-            Create = true,
-            Percent = call.Get(_percent),
-            Users = Given(_users),
-            Groups = Given(_groups),
-            ExcludedUsers = Given(_excluded),
-            Variants = Given(_variants),
-            DefaultVariant = call.Get(_default),
-            Description = call.Get(_description),
-            Owner = call.Get(_owner),
-        };
+        var flag = request.Flag;
+        request.Create = true;
+        Take(_description, "description", value => flag.Description = value);
+        Take(_owner, "owner", value => flag.Owner = value);
+        Take(_percent, "percent", value => flag.Percent = value ?? 0);
+        Take(_users, "users", flag.Users.AddRange);
+        Take(_groups, "groups", flag.Groups.AddRange);
+        Take(_excluded, "excluded_users", flag.ExcludedUsers.AddRange);
+        Take(_variants, "variants", flag.Variants.AddRange);
+        Take(_default, "default_variant", value => flag.DefaultVariant = value);
 
-        T[]? Given<T>(Option<T[]> option) => call.Parsed.GetResult(option) is null ? null : call.Get(option);
+        void Take<T>(Option<T> option, string field, Action<T> set)
+        {
+            if (call.Parsed.GetResult(option) is not null && call.Get(option) is { } value)
+            {
+                request.Fields.Add(field);
+                set(value);
+            }
+        }
     }
 
-    private static FlagGroup Group(ArgumentResult result, string text) =>
-        text.LastIndexOf('=') is >= 0 and var at ? new(text[..at], Percent(result, text[(at + 1)..])) : new(text, 100);
+    private static FlagInfo.Types.Group Group(ArgumentResult result, string text) =>
+        text.LastIndexOf('=') is >= 0 and var at
+            ? new() { Name = text[..at], Percent = Percent(result, text[(at + 1)..]) }
+            : new() { Name = text, Percent = 100 };
 
-    private static FlagVariant Variant(ArgumentResult result, string text)
+    private static FlagInfo.Types.Variant Variant(ArgumentResult result, string text)
     {
         if (text.Split('=', 2) is [var name, var rest] && rest.Split(':', 2) is var parts)
         {
-            return new(name, Percent(result, parts[0]), parts.ElementAtOrDefault(1) ?? "");
+            return new()
+            {
+                Name = name,
+                Percent = Percent(result, parts[0]),
+                Value = parts.ElementAtOrDefault(1) ?? "",
+            };
         }
 
         result.AddError($"--variant is '{text}': write NAME=PERCENT[:VALUE], such as large=50:24");
-        return new(text, 0, "");
+        return new();
     }
 
     private static double Percent(ArgumentResult result, string text)

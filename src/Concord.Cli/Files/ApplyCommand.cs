@@ -4,6 +4,7 @@ using Concord.Cli.Config;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
+using ApplyConfigsRequest = Concord.Protocol.V1.ApplyConfigsRequest;
 using Harms = Concord.Protocol.V1.Harms;
 
 namespace Concord.Cli.Files;
@@ -57,7 +58,7 @@ internal sealed class ApplyCommand : CliCommand
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
         var directory = _access.Read(call, call.Get(_directory));
-        var options = new ApplyOptions
+        var options = new ApplyConfigsRequest
         {
             Author = call.Author,
             Message = call.Get(_message)!,
@@ -149,7 +150,7 @@ internal sealed class ApplyCommand : CliCommand
     private static async Task CheckAsync(
         Invocation call,
         ConfigDirectory directory,
-        ApplyOptions options,
+        ApplyConfigsRequest options,
         AccessPlan access,
         CancellationToken stop
     )
@@ -163,7 +164,7 @@ internal sealed class ApplyCommand : CliCommand
             );
         }
 
-        var plan = await PlanCommand.RequestAsync(call, directory, options with { DryRun = true }, stop);
+        var plan = await PlanCommand.RequestAsync(call, directory, new(options) { DryRun = true }, stop);
         if (plan.Drift.Count + access.Drift.Count > 0 && !options.Force)
         {
             PlanReport.Write(call, plan, access);
@@ -184,7 +185,7 @@ internal sealed class ApplyCommand : CliCommand
     private async Task<ApplyResult> PublishAsync(
         Invocation call,
         ConfigDirectory directory,
-        ApplyOptions options,
+        ApplyConfigsRequest options,
         AccessPlan? access,
         CancellationToken stop
     )
@@ -193,14 +194,14 @@ internal sealed class ApplyCommand : CliCommand
         {
             return await _confirm.SendAsync(
                 call,
-                given => PlanCommand.RequestAsync(call, directory, options with { Confirm = given.Words }, stop),
+                given => PlanCommand.RequestAsync(call, directory, new(options) { Confirm = { given.Words } }, stop),
                 stop
             );
         }
         catch (ConcordServerException drift) when (drift.Detail.Field == "force" && access?.Changes.Count is null or 0)
         {
             // The plan has the keys and the reasons.
-            var plan = await PlanCommand.RequestAsync(call, directory, options with { DryRun = true }, stop);
+            var plan = await PlanCommand.RequestAsync(call, directory, new(options) { DryRun = true }, stop);
             PlanReport.Write(call, plan, access);
             throw;
         }

@@ -7,6 +7,7 @@ using Concord.Cli.Errors;
 using Concord.Client.Configs;
 using Concord.Documents.Model;
 using Concord.Shared.Text;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Files;
 
@@ -45,11 +46,9 @@ internal sealed class ConfigDirectory
                 .. found,
                 .. manifest
                     .ExceptBy(found.Select(static one => one.Name), static one => one.Key)
-                    .Select(static one => new ApplicationFiles(
-                        one.Key,
-                        new Dictionary<ConfigurationPath, ConfigurationDocument>()
-                    )
+                    .Select(static one => new V1.ApplicationBundle
                     {
+                        Name = one.Key,
                         Stamp = one.Value.Exported ?? "",
                     }),
             ];
@@ -79,7 +78,7 @@ internal sealed class ConfigDirectory
         }
     }
 
-    public IReadOnlyList<ApplicationFiles> Applications { get; }
+    public IReadOnlyList<V1.ApplicationBundle> Applications { get; }
 
     /// <summary>Null without access files.</summary>
     public AccessSet? Access { get; }
@@ -111,11 +110,11 @@ internal sealed class ConfigDirectory
             )
             .Order(StringComparer.Ordinal);
 
-    private ApplicationFiles Read(string folder, SortedDictionary<string, ManifestEntry> manifest)
+    private V1.ApplicationBundle Read(string folder, SortedDictionary<string, ManifestEntry> manifest)
     {
         var name = Path.GetFileName(folder).ToLowerInvariant();
         var entry = manifest.GetValueOrDefault(name) ?? new();
-        var documents = new Dictionary<ConfigurationPath, ConfigurationDocument>();
+        var application = new V1.ApplicationBundle { Name = name, Stamp = entry.Exported ?? "" };
         var schema = Path.Join(folder, SchemaFile);
         foreach (var environment in Entries(folder).Where(one => one != schema))
         {
@@ -137,18 +136,22 @@ internal sealed class ConfigDirectory
                 }
 
                 var references = entry.References?.GetValueOrDefault($"{path.Environment}/{path.LocalName}");
-                documents.Add(
-                    path,
-                    new(format, text) { KeepsReferences = references is null ? null : references == "keep" }
+                var document = new ConfigurationDocument(format, text)
+                {
+                    KeepsReferences = references is null ? null : references == "keep",
+                };
+                application.Documents.Add(
+                    new V1.BundledDocument { Id = path.ToMessage(), Document = document.ToMessage() }
                 );
             }
         }
 
-        return new(name, documents)
+        if (File.Exists(schema))
         {
-            Schema = File.Exists(schema) ? ReadText(schema, DocumentFormat.Json) : null,
-            Stamp = entry.Exported ?? "",
-        };
+            application.Schema = ReadText(schema, DocumentFormat.Json);
+        }
+
+        return application;
     }
 
     private static ConfigurationPath PathOf(string application, string environment, string file)

@@ -2,6 +2,7 @@ using Concord.Cli.AccessFiles;
 using Concord.Cli.Output;
 using Concord.Client.Configs;
 using Concord.Documents.Model;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Files;
 
@@ -21,10 +22,9 @@ internal sealed class DirectoryExport(string root)
         CancellationToken stop
     )
     {
-        var export = await call.PatientClient.Bulk.ExportAsync(
-            application is null ? [] : [application],
-            withDrafts: false,
-            stop
+        var export = await call.PatientClient.Bulk.ExportConfigsAsync(
+            new() { Applications = { application is null ? [] : [application] } },
+            cancellationToken: stop
         );
         if (export.Applications.Count == 0 && !withAccess)
         {
@@ -51,7 +51,7 @@ internal sealed class DirectoryExport(string root)
     }
 
     private ExportedDirectory Write(
-        ConfigurationExport export,
+        V1.ExportConfigsResponse export,
         string? access,
         SortedDictionary<string, string>? stamps
     )
@@ -69,7 +69,7 @@ internal sealed class DirectoryExport(string root)
                 manifest.Applications[application.Name] = Write(application);
             }
 
-            export.Deleted.SelectMany(FilesOf).ToList().ForEach(Remove);
+            export.Deleted.SelectMany(id => FilesOf(id.ToRecord())).ToList().ForEach(Remove);
             if (access is not null)
             {
                 Save(Path.Join(root, AccessReader.FileName), access);
@@ -86,11 +86,12 @@ internal sealed class DirectoryExport(string root)
         }
     }
 
-    private ManifestEntry Write(ApplicationFiles application)
+    private ManifestEntry Write(V1.ApplicationBundle application)
     {
         var references = new Dictionary<string, string>();
-        foreach (var (path, document) in application.Documents)
+        foreach (var bundled in application.Documents)
         {
+            var (path, document) = (bundled.Id.ToRecord(), bundled.Document.ToRecord());
             var present = FilesOf(path);
             var file = present.Find(one => DocumentFormats.FromExtension(Path.GetExtension(one)) == document.Format)
                 ?? Path.Join(
@@ -105,9 +106,9 @@ internal sealed class DirectoryExport(string root)
             }
         }
 
-        if (application.Schema is { } schema)
+        if (application.HasSchema)
         {
-            Save(Path.Join(Folder(application.Name), ConfigDirectory.SchemaFile), schema);
+            Save(Path.Join(Folder(application.Name), ConfigDirectory.SchemaFile), application.Schema);
         }
 
         return new(application.Stamp, references.Count > 0 ? references : null);

@@ -3,7 +3,7 @@ using Concord.Cli.AccessFiles;
 using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client;
-using Concord.Client.Configs;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Files;
 
@@ -27,14 +27,7 @@ internal sealed class PlanCommand : CliCommand
         Add(new OutputOption(OutputFormat.Table, OutputFormat.Json, OutputFormat.Markdown));
     }
 
-    public static ApplyResult NoSettings { get; } =
-        new()
-        {
-            Items = [],
-            Drift = [],
-            Unmanaged = [],
-            Warnings = [],
-        };
+    public static ApplyResult NoSettings { get; } = ApplyResult.Of(new());
 
     public override IReadOnlyList<string> Examples { get; } =
     ["concord plan ./config --exit-code", "concord plan ./config -o markdown"];
@@ -49,7 +42,7 @@ internal sealed class PlanCommand : CliCommand
     public static async Task<ApplyResult> RequestAsync(
         Invocation call,
         ConfigDirectory directory,
-        ApplyOptions options,
+        ApplyConfigsRequest options,
         CancellationToken stop
     )
     {
@@ -65,7 +58,8 @@ internal sealed class PlanCommand : CliCommand
 
         try
         {
-            return await call.PatientClient.Bulk.ApplyAsync(directory.Applications, options, stop);
+            var request = new ApplyConfigsRequest(options) { Applications = { directory.Applications } };
+            return ApplyResult.Of(await call.PatientClient.Bulk.ApplyConfigsAsync(request, cancellationToken: stop));
         }
         catch (ConcordServerException refused)
         {
@@ -76,7 +70,7 @@ internal sealed class PlanCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var options = new ApplyOptions
+        var options = new ApplyConfigsRequest
         {
             Author = call.Author,
             DryRun = true,

@@ -6,6 +6,7 @@ using Concord.Client.Configs;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using Bulk = Concord.Configuration.Bulk;
+using V1 = Concord.Protocol.V1;
 
 namespace Concord.Cli.Files;
 
@@ -31,7 +32,7 @@ internal sealed class ValidateCommand : CliCommand
             .. directory.Applications.Select(static one => new Bulk.ApplicationFiles(
                 one.Name,
                 [.. one.Documents.Select(FileOf)],
-                one.Schema,
+                one.HasSchema ? one.Schema : null,
                 one.Stamp
             )),
         ]);
@@ -53,10 +54,16 @@ internal sealed class ValidateCommand : CliCommand
         return Task.FromResult(errors.Count == 0 ? ExitCode.Ok : ExitCode.Usage);
     }
 
-    private static Bulk.ConfigFile FileOf(KeyValuePair<ConfigurationPath, ConfigurationDocument> one) =>
+    private static Bulk.ConfigFile FileOf(V1.BundledDocument one) =>
         new(
-            ConfigPath.Parse(one.Key.ToString()),
-            new((ConfigFormat)one.Value.Format, one.Value.Content) { KeepsReferences = one.Value.KeepsReferences }
+            ConfigPath.Parse(one.Id.ToRecord().ToString()),
+            new((ConfigFormat)one.Document.Format, one.Document.Content)
+            {
+                KeepsReferences =
+                    one.Document.References == V1.References.Unspecified
+                        ? null
+                        : one.Document.References == V1.References.Keep,
+            }
         );
 
     private static ErrorReport Report(ConfigError error) =>

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text;
 using Concord.Cli.Output;
+using Google.Protobuf;
+using Grpc.Core;
 
 namespace Concord.Cli.Members;
 
@@ -34,10 +36,10 @@ internal sealed class EventSendCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        await call.Client.Members.SendEventAsync(
-            call.Get(_name),
-            Encoding.UTF8.GetBytes(call.GetOptional(_payload) ?? ""),
-            stop
+        var payload = ByteString.CopyFromUtf8(call.GetOptional(_payload) ?? "");
+        await call.Client.Gossip.SendEventAsync(
+            new() { Name = call.Get(_name), Payload = payload },
+            cancellationToken: stop
         );
         return ExitCode.Ok;
     }
@@ -71,9 +73,13 @@ internal sealed class EventWatchCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        await foreach (
-            var told in call.Client.Members.WatchEventsAsync(call.GetOptional(_names), cancellationToken: stop)
-        )
+        using var watch = call.Client.Gossip.WatchEvents(
+            new() { Names = { call.GetOptional(_names) ?? [] } },
+            cancellationToken: stop
+        );
+
+        // The first message only confirms that the watch has begun.
+        await foreach (var told in watch.ResponseStream.ReadAllAsync(stop).Skip(1))
         {
             var text = TextOf(told.Payload.Span);
             if (call.WantsJson)

@@ -1,5 +1,5 @@
 using Concord.Cli.Output;
-using Concord.Client.Members;
+using Concord.Protocol.V1;
 using Spectre.Console;
 
 namespace Concord.Cli.Members;
@@ -14,7 +14,7 @@ internal sealed class GossipMembersCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var group = await call.Client.Members.ListAsync(stop);
+        var group = await call.Client.Gossip.ListGossipMembersAsync(new(), cancellationToken: stop);
         if (call.WantsJson)
         {
             call.WriteJson(GossipGroupJson.Of(group), OutputJson.Pretty.GossipGroupJson);
@@ -42,9 +42,7 @@ internal sealed class GossipMembersCommand : CliCommand
         }
 
         call.Screen.Table(table);
-        call.Screen.Line(
-            Ink.Dim($"As {Visible.Of(group.From)} sees it{(group.IsEncrypted ? "" : "; not encrypted")}.")
-        );
+        call.Screen.Line(Ink.Dim($"As {Visible.Of(group.From)} sees it{(group.Encrypted ? "" : "; not encrypted")}."));
         return ExitCode.Ok;
     }
 

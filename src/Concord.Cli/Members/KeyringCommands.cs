@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Concord.Cli.Access;
 using Concord.Cli.Output;
-using Concord.Client.Members;
 using Concord.Members.Keys;
+using Concord.Protocol.V1;
+using Google.Protobuf;
+using KeyringOperation = Concord.Protocol.V1.KeyringOperation;
 
 namespace Concord.Cli.Members;
 
@@ -19,21 +21,37 @@ internal static class KeyringCommands
                 "concord keyring use 5d41402abc4b2a76",
                 "Make every member encrypt with a key that all of them have.",
                 [("FINGERPRINT", "Fingerprint of a key that all members have")],
-                static async (call, names, stop) =>
-                    Report(call, names[0], await call.Client.Members.UseKeyAsync(names[0], stop))
+                static (call, names, stop) =>
+                    ChangeAsync(
+                        call,
+                        new() { Operation = KeyringOperation.Use, Fingerprint = names[0] },
+                        names[0],
+                        stop
+                    )
             ),
             new PlainCommand(
                 "concord keyring remove 5d41402abc4b2a76",
                 "Remove a key from every member.",
                 [("FINGERPRINT", "Fingerprint of a key that no member uses")],
-                static async (call, names, stop) =>
-                    Report(call, names[0], await call.Client.Members.RemoveKeyAsync(names[0], stop))
+                static (call, names, stop) =>
+                    ChangeAsync(
+                        call,
+                        new() { Operation = KeyringOperation.Remove, Fingerprint = names[0] },
+                        names[0],
+                        stop
+                    )
             )
         );
 
     /// <summary>Prints the answers of all members. Returns a failure if a member has not made the change.</summary>
-    public static ExitCode Report(Invocation call, string? fingerprint, IReadOnlyList<MemberKeyring> answers)
+    public static async Task<ExitCode> ChangeAsync(
+        Invocation call,
+        ChangeKeyringRequest request,
+        string? fingerprint,
+        CancellationToken stop
+    )
     {
+        var answers = (await call.Client.Gossip.ChangeKeyringAsync(request, cancellationToken: stop)).Members;
         var isDone = answers.All(static one => one.Error.Length == 0);
         if (call.WantsJson)
         {
@@ -125,8 +143,8 @@ internal sealed class KeyringListCommand : CliCommand
 
     public override IReadOnlyList<string> Examples { get; } = ["concord keyring list"];
 
-    protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop) =>
-        KeyringCommands.Report(call, null, await call.Client.Members.ListKeysAsync(stop));
+    protected override Task<ExitCode> RunAsync(Invocation call, CancellationToken stop) =>
+        KeyringCommands.ChangeAsync(call, new() { Operation = KeyringOperation.List }, null, stop);
 }
 
 internal sealed class KeyringAddCommand : CliCommand
@@ -160,11 +178,12 @@ internal sealed class KeyringAddCommand : CliCommand
             throw new CommandException(ExitCode.Usage, error.Message, "Leave KEY out to make a new key.");
         }
 
-        var exitCode = KeyringCommands.Report(
-            call,
-            key.Fingerprint,
-            await call.Client.Members.AddKeyAsync(Convert.FromBase64String(key.Text), stop)
-        );
+        var request = new ChangeKeyringRequest
+        {
+            Operation = KeyringOperation.Add,
+            Key = ByteString.FromBase64(key.Text),
+        };
+        var exitCode = await KeyringCommands.ChangeAsync(call, request, key.Fingerprint, stop);
         if (exitCode == ExitCode.Ok && !call.WantsJson)
         {
             call.Screen.Hint($"Encrypt with it: concord keyring use {key.Fingerprint}");

@@ -1,4 +1,5 @@
-using Concord.Client.Members;
+using Concord.Cli.Output;
+using Concord.Protocol.V1;
 
 namespace Concord.Cli.Members;
 
@@ -10,11 +11,11 @@ internal sealed record GossipGroupJson(
     IReadOnlyList<GossipMemberJson> Members
 )
 {
-    public static GossipGroupJson Of(GossipGroup group) =>
+    public static GossipGroupJson Of(ListGossipMembersResponse group) =>
         new(
             group.From,
             Cluster.MemberArguments.Hex(group.ClusterId),
-            group.IsEncrypted,
+            group.Encrypted,
             [.. group.Members.Select(GossipMemberJson.Of)]
         );
 }
@@ -34,11 +35,11 @@ internal sealed record GossipMemberJson(
         new(
             member.Name,
             Word(member.Status),
-            Set(member.Role),
-            Set(member.Id),
+            Json.Optional(member.Role),
+            Json.Optional(member.Id),
             member.Address,
-            Set(member.Zone),
-            Set(member.Version),
+            Json.Optional(member.Zone),
+            Json.Optional(member.Version),
             member.ClientUrls
         );
 
@@ -51,8 +52,6 @@ internal sealed record GossipMemberJson(
             GossipStatus.Left => "left",
             _ => "unknown",
         };
-
-    private static string? Set(string text) => text.Length > 0 ? text : null;
 }
 
 /// <param name="Payload">The payload, if it is text.</param>

@@ -12,6 +12,8 @@ using Concord.Migration.Model;
 using Concord.Migration.Planning;
 using Concord.Migration.Sources;
 using Concord.Protocol.V1;
+using BulkDraft = Concord.Protocol.V1.PutDraftsResponse.Types.Entry;
+using DraftEffect = Concord.Protocol.V1.PutDraftsResponse.Types.Effect;
 
 namespace Concord.Cli.Migrate;
 
@@ -174,7 +176,7 @@ internal sealed class MigrateCommand : CliCommand
 
         if (!call.Get(_force) && !call.Get(_dryRun) && drafts.Any(IsConflict))
         {
-            var paths = drafts.Where(IsConflict).Select(static one => one.Path.ToString());
+            var paths = drafts.Where(IsConflict).Select(static one => one.Id.ToRecord().ToString());
             throw new CommandException(
                 ExitCode.Conflict,
                 $"This would replace other content of {Some(paths)}.",
@@ -252,7 +254,7 @@ internal sealed class MigrateCommand : CliCommand
         if (!report.DryRun && drafts.Any(static one => one.Effect != DraftEffect.AlreadyPublished))
         {
             var made = await WriteAsync(call, plan, isDryRun: false, stop);
-            var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
+            var own = await DraftTargets.OwnAsync(call.PatientClient, call.Author, stop);
             report = report.WithNotesOnOwnDrafts(own, made) with
             {
                 PublishCommand = $"concord config publish --all -m 'Migrate from {call.Get(_from)}'",
@@ -372,27 +374,32 @@ internal sealed class MigrateCommand : CliCommand
         CancellationToken stop
     )
     {
-        var documents = plan.Documents.ToDictionary(
-            static one => one.Path.ToClient(),
-            static one => one.Document.ToClient() with { SecretKeys = [.. one.Secrets, .. one.Credentials] }
-        );
+        var documents = plan
+            .Documents.Select(static one => new Protocol.V1.BundledDocument
+            {
+                Id = one.Path.ToClient().ToMessage(),
+                Document = one.Document.ToClient().ToMessage(),
+                Secret = { one.Secrets, one.Credentials },
+            })
+            .ToList();
         using var progress = new Progress(call.Host, "Sending");
         progress.Show($"{documents.Count} documents");
-        var options = new DraftingOptions
+        var request = new Protocol.V1.PutDraftsRequest
         {
+            Documents = { documents },
             Author = call.Author,
             DryRun = isDryRun,
             Force = call.Get(_force),
         };
         try
         {
-            return await call.PatientClient.Bulk.PutDraftsAsync(documents, options, stop);
+            return (await call.PatientClient.Bulk.PutDraftsAsync(request, cancellationToken: stop)).Entries;
         }
         catch (ConcordServerException refused) when (refused.Code == "no_master_key")
         {
             var keys = documents.SelectMany(
-                static one => one.Value.SecretKeys!,
-                static (one, key) => $"{key} in {one.Key}"
+                static one => one.Secret,
+                static (one, key) => $"{key} in {one.Id.ToRecord()}"
             );
             throw new CommandException(
                 ServerErrors.ExitCodeOf(refused),

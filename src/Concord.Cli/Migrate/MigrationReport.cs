@@ -3,6 +3,8 @@ using Concord.Client.Configs;
 using Concord.Migration.Comparing;
 using Concord.Migration.Model;
 using Concord.Migration.Planning;
+using BulkDraft = Concord.Protocol.V1.PutDraftsResponse.Types.Entry;
+using DraftEffect = Concord.Protocol.V1.PutDraftsResponse.Types.Effect;
 
 namespace Concord.Cli.Migrate;
 
@@ -66,7 +68,7 @@ internal sealed record MigrationReport(
     {
         var documents = plan.Documents.Zip(drafts, (planned, draft) =>
             new MigratedDocument(
-                draft.Path,
+                draft.Id.ToRecord(),
                 JsonNamingPolicy.CamelCase.ConvertName(draft.Effect.ToString()),
                 planned.Sources,
                 [.. planned.Secrets, .. planned.Credentials],
@@ -90,7 +92,7 @@ internal sealed record MigrationReport(
                 .. placeholders,
                 .. drafts.SelectMany(
                     static one => one.Notes,
-                    static (one, note) => new Remark(one.Path.ToString(), note)
+                    static (one, note) => new Remark(one.Id.ToRecord().ToString(), note)
                 ),
             ]
         )
@@ -154,7 +156,7 @@ internal sealed record MigrationReport(
     {
         var migrated = drafts
             .Where(static one => one.Effect != DraftEffect.AlreadyPublished)
-            .Select(static one => one.Path)
+            .Select(static one => one.Id.ToRecord())
             .ToList();
         return this with
         {

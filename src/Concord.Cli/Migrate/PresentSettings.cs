@@ -17,16 +17,20 @@ internal sealed class PresentSettings(Dictionary<ConfigPath, ConfigDocument> doc
 
     public static async Task<PresentSettings> ReadAsync(Invocation call, CancellationToken stop)
     {
-        var present = await call.PatientClient.Bulk.ExportAsync([], withDrafts: true, stop);
+        var present = await call.PatientClient.Bulk.ExportConfigsAsync(
+            new() { WithDrafts = true },
+            cancellationToken: stop
+        );
 
         // The publish command leaves out the drafts of others.
-        var own = await call.PatientClient.Bulk.ListOwnDraftsAsync(call.Author, stop);
+        var own = await DraftTargets.OwnAsync(call.PatientClient, call.Author, stop);
         var drafted = present
-            .Drafts.IntersectBy(own, static one => one.Path)
+            .Drafts.Select(ConfigsMapping.ToRecord)
+            .IntersectBy(own, static one => one.Path)
             .Select(static one => (one.Path, one.Document));
         var published = present.Applications.SelectMany(
             static one => one.Documents,
-            static (_, one) => (Path: one.Key, Document: (ConfigurationDocument?)one.Value)
+            static (_, one) => (Path: one.Id.ToRecord(), Document: (ConfigurationDocument?)one.Document.ToRecord())
         );
         var documents = new Dictionary<ConfigPath, ConfigDocument>();
         foreach (var (path, document) in drafted.UnionBy(published, static one => one.Path))

@@ -13,6 +13,14 @@ internal static class Json
         writer.Write(JsonSerializer.Serialize(value, type));
         writer.Write('\n');
     }
+
+    /// <summary>Protobuf has an empty text for a missing value, whereas the output leaves the field out.</summary>
+    public static string? Optional(string text) => text.Length > 0 ? text : null;
+
+    public static long? Optional(long number) => number == 0 ? null : number;
+
+    public static DateTimeOffset? OptionalTime(long unixMs) =>
+        unixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
 }
 
 /// <summary>Writes a path as one string, in the form that every command accepts.</summary>

@@ -6,8 +6,10 @@ using Concord.Cli.Access;
 using Concord.Cli.Approvals;
 using Concord.Cli.Cluster;
 using Concord.Cli.Config;
+using Concord.Cli.Environments;
 using Concord.Cli.Errors;
 using Concord.Cli.FeatureFlags;
+using Concord.Cli.Files;
 using Concord.Cli.Kv;
 using Concord.Cli.Members;
 using Concord.Cli.Mirrors;
@@ -21,9 +23,7 @@ using Concord.Cli.Status;
 using Concord.Cli.Webhooks;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;
-using Concord.Client.FeatureFlags;
 using Concord.Client.Schemas;
-using Concord.Client.Secrets;
 using Concord.Connectors;
 
 namespace Concord.Cli.Output;
@@ -62,9 +62,9 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(ApplyResult))]
 [JsonSerializable(typeof(JsonNode))]
 [JsonSerializable(typeof(AccessFiles.AccessPlan))]
-[JsonSerializable(typeof(Environments.EnvironmentKeysJson))]
-[JsonSerializable(typeof(Files.ValidationJson))]
-[JsonSerializable(typeof(Files.ExportedDirectory))]
+[JsonSerializable(typeof(EnvironmentKeysJson))]
+[JsonSerializable(typeof(ValidationJson))]
+[JsonSerializable(typeof(ExportedDirectory))]
 [JsonSerializable(typeof(ShareList))]
 [JsonSerializable(typeof(ShareResult))]
 [JsonSerializable(typeof(InstanceList))]
@@ -126,7 +126,7 @@ namespace Concord.Cli.Output;
 [JsonSerializable(typeof(TokenList))]
 [JsonSerializable(typeof(TrustRuleList))]
 [JsonSerializable(typeof(GrantList))]
-[JsonSerializable(typeof(Client.Users.CallerIdentity))]
+[JsonSerializable(typeof(CallerIdentity))]
 [JsonSerializable(typeof(Access.UserDeleted))]
 [JsonSerializable(typeof(UserList))]
 [JsonSerializable(typeof(UserJson))]
@@ -158,7 +158,7 @@ internal sealed partial class OutputJson : JsonSerializerContext
                 new JsonStringEnumConverter<DocumentFormat>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<ChangeKind>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<SettingType>(JsonNamingPolicy.CamelCase),
-                new JsonStringEnumConverter<SkipReason>(JsonNamingPolicy.CamelCase),
+                new JsonStringEnumConverter<Protocol.V1.StayReason>(JsonNamingPolicy.CamelCase),
                 new JsonStringEnumConverter<ReleaseStatus>(JsonNamingPolicy.CamelCase),
             },
         };

@@ -48,7 +48,7 @@ internal sealed class DoctorCommand : CliCommand
     {
         try
         {
-            var cluster = new Protocol.V1.Cluster.ClusterClient(call.Client.Invoker);
+            var cluster = call.Client.Cluster;
             var facts = await cluster.GetFactsAsync(new(), cancellationToken: stop);
             return new(facts, ProductionChecks.Of(facts));
         }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Concord.Cli.Output;
-using Concord.Client.Secrets;
 using Concord.Configuration.Encryption;
 
 namespace Concord.Cli.Secrets;
@@ -41,7 +40,7 @@ internal sealed class SecretsStatusCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var status = await call.Client.Secrets.GetStatusAsync(stop);
+        var status = SecretsStatus.Of(await call.Client.SecretKeys.GetStatusAsync(new(), cancellationToken: stop));
         if (call.WantsJson)
         {
             call.WriteJson(status, OutputJson.Pretty.SecretsStatus);
@@ -127,8 +126,13 @@ internal sealed class SecretsRotateCommand : CliCommand
 
     protected override async Task<ExitCode> RunAsync(Invocation call, CancellationToken stop)
     {
-        var (secrets, time) = (call.Client.Secrets, call.Host.Time);
-        var status = await secrets.RotateAsync(call.Get(_masterKey), call.Get(_force), stop);
+        var (secrets, time) = (call.Client.SecretKeys, call.Host.Time);
+        var request = new Protocol.V1.RotateSecretsRequest
+        {
+            MasterKey = call.Get(_masterKey) ?? "",
+            Force = call.Get(_force),
+        };
+        var status = SecretsStatus.Of(await secrets.RotateAsync(request, cancellationToken: stop));
         var (done, advanced) = (0L, time.GetTimestamp());
         while (status.DataKeys is [_, .., var newest])
         {
@@ -146,7 +150,7 @@ internal sealed class SecretsRotateCommand : CliCommand
             }
 
             await Task.Delay(PollInterval, time, stop);
-            status = await secrets.GetStatusAsync(stop);
+            status = SecretsStatus.Of(await secrets.GetStatusAsync(new(), cancellationToken: stop));
         }
 
         if (call.WantsJson)

@@ -43,7 +43,9 @@ internal sealed class SecretsMarkCommand : CliCommand
         var deleted = keys.Except(present).ToList();
         if (deleted.Count > 0)
         {
-            PublishReport.Warn(call, await call.Client.Secrets.ProtectHistoryAsync(path, deleted, stop));
+            var request = new Protocol.V1.ProtectHistoryRequest { Id = path.ToMessage(), Keys = { deleted } };
+            var answer = await call.Client.SecretKeys.ProtectHistoryAsync(request, cancellationToken: stop);
+            PublishReport.Warn(call, answer.Warnings);
         }
 
         var draft =

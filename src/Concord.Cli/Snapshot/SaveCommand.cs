@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Concord.Cli.Cluster;
 using Concord.Cli.Output;
-using Concord.Client.Cluster;
 using Concord.Raft;
 using Concord.Storage;
 
@@ -100,7 +99,7 @@ internal sealed class SaveCommand : CliCommand
 
     private async Task<Saved> SaveAsync(Invocation call, SnapshotPath path, CancellationToken stop)
     {
-        using var download = await call.Client.Cluster.SaveSnapshotAsync(call.Get(_local), stop);
+        using var download = await SnapshotDownload.BeginAsync(call.Client, call.Get(_local), stop);
         var header = download.Header;
         var membership = MembershipCodec.Decode(header.Membership.Memory)
             ?? throw new CommandException(

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Concord.Client.Cluster;
 
 namespace Concord.Cli.Status;
 
@@ -22,20 +21,20 @@ internal sealed record ClusterStatus
         // Any member knows the names of all.
         var names = asked
             .SelectMany(one => one.Members)
-            .DistinctBy(member => member.Id)
-            .ToDictionary(member => member.Id, member => member.Name);
+            .DistinctBy(member => member.ID)
+            .ToDictionary(member => member.ID, member => member.Name);
         EndpointJson[] endpoints = [.. asked.Select(one => EndpointJson.Of(one, names))];
 
         // A member that is behind may still report what has been repaired since.
         var newest = asked
             .Where(one => one.Warnings is not null)
-            .OrderByDescending(one => one.Status!.Revision)
-            .DistinctBy(one => one.Status!.ClusterId)
+            .OrderByDescending(one => one.Status!.Header.Revision)
+            .DistinctBy(one => one.Status!.Header.ClusterId)
             .ToList();
         var versions = asked
             .Where(one => one.Versions is not null)
-            .OrderByDescending(one => one.Status!.AppliedIndex)
-            .DistinctBy(one => one.Status!.ClusterId)
+            .OrderByDescending(one => one.Status!.RaftAppliedIndex)
+            .DistinctBy(one => one.Status!.Header.ClusterId)
             .ToList();
         return new()
         {
@@ -46,6 +45,9 @@ internal sealed record ClusterStatus
         };
     }
 }
+
+/// <summary>Background work of the cluster that is failing.</summary>
+internal sealed record ClusterProblem(string Kind, string Name, string Summary, string Detail);
 
 /// <summary>If the endpoint did not answer, only the endpoint, the state and the problem are written.</summary>
 internal sealed record EndpointJson
@@ -106,34 +108,34 @@ internal sealed record EndpointJson
         return new()
         {
             Endpoint = endpoint,
-            State = status is { LeaderId: not 0, Errors.Count: 0 } ? "healthy" : "unhealthy",
+            State = status is { Leader: not 0, Errors.Count: 0 } ? "healthy" : "unhealthy",
             Version = status.Version,
-            ConcordVersion = status.ConcordVersion,
-            ClusterId = Hex(status.ClusterId),
-            MemberId = Hex(status.MemberId),
-            Member = NameOf(status.MemberId, names),
-            IsLeader = status.LeaderId == status.MemberId,
+            ConcordVersion = asked.ConcordVersion,
+            ClusterId = Hex(status.Header.ClusterId),
+            MemberId = Hex(status.Header.MemberId),
+            Member = NameOf(status.Header.MemberId, names),
+            IsLeader = status.Leader == status.Header.MemberId,
             IsLearner = status.IsLearner,
-            LeaderId = status.LeaderId == 0 ? null : Hex(status.LeaderId),
-            Leader = status.LeaderId == 0 ? null : NameOf(status.LeaderId, names),
-            Revision = status.Revision,
-            Term = status.Term,
-            AppliedIndex = status.AppliedIndex,
-            SizeBytes = status.SizeBytes,
-            SizeInUseBytes = status.SizeInUseBytes,
-            QuotaBytes = status.QuotaBytes == 0 ? null : status.QuotaBytes,
+            LeaderId = status.Leader == 0 ? null : Hex(status.Leader),
+            Leader = status.Leader == 0 ? null : NameOf(status.Leader, names),
+            Revision = status.Header.Revision,
+            Term = status.RaftTerm,
+            AppliedIndex = status.RaftAppliedIndex,
+            SizeBytes = status.DbSize,
+            SizeInUseBytes = status.DbSizeInUse,
+            QuotaBytes = status.DbSizeQuota == 0 ? null : status.DbSizeQuota,
             TookMilliseconds = Math.Round(asked.Took.TotalMilliseconds, 1),
             Problems = ProblemsOf(status, names),
         };
     }
 
-    private static string[]? ProblemsOf(MemberStatus status, IReadOnlyDictionary<ulong, string> names)
+    private static string[]? ProblemsOf(Protocol.Etcd.StatusResponse status, IReadOnlyDictionary<ulong, string> names)
     {
         string[] problems =
         [
             .. status.Errors.Select(error => ServerProblem.Of(error, member => NameOf(member, names))),
         ];
-        if (problems.Length == 0 && status.LeaderId == 0)
+        if (problems.Length == 0 && status.Leader == 0)
         {
             problems = ["it knows no leader"];
         }

@@ -23,8 +23,7 @@ internal sealed record ClusterVersions(
     {
         try
         {
-            var cluster = new Protocol.V1.Cluster.ClusterClient(client.Invoker);
-            var told = await cluster.GetVersionsAsync(new(), cancellationToken: stop);
+            var told = await client.Cluster.GetVersionsAsync(new(), cancellationToken: stop);
             return new(
                 [.. told.Members.Select(Of).OrderBy(static member => member.Name, StringComparer.Ordinal)],
                 told.UpgradesTo,

@@ -1,19 +1,22 @@
 using System.Diagnostics;
 using Concord.Cli.Errors;
 using Concord.Client;
-using Concord.Client.Cluster;
+using Concord.Protocol.Etcd;
 
 namespace Concord.Cli.Status;
 
 /// <summary>What one endpoint answered, or why it did not.</summary>
 internal sealed record EndpointStatus(
     Uri Endpoint,
-    MemberStatus? Status,
+    StatusResponse? Status,
     IReadOnlyList<Member> Members,
     TimeSpan Took,
     string? Problem
 )
 {
+    /// <summary>Null if the server does not report it; etcd does not.</summary>
+    public string? ConcordVersion { get; init; }
+
     /// <summary>What to do about it; empty if the problem says that itself.</summary>
     public string Remedy { get; init; } = "";
 
@@ -41,14 +44,16 @@ internal sealed record EndpointStatus(
         try
         {
             // The first call connects; the second one shows how long later calls take.
-            var members = await client.Cluster.ListMembersAsync(stop);
+            var members = (await client.EtcdCluster.MemberListAsync(new(), cancellationToken: stop)).Members;
             var started = Stopwatch.GetTimestamp();
-            var status = await client.Cluster.GetStatusAsync(stop);
+            using var asking = client.Maintenance.StatusAsync(new(), cancellationToken: stop);
+            var status = await asking;
             return new(endpoint, status, members, Stopwatch.GetElapsedTime(started), Problem: null)
             {
+                ConcordVersion = asking.GetTrailers().GetValue(Protocol.V1.ConcordHeaders.Version),
                 // A member without a leader may be out of date, or still wait to join.
-                Warnings = withWarnings && status.LeaderId != 0 ? await WarningsAsync(client, stop) : null,
-                Versions = withWarnings && status.LeaderId != 0 ? await ClusterVersions.AskAsync(client, stop) : null,
+                Warnings = withWarnings && status.Leader != 0 ? await WarningsAsync(client, stop) : null,
+                Versions = withWarnings && status.Leader != 0 ? await ClusterVersions.AskAsync(client, stop) : null,
             };
         }
         catch (ConcordServerException refused)
@@ -78,7 +83,11 @@ internal sealed record EndpointStatus(
     {
         try
         {
-            return await client.Cluster.ListProblemsAsync(stop);
+            var list = await client.Cluster.ListProblemsAsync(new(), cancellationToken: stop);
+            return
+            [
+                .. list.Problems.Select(static one => new ClusterProblem(one.Kind, one.Name, one.Summary, one.Detail)),
+            ];
         }
         catch (ConcordException)
         {

@@ -42,7 +42,7 @@ internal sealed record EndpointVersion
         new()
         {
             Endpoint = asked.Endpoint.GetLeftPart(UriPartial.Authority),
-            Version = asked.Status?.ConcordVersion,
+            Version = asked.ConcordVersion,
             EtcdVersion = asked.Status?.Version,
             Problem = asked.Problem,
         };

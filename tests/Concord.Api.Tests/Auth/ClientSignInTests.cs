@@ -1,8 +1,8 @@
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
 using Concord.Client.Registry;
-using Concord.Client.Users;
 using Concord.Tests.Client;
 using Grpc.Core;
 
@@ -17,13 +17,13 @@ public sealed class ClientSignInTests
         await using var server = await AuthServer.EnabledAsync();
         await using var root = server.Client("root", "root");
         await using var alice = server.Client("alice", "alice");
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.ReadWrite, KeyRange.Single("a")));
+        await root.GrantPermissionAsync("r", new(KeyAccess.ReadWrite, KeyRange.Single("a")));
         await alice.Kv.PutAsync("a", "1");
 
         // The same password is set again. Earlier tokens are invalid, but a new sign-in works.
-        await root.Users.ChangePasswordAsync("alice", "alice");
+        await root.Auth.UserChangePasswordAsync(new() { Name = "alice", Password = "alice" });
         Assert.Equal("1", (await alice.Kv.GetAsync("a"))!.Value.ToString());
-        await root.Users.ChangePasswordAsync("alice", "other");
+        await root.Auth.UserChangePasswordAsync(new() { Name = "alice", Password = "other" });
         var error = await Assert.ThrowsAsync<ConcordServerException>(() => alice.Kv.GetAsync("a"));
         Assert.Equal("etcdserver: authentication failed, invalid user ID or password", error.Message);
     }
@@ -34,14 +34,14 @@ public sealed class ClientSignInTests
         await using var server = await AuthServer.EnabledAsync();
         await using var root = server.Client("root", "root");
         await using var alice = server.Client("alice", "alice");
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Single("a")));
+        await root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Single("a")));
         await root.Kv.PutAsync("a", "1");
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         await using var watch = alice
             .Kv.WatchAsync(KeyRange.Single("a"), new() { StartRevision = 1 }, patience.Token)
             .GetAsyncEnumerator(patience.Token);
         Assert.Equal("1", await NextAsync(watch));
-        await root.Users.ChangePasswordAsync("alice", "alice");
+        await root.Auth.UserChangePasswordAsync(new() { Name = "alice", Password = "alice" });
         await root.Kv.PutAsync("a", "2");
         Assert.Equal("2", await NextAsync(watch));
     }
@@ -52,14 +52,14 @@ public sealed class ClientSignInTests
         await using var server = await AuthServer.StartAsync();
         await using var root = server.Client("root", "root");
         await root.Kv.PutAsync("a", "1");
-        await root.Users.AddUserAsync("root", "root");
-        await root.Users.GrantRoleAsync("root", "root");
-        await root.Users.EnableAsync();
+        await root.Auth.UserAddAsync(new() { Name = "root", Password = "root" });
+        await root.Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await root.Auth.AuthEnableAsync(new());
         await root.Kv.PutAsync("a", "2");
         await using var nobody = new ConcordClient(server.Url);
         var error = await Assert.ThrowsAsync<ConcordServerException>(() => nobody.Kv.GetAsync("a"));
         Assert.Equal((StatusCode.InvalidArgument, "unauthenticated"), (error.Status, error.Code));
-        await root.Users.DisableAsync();
+        await root.Auth.AuthDisableAsync(new());
         await nobody.Kv.GetAsync("a");
         await root.Kv.PutAsync("a", "3");
     }
@@ -87,13 +87,13 @@ public sealed class ClientSignInTests
 
         var seen = SeenAsync();
 
-        await root.Users.AddUserAsync("root", "root");
-        await root.Users.GrantRoleAsync("root", "root");
-        await root.Users.AddUserAsync("svc", "svc");
-        await root.Users.AddRoleAsync("svc");
-        await root.Users.GrantRoleAsync("svc", "svc");
-        await root.Users.GrantPermissionAsync("svc", new(KeyAccess.ReadWrite, KeyRange.Prefix("/concord/")));
-        await root.Users.EnableAsync();
+        await root.Auth.UserAddAsync(new() { Name = "root", Password = "root" });
+        await root.Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await root.Auth.UserAddAsync(new() { Name = "svc", Password = "svc" });
+        await root.Auth.RoleAddAsync(new() { Name = "svc" });
+        await root.Auth.UserGrantRoleAsync(new() { User = "svc", Role = "svc" });
+        await root.GrantPermissionAsync("svc", new(KeyAccess.ReadWrite, KeyRange.Prefix("/concord/")));
+        await root.Auth.AuthEnableAsync(new());
         await PublishAsync("two");
 
         await Wait.UntilAsync(() => subscription.Current!.Settings["k"] == "two", "the new value has come");
@@ -157,9 +157,9 @@ public sealed class ClientSignInTests
             .Kv.WatchAsync(KeyRange.Single("a"), cancellationToken: TestContext.Current.CancellationToken)
             .GetAsyncEnumerator(TestContext.Current.CancellationToken);
         var next = watch.MoveNextAsync().AsTask();
-        await root.Users.AddUserAsync("root", "root");
-        await root.Users.GrantRoleAsync("root", "root");
-        await root.Users.EnableAsync();
+        await root.Auth.UserAddAsync(new() { Name = "root", Password = "root" });
+        await root.Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await root.Auth.AuthEnableAsync(new());
 
         var error = await Assert.ThrowsAsync<ConcordServerException>(() =>
             next.WaitAsync(Wait.Bound, TestContext.Current.CancellationToken)

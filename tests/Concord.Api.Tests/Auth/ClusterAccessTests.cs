@@ -1,8 +1,8 @@
 using System.Net;
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Members.Keys;
 using Concord.Protocol.Etcd;
 using Concord.Tests.Administration;
@@ -132,11 +132,11 @@ public sealed class ClusterAccessTests
         Assert.True(ConfigurationPath.TryParse("billing/prod", out var path, out _));
         await root.Configs.PutDraftAsync(path, new ConfigurationDocument(DocumentFormat.Properties, "pin=1234"), "t");
         await root.Configs.PublishAsync([new ReleaseTarget("billing", "prod")], new() { Author = "t", Message = "m" });
-        await root.Users.AddUserAsync("alice", "alice");
-        await root.Users.AddRoleAsync("r");
+        await root.Auth.UserAddAsync(new() { Name = "alice", Password = "alice" });
+        await root.Auth.RoleAddAsync(new() { Name = "r" });
         var other = KeyRange.Prefix("/concord/config/heads/billing/prod/other");
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, other));
-        await root.Users.GrantRoleAsync("alice", "r");
+        await root.GrantPermissionAsync("r", new(KeyAccess.Read, other));
+        await root.Auth.UserGrantRoleAsync(new() { User = "alice", Role = "r" });
         await using var service = root.Subscribe(new ConfigurationView("billing", "prod"));
 
         // The first member has the connection of the service, and the second one asks it.
@@ -179,7 +179,7 @@ public sealed class ClusterAccessTests
         Assert.True(ConfigurationPath.TryParse("billing/prod", out var path, out _));
         await root.Configs.PutDraftAsync(path, new ConfigurationDocument(DocumentFormat.Properties, "pin=1234"), "t");
         await root.Configs.PublishAsync([new ReleaseTarget("billing", "prod")], new() { Author = "t", Message = "m" });
-        await root.Users.AddUserAsync("alice", "alice");
+        await root.Auth.UserAddAsync(new() { Name = "alice", Password = "alice" });
         var view = new Protocol.V1.ViewId { Application = "billing", Environment = "prod" };
         var real = await new Protocol.V1.Configs.ConfigsClient(root.Invoker).GetEffectiveAsync(new() { View = view });
         var alice = await new Protocol.Etcd.Auth.AuthClient(cluster[0]).AuthenticateAsync(

@@ -2,11 +2,11 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
 using Concord.Client.Subscriptions;
-using Concord.Client.Users;
 using Concord.Tests.Client;
 using Grpc.Core;
 
@@ -87,13 +87,10 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await DeniedAsync(() => Alice.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], By("x")));
         await DeniedAsync(() => PutAsync(Alice, "orders/default", "a=5"));
 
-        await Root.Users.AddUserAsync("bob", "bob");
-        await Root.Users.AddRoleAsync("publisher");
-        await Root.Users.GrantRoleAsync("bob", "publisher");
-        await Root.Users.GrantPermissionAsync(
-            "publisher",
-            new(KeyAccess.Write, KeyRange.Prefix(Heads + "orders/prod/"))
-        );
+        await Root.Auth.UserAddAsync(new() { Name = "bob", Password = "bob" });
+        await Root.Auth.RoleAddAsync(new() { Name = "publisher" });
+        await Root.Auth.UserGrantRoleAsync(new() { User = "bob", Role = "publisher" });
+        await Root.GrantPermissionAsync("publisher", new(KeyAccess.Write, KeyRange.Prefix(Heads + "orders/prod/")));
         await using var bob = Server.Client("bob", "bob");
         await DeniedAsync(() => PutAsync(bob, "orders/prod", "b=6"));
         var done = await bob.Configs.PublishAsync([new ReleaseTarget("orders", "prod")], By("someone"));
@@ -118,8 +115,8 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await GrantAsync(KeyAccess.Read, Heads + "orders/prod/");
         foreach (var user in (string[])["ann@a.com", "ann@b.com"])
         {
-            await Root.Users.AddUserAsync(user, "password");
-            await Root.Users.GrantRoleAsync(user, "r");
+            await Root.Auth.UserAddAsync(new() { Name = user, Password = "password" });
+            await Root.Auth.UserGrantRoleAsync(new() { User = user, Role = "r" });
         }
 
         await WriteAsync("ann@a.com", firstAuthor, "b=5\n");
@@ -631,7 +628,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
     [Fact]
     public async Task The_key_api_leaves_the_slices_keys_to_root()
     {
-        await Root.Users.GrantPermissionAsync("r", new(KeyAccess.ReadWrite, KeyRange.All));
+        await Root.GrantPermissionAsync("r", new(KeyAccess.ReadWrite, KeyRange.All));
         await Alice.Kv.PutAsync("free", "1");
         await DeniedAsync(() => Alice.Kv.PutAsync(Heads + "orders/prod/application", "broken"));
         await DeniedAsync(() => Alice.Kv.DeleteAsync(KeyRange.All));
@@ -648,7 +645,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         await GrantAsync(KeyAccess.Read, Heads + "orders/");
         await using var subscription = Alice.Subscribe(new ConfigurationView("orders", "prod"));
         await Wait.UntilAsync(() => subscription.Current is not null, "the first view");
-        await Root.Users.RevokePermissionAsync("r", KeyRange.Prefix(Heads + "orders/"));
+        await Root.RevokePermissionAsync("r", KeyRange.Prefix(Heads + "orders/"));
         await Wait.UntilAsync(() => subscription.State.Refusal is not null, "the refusal");
         await PublishAsync(Root, "orders/prod", "b=99");
         Assert.Equal("2", subscription.Current!.Settings["b"]);
@@ -705,7 +702,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
             HttpStatusCode.Forbidden,
             (await http.PostAsync(new Uri("/v3/kv/range", UriKind.Relative), get)).StatusCode
         );
-        await Root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Single("a")));
+        await Root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Single("a")));
         Assert.Equal(
             HttpStatusCode.OK,
             (await http.PostAsync(new Uri("/v3/kv/range", UriKind.Relative), get)).StatusCode
@@ -741,7 +738,7 @@ public sealed class ConfigAccessTests : IAsyncLifetime
         );
 
     private Task GrantAsync(KeyAccess access, string prefix) =>
-        Root.Users.GrantPermissionAsync("r", new(access, KeyRange.Prefix(prefix)));
+        Root.GrantPermissionAsync("r", new(access, KeyRange.Prefix(prefix)));
 
     /// <summary>Only the rights decide here, so the release confirms its harms.</summary>
     private static PublishOptions By(string author, string message = "m") =>

@@ -1,7 +1,7 @@
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 
 namespace Concord.Tests.Auth;
 
@@ -150,7 +150,7 @@ public sealed class HiddenTargetTests : IAsyncLifetime
             foreach (var kind in (string[])["heads", "drafts"])
             {
                 var keys = KeyRange.Prefix($"/concord/config/{kind}/{prefix}");
-                await _root.Users.GrantPermissionAsync("r", new(KeyAccess.ReadWrite, keys));
+                await _root.GrantPermissionAsync("r", new(KeyAccess.ReadWrite, keys));
             }
         }
     }

@@ -16,7 +16,7 @@ public sealed class AccessTokenTests : IdentityTestBase
     [Fact]
     public async Task A_token_works_in_every_api_until_it_is_revoked()
     {
-        var token = await Root.Identities.CreateTokenAsync("c_i", ["r"]);
+        var token = await CreateAsync("c_i", ["r"]);
         await using var client = Connect(ConcordCredentials.FromToken(token));
         var kv = Server.Kv(Server.With(token));
 
@@ -26,16 +26,16 @@ public sealed class AccessTokenTests : IdentityTestBase
             await kv.PutAsync(new() { Key = Bytes("a") });
         }
 
-        Assert.Equal("token:c_i", (await client.Identities.WhoAmIAsync()).User);
+        Assert.Equal("token:c_i", (await client.Identities.WhoAmIAsync(new())).User);
         await RefusedAsync(StatusCode.PermissionDenied, client.Kv.PutAsync("b", "1"));
         Assert.Equal("OK OK +OK", await TryOtherApisAsync(token));
         Assert.DoesNotContain(token[^64..], Store.View.Auth.User("token:c_i")!.PasswordHash, StringComparison.Ordinal);
 
-        await Root.Identities.RevokeTokenAsync("c_i");
-        await Root.Identities.CreateTokenAsync("c_i", ["r"]);
+        await Root.Identities.RevokeTokenAsync(new() { Name = "c_i" });
+        await CreateAsync("c_i", ["r"]);
 
         await Assert.ThrowsAsync<RpcException>(() => kv.PutAsync(new() { Key = Bytes("a") }).ResponseAsync);
-        await RefusedAsync(StatusCode.InvalidArgument, client.Identities.WhoAmIAsync());
+        await RefusedAsync(StatusCode.InvalidArgument, client.Identities.WhoAmIAsync(new()).ResponseAsync);
         Assert.Equal("Unauthorized Unauthorized -WRONGPASS", await TryOtherApisAsync(token));
     }
 
@@ -44,7 +44,7 @@ public sealed class AccessTokenTests : IdentityTestBase
     [InlineData("token.expire")]
     public async Task The_end_of_a_token_ends_its_streams_and_is_recorded(string end)
     {
-        var token = await Root.Identities.CreateTokenAsync("ci", ["r"], TimeSpan.FromDays(1));
+        var token = await CreateAsync("ci", ["r"], TimeSpan.FromDays(1));
         var (tokens, keeper) = FreshMember();
         using var watch = new Watch.WatchClient(Server.With(token)).Watch();
         await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Bytes("a") } });
@@ -54,7 +54,7 @@ public sealed class AccessTokenTests : IdentityTestBase
         if (end == "token.revoke")
         {
             await new Lease.LeaseClient(Server.With(token)).LeaseGrantAsync(new() { TTL = 3600 });
-            await Root.Identities.RevokeTokenAsync("ci");
+            await Root.Identities.RevokeTokenAsync(new() { Name = "ci" });
             Assert.False(Store.View.HasLeases);
         }
         else
@@ -78,9 +78,9 @@ public sealed class AccessTokenTests : IdentityTestBase
     [Fact]
     public async Task Other_members_learn_the_last_use_and_an_open_call_counts()
     {
-        var token = await Root.Identities.CreateTokenAsync("ci", ["r"]);
+        var token = await CreateAsync("ci", ["r"]);
         var (tokens, keeper) = FreshMember();
-        Assert.Null((await Root.Identities.ListTokensAsync())[0].LastUsed);
+        Assert.Equal(0, (await Root.Identities.ListTokensAsync(new())).Tokens[0].LastUsedUnixMs);
 
         using var call = tokens.BeginCall((await tokens.IdentifyAsync(token, "test", Cancellation)).Caller!);
         Time.Advance(TimeSpan.FromDays(30));
@@ -89,7 +89,7 @@ public sealed class AccessTokenTests : IdentityTestBase
         Time.Advance(TimeSpan.FromMinutes(9));
         await keeper.SweepAsync(Cancellation);
 
-        Assert.Equal(written, (await Root.Identities.ListTokensAsync())[0].LastUsed?.ToUnixTimeMilliseconds());
+        Assert.Equal(written, (await Root.Identities.ListTokensAsync(new())).Tokens[0].LastUsedUnixMs);
     }
 
     [Theory]
@@ -97,7 +97,7 @@ public sealed class AccessTokenTests : IdentityTestBase
     [InlineData(false, 1)]
     public async Task A_fleet_signs_in_without_a_write_or_a_hash_for_each_instance(bool hasToken, int hashes)
     {
-        var token = await Root.Identities.CreateTokenAsync("fleet", ["r"]);
+        var token = await CreateAsync("fleet", ["r"]);
         var callers = Service<Api.CallerAuthenticator>();
         var (computed, entries) = (Service<PasswordVerifier>().Computed, Store.Status.AppliedIndex);
 
@@ -120,9 +120,16 @@ public sealed class AccessTokenTests : IdentityTestBase
     public async Task A_service_continues_with_the_new_token_in_its_file()
     {
         var file = Path.Combine(Server.Server.DataDirectory, "token");
-        await File.WriteAllTextAsync(file, await Root.Identities.CreateTokenAsync("old", ["r"]) + "\n");
+        await File.WriteAllTextAsync(file, await CreateAsync("old", ["r"]) + "\n");
         await using var client = Connect(ConcordCredentials.FromTokenFile(file));
-        await Root.Identities.GrantAsync("r", "read", "*/prod");
+        await Root.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "r",
+                Right = "read",
+                Target = "*/prod",
+            }
+        );
         await Server.GrantAsync(Permission.Types.Type.Readwrite, "/concord/registry/", "/concord/registry0");
         await PublishAsync("k=1");
         await using var subscription = client.Subscribe(new("shop", "prod"));
@@ -138,15 +145,15 @@ public sealed class AccessTokenTests : IdentityTestBase
             Cancellation
         );
 
-        await File.WriteAllTextAsync(file, await Root.Identities.CreateTokenAsync("new", ["r"]));
-        await Root.Identities.RevokeTokenAsync("old");
+        await File.WriteAllTextAsync(file, await CreateAsync("new", ["r"]));
+        await Root.Identities.RevokeTokenAsync(new() { Name = "old" });
 
         await PublishAsync("k=2");
         await Wait.UntilAsync(() => subscription.Current!.Settings["k"] == "2", "the release arrives");
         await Wait.UntilAsync(() => registration.IsConnected, "the registration continues");
         await registration.StopAsync();
         Assert.True(registration.IsDeregistered);
-        Assert.Equal("token:new", (await client.Identities.WhoAmIAsync()).User);
+        Assert.Equal("token:new", (await client.Identities.WhoAmIAsync(new())).User);
 
         async Task PublishAsync(string text)
         {
@@ -159,13 +166,13 @@ public sealed class AccessTokenTests : IdentityTestBase
     [Fact]
     public async Task A_refused_token_leaves_nothing_behind()
     {
-        await Root.Identities.CreateTokenAsync("ci", ["r"]);
+        await CreateAsync("ci", ["r"]);
         var before = Store.View.Auth.Changes;
 
-        await RefusedAsync(StatusCode.FailedPrecondition, Root.Identities.CreateTokenAsync("ci", ["root"]));
-        await RefusedAsync(StatusCode.NotFound, Root.Identities.CreateTokenAsync("b", ["r", "missing"]));
-        await RefusedAsync(StatusCode.InvalidArgument, Root.Identities.CreateTokenAsync("a/b", ["r"]));
-        await RefusedAsync(StatusCode.InvalidArgument, Root.Identities.CreateTokenAsync("b", ["r"], TimeSpan.MaxValue));
+        await RefusedAsync(StatusCode.FailedPrecondition, CreateAsync("ci", ["root"]));
+        await RefusedAsync(StatusCode.NotFound, CreateAsync("b", ["r", "missing"]));
+        await RefusedAsync(StatusCode.InvalidArgument, CreateAsync("a/b", ["r"]));
+        await RefusedAsync(StatusCode.InvalidArgument, CreateAsync("b", ["r"], TimeSpan.MaxValue));
 
         Assert.Equal(before, Store.View.Auth.Changes);
     }
@@ -188,5 +195,16 @@ public sealed class AccessTokenTests : IdentityTestBase
         await redis.GetStream().WriteAsync(Encoding.UTF8.GetBytes($"AUTH {token}\r\n"));
         using var reader = new StreamReader(redis.GetStream());
         return $"{rest.StatusCode} {etcd.StatusCode} {(await reader.ReadLineAsync())!.Split(' ')[0]}";
+    }
+
+    private async Task<string> CreateAsync(string name, string[] roles, TimeSpan lifetime = default)
+    {
+        var request = new Protocol.V1.CreateTokenRequest
+        {
+            Name = name,
+            Roles = { roles },
+            LifetimeSeconds = (long)lifetime.TotalSeconds,
+        };
+        return (await Root.Identities.CreateTokenAsync(request)).Token;
     }
 }

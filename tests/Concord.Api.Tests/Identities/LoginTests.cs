@@ -95,8 +95,11 @@ public sealed class LoginTests : IdentityTestBase
         var token = (await ConfirmedAsync()).Token;
         await using var client = Connect(ConcordCredentials.FromToken(token));
         var api = new Identities.IdentitiesClient(Server.With(token));
-        Assert.Equal(["r"], (await client.Identities.WhoAmIAsync(Cancellation)).Roles);
-        await RefusedAsync(StatusCode.PermissionDenied, client.Identities.ListTokensAsync(Cancellation));
+        Assert.Equal(["r"], (await client.Identities.WhoAmIAsync(new(), cancellationToken: Cancellation)).Roles);
+        await RefusedAsync(
+            StatusCode.PermissionDenied,
+            client.Identities.ListTokensAsync(new(), cancellationToken: Cancellation).ResponseAsync
+        );
 
         var again = new LoginRequest
         {
@@ -110,7 +113,10 @@ public sealed class LoginTests : IdentityTestBase
         Assert.Equal(StatusCode.Unauthenticated, refused.StatusCode);
         Assert.Equal(token, await Server.TokenAsync("alice", token));
 
-        await Root.Users.ChangePasswordAsync("alice", "new", Cancellation);
+        await Root.Auth.UserChangePasswordAsync(
+            new() { Name = "alice", Password = "new" },
+            cancellationToken: Cancellation
+        );
         Assert.Null(await UserAsync(token));
     }
 

@@ -11,30 +11,106 @@ public sealed class OwnerTests : IdentityTestBase
     [Fact]
     public async Task An_owner_grants_only_within_what_it_owns()
     {
-        await Root.Users.AddRoleAsync("app");
-        await Root.Identities.GrantAsync("r", "owner", "shop-*");
-        await Root.Identities.GrantAsync("app", "read", "billing");
+        await Root.Auth.RoleAddAsync(new() { Name = "app" });
+        await Root.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "r",
+                Right = "owner",
+                Target = "shop-*",
+            }
+        );
+        await Root.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "app",
+                Right = "read",
+                Target = "billing",
+            }
+        );
         await using var alice = Server.Client("alice", "alice");
 
-        await alice.Identities.GrantAsync("app", "read-secrets", "shop-cart/prod");
-        await alice.Identities.GrantAsync("app", "edit", "shop-web");
-        await alice.Identities.GrantAsync("app", "publish", "shop-web");
-        await alice.Identities.RevokeAsync("app", "publish", "shop-web");
-        await RefusedAsync(StatusCode.PermissionDenied, alice.Identities.GrantAsync("r", "read", "shop*"));
-        await RefusedAsync(StatusCode.PermissionDenied, alice.Identities.RevokeAsync("app", null, "billing"));
-        await RefusedAsync(StatusCode.PermissionDenied, alice.Identities.CreateTokenAsync("mine", ["app"]));
+        await alice.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "app",
+                Right = "read-secrets",
+                Target = "shop-cart/prod",
+            }
+        );
+        await alice.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "app",
+                Right = "edit",
+                Target = "shop-web",
+            }
+        );
+        await alice.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "app",
+                Right = "publish",
+                Target = "shop-web",
+            }
+        );
+        await alice.Identities.RevokeRightAsync(
+            new()
+            {
+                Role = "app",
+                Right = "publish",
+                Target = "shop-web",
+            }
+        );
+        await RefusedAsync(
+            StatusCode.PermissionDenied,
+            alice
+                .Identities.GrantRightAsync(
+                    new()
+                    {
+                        Role = "r",
+                        Right = "read",
+                        Target = "shop*",
+                    }
+                )
+                .ResponseAsync
+        );
+        await RefusedAsync(
+            StatusCode.PermissionDenied,
+            alice.Identities.RevokeRightAsync(new() { Role = "app", Target = "billing" }).ResponseAsync
+        );
+        await RefusedAsync(
+            StatusCode.PermissionDenied,
+            alice.Identities.CreateTokenAsync(new() { Name = "mine", Roles = { "app" } }).ResponseAsync
+        );
 
         Assert.Equal(
             ["app read-secrets shop-cart/prod", "app edit shop-web", "r owner shop-*"],
-            (await alice.Identities.ListGrantsAsync()).Select(static one => $"{one.Role} {one.Right} {one.Target}")
+            (await alice.Identities.ListRightsAsync(new())).Rights.Select(static one =>
+                $"{one.Role} {one.Right} {one.Target}"
+            )
         );
     }
 
     [Fact]
     public async Task A_pattern_allows_editing_and_publishing_until_it_is_revoked()
     {
-        await Root.Identities.GrantAsync("r", "edit", "*/dev");
-        await Root.Identities.GrantAsync("r", "publish", "*/dev");
+        await Root.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "r",
+                Right = "edit",
+                Target = "*/dev",
+            }
+        );
+        await Root.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "r",
+                Right = "publish",
+                Target = "*/dev",
+            }
+        );
         await using var alice = Server.Client("alice", "alice");
 
         await PutAsync("orders/dev");
@@ -43,7 +119,7 @@ public sealed class OwnerTests : IdentityTestBase
         await RefusedAsync(StatusCode.PermissionDenied, PutAsync("orders/prod"));
         await RefusedAsync(StatusCode.PermissionDenied, PutAsync("orders/default"));
 
-        await Root.Identities.RevokeAsync("r", null, "*/dev");
+        await Root.Identities.RevokeRightAsync(new() { Role = "r", Target = "*/dev" });
         Assert.Empty(await alice.Configs.ListApplicationsAsync());
 
         Task PutAsync(string text) =>

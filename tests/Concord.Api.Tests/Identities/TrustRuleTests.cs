@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Concord.Client.Users;
 using Grpc.Core;
+using JwtTrustRule = Concord.Protocol.V1.JwtTrustRule;
 
 namespace Concord.Tests.MachineAccess;
 
@@ -11,8 +11,8 @@ public sealed class TrustRuleTests : IdentityTestBase
     {
         await using var issuer = await TestIssuer.StartAsync();
         await using var other = await TestIssuer.StartAsync();
-        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "all", "shop:*") with { Keys = issuer.Keys });
-        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "cart", "shop:cart") with { Keys = issuer.Keys });
+        await AddAsync(new(Rule(issuer, "all", "shop:*")) { Keys = issuer.Keys });
+        await AddAsync(new(Rule(issuer, "cart", "shop:cart")) { Keys = issuer.Keys });
         var (tokens, now) = (FreshMember().Tokens, Time.GetUtcNow().ToUnixTimeSeconds());
         var good = issuer.Sign(Claims(issuer));
 
@@ -33,7 +33,7 @@ public sealed class TrustRuleTests : IdentityTestBase
         ];
         await Assert.AllAsync(refused, async jwt => Assert.Equal("InvalidToken", await UserOfAsync(tokens, jwt)));
 
-        await Root.Identities.DeleteTrustRuleAsync("all");
+        await Root.Identities.DeleteTrustRuleAsync(new() { Name = "all" });
         Assert.Equal("InvalidToken", await UserOfAsync(tokens, good));
         Assert.Equal(0, issuer.Requests + other.Requests);
     }
@@ -42,7 +42,7 @@ public sealed class TrustRuleTests : IdentityTestBase
     public async Task What_a_jwt_has_opened_ends_shortly_after_its_expiry()
     {
         await using var issuer = await TestIssuer.StartAsync();
-        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "all", "shop:*") with { Keys = issuer.Keys });
+        await AddAsync(new(Rule(issuer, "all", "shop:*")) { Keys = issuer.Keys });
         var (caller, _) = await FreshMember().Tokens.IdentifyAsync(issuer.Sign(Claims(issuer)), "test", Cancellation);
         var hasEnded = false;
         await using var expiry = AccessControl.Machines.JwtExpiry.Watch(caller, Time, () => hasEnded = true);
@@ -57,7 +57,7 @@ public sealed class TrustRuleTests : IdentityTestBase
     public async Task Keys_follow_a_rotation_and_outlast_an_outage_of_the_issuer()
     {
         await using var issuer = await TestIssuer.StartAsync();
-        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "all", "*"));
+        await AddAsync(Rule(issuer, "all", "*"));
         var (tokens, old) = (FreshMember().Tokens, issuer.Sign(Claims(issuer)));
         Assert.Equal("jwt:all", await UserOfAsync(tokens, old));
 
@@ -80,48 +80,27 @@ public sealed class TrustRuleTests : IdentityTestBase
     {
         await using var issuer = await TestIssuer.StartAsync();
         var rule = Rule(issuer, "all", "*");
-        TrustRule[] refused =
+        var withoutClaims = rule.Clone();
+        withoutClaims.Claims.Clear();
+        JwtTrustRule[] refused =
         [
-            rule with
-            {
-                Audience = "",
-            },
-            rule with
-            {
-                Claims = new Dictionary<string, string>(),
-            },
-            rule with
-            {
-                Issuer = "no url",
-            },
-            rule with
-            {
-                KeysUrl = $"{issuer.Url}/other",
-            },
-            rule with
-            {
-                CertificateAuthority = "text",
-            },
-            rule with
-            {
-                Keys = "[",
-            },
-            rule with
-            {
-                Keys = """{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}""",
-            },
+            new(rule) { Audience = "" },
+            withoutClaims,
+            new(rule) { Issuer = "no url" },
+            new(rule) { KeysUrl = $"{issuer.Url}/other" },
+            new(rule) { CertificateAuthority = "text" },
+            new(rule) { Keys = "[" },
+            new(rule) { Keys = """{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}""" },
         ];
 
-        await Assert.AllAsync(refused, one =>
-            RefusedAsync(StatusCode.InvalidArgument, Root.Identities.AddTrustRuleAsync(one))
-        );
+        await Assert.AllAsync(refused, one => RefusedAsync(StatusCode.InvalidArgument, AddAsync(one)));
     }
 
     [Fact]
     public async Task Malformed_claims_are_refused_without_an_exception()
     {
         await using var issuer = await TestIssuer.StartAsync();
-        await Root.Identities.AddTrustRuleAsync(Rule(issuer, "all", "*") with { Keys = issuer.Keys });
+        await AddAsync(new(Rule(issuer, "all", "*")) { Keys = issuer.Keys });
         issuer.RotateKey();
         var (tokens, random) = (FreshMember().Tokens, new Random(1));
         string[] names = ["iss", "aud", "sub", "exp", "nbf", "iat", "\\ud800"];
@@ -153,23 +132,23 @@ public sealed class TrustRuleTests : IdentityTestBase
     public async Task A_service_account_of_kubernetes_signs_in()
     {
         await using var kubernetes = await KubeApiServer.StartAsync();
-        var claims = new Dictionary<string, string> { ["kubernetes.io.serviceaccount.name"] = "shop-*" };
-        var rule = new TrustRule("shop", kubernetes.Url, "concord", claims, ["r"]);
+        var rule = new JwtTrustRule
+        {
+            Name = "shop",
+            Issuer = kubernetes.Url,
+            Audience = "concord",
+            Claims = { ["kubernetes.io.serviceaccount.name"] = "shop-*" },
+            Roles = { "r" },
+        };
         var token = await kubernetes.TokenAsync("shop-cart", "concord");
         await using var pod = Connect(Concord.Client.ConcordCredentials.FromToken(token));
 
-        await Root.Identities.AddTrustRuleAsync(rule with { Keys = await kubernetes.KeysAsync() });
-        Assert.Equal("system:serviceaccount:default:shop-cart", (await pod.Identities.WhoAmIAsync()).Subject);
+        await AddAsync(new(rule) { Keys = await kubernetes.KeysAsync() });
+        Assert.Equal("system:serviceaccount:default:shop-cart", (await pod.Identities.WhoAmIAsync(new())).Subject);
 
         await kubernetes.AllowDiscoveryAsync();
-        await RefusedAsync(StatusCode.InvalidArgument, Root.Identities.AddTrustRuleAsync(rule, replace: true));
-        await Root.Identities.AddTrustRuleAsync(
-            rule with
-            {
-                CertificateAuthority = kubernetes.Authority,
-            },
-            replace: true
-        );
+        await RefusedAsync(StatusCode.InvalidArgument, AddAsync(rule, replace: true));
+        await AddAsync(new(rule) { CertificateAuthority = kubernetes.Authority }, replace: true);
         await pod.Kv.PutAsync("a", "1");
 
         var tokens = Service<AccessControl.Machines.MachineTokens>();
@@ -177,8 +156,18 @@ public sealed class TrustRuleTests : IdentityTestBase
         Assert.Equal("InvalidToken", await UserOfAsync(tokens, await kubernetes.TokenAsync("shop-web", "vault")));
     }
 
-    private static TrustRule Rule(TestIssuer issuer, string name, string subject) =>
-        new(name, issuer.Url, "concord", new Dictionary<string, string> { ["sub"] = subject }, ["r"]);
+    private Task AddAsync(JwtTrustRule rule, bool replace = false) =>
+        Root.Identities.AddTrustRuleAsync(new() { Rule = rule, Replace = replace }).ResponseAsync;
+
+    private static JwtTrustRule Rule(TestIssuer issuer, string name, string subject) =>
+        new()
+        {
+            Name = name,
+            Issuer = issuer.Url,
+            Audience = "concord",
+            Claims = { ["sub"] = subject },
+            Roles = { "r" },
+        };
 
     /// <summary>Valid claims, of which one is replaced or, with null, removed.</summary>
     private string Claims(TestIssuer issuer, string name = "", JsonNode? value = null)

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Configs;
-using Concord.Client.Users;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
@@ -30,7 +30,7 @@ public sealed class WorkloadMappingTests : IdentityTestBase
 
         await using var pod = Connect(ConcordCredentials.FromToken(Sign(issuer, "sa:prod:orders")));
 
-        Assert.Equal("jwt:pods/orders/prod", (await pod.Identities.WhoAmIAsync()).User);
+        Assert.Equal("jwt:pods/orders/prod", (await pod.Identities.WhoAmIAsync(new())).User);
         Assert.Equal("orders/prod", (await ReadAsync("orders", "prod")).Settings[0].Value);
         await RefusedAsync(StatusCode.PermissionDenied, ReadAsync("orders", "dev"));
         await RefusedAsync(StatusCode.PermissionDenied, ReadAsync("cart", "prod"));
@@ -42,11 +42,11 @@ public sealed class WorkloadMappingTests : IdentityTestBase
         await RefusedAsync(StatusCode.PermissionDenied, pod.Kv.PutAsync("/locks/ordert", ""));
         await RefusedAsync(StatusCode.PermissionDenied, pod.Kv.PutAsync("/locks/{app}", ""));
 
-        await Root.Users.RevokePermissionAsync("own", KeyRange.Prefix("/locks/{app}"));
+        await Root.RevokePermissionAsync("own", KeyRange.Prefix("/locks/{app}"));
         await RefusedAsync(StatusCode.PermissionDenied, pod.Kv.PutAsync("/locks/orders-1", ""));
 
         var caller = new Caller("jwt:pods/orders/prod", Store.View.Auth.Revision) { IsMachine = true };
-        await Root.Identities.DeleteTrustRuleAsync("pods");
+        await Root.Identities.DeleteTrustRuleAsync(new() { Name = "pods" });
         Assert.Equal(StoreError.AuthOldRevision, Store.View.Auth.Identify(caller, out _));
 
         Task<ConfigurationSnapshot> ReadAsync(string application, string environment) =>
@@ -161,26 +161,39 @@ public sealed class WorkloadMappingTests : IdentityTestBase
     private async Task AddRoleAsync()
     {
         var (grants, keys) = RoleTemplate.Named("service").For("{app}/{env}");
-        await Root.Users.AddRoleAsync("own");
+        await Root.Auth.RoleAddAsync(new() { Name = "own" });
         foreach (var grant in grants)
         {
-            await Root.Identities.GrantAsync("own", grant.Right.Name, grant.Target);
+            await Root.Identities.GrantRightAsync(
+                new()
+                {
+                    Role = "own",
+                    Right = grant.Right.Name,
+                    Target = grant.Target,
+                }
+            );
         }
 
         foreach (var (key, isPrefix, writes) in keys.Append(("/locks/{app}", true, true)))
         {
             var range = isPrefix ? KeyRange.Prefix(key) : KeyRange.Single(key);
-            await Root.Users.GrantPermissionAsync("own", new(writes ? KeyAccess.ReadWrite : KeyAccess.Read, range));
+            await Root.GrantPermissionAsync("own", new(writes ? KeyAccess.ReadWrite : KeyAccess.Read, range));
         }
     }
 
-    private Task AddRuleAsync(TestIssuer issuer, string pattern, string role, string name = "pods") =>
-        Root.Identities.AddTrustRuleAsync(
-            new(name, issuer.Url, "concord", new Dictionary<string, string> { ["pod"] = pattern }, [role])
-            {
-                Keys = issuer.Keys,
-            }
-        );
+    private Task AddRuleAsync(TestIssuer issuer, string pattern, string role, string name = "pods")
+    {
+        var rule = new Protocol.V1.JwtTrustRule
+        {
+            Name = name,
+            Issuer = issuer.Url,
+            Audience = "concord",
+            Claims = { ["pod"] = pattern },
+            Roles = { role },
+            Keys = issuer.Keys,
+        };
+        return Root.Identities.AddTrustRuleAsync(new() { Rule = rule }).ResponseAsync;
+    }
 
     private string Sign(TestIssuer issuer, params string[] pod) =>
         issuer.Sign(

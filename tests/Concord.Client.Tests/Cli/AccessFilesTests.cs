@@ -6,7 +6,6 @@ using Concord.Cli;
 using Concord.Cli.AccessFiles;
 using Concord.Client.Approvals;
 using Concord.Client.Configs;
-using Concord.Client.Users;
 
 namespace Concord.Tests.Cli;
 
@@ -126,20 +125,19 @@ public sealed class AccessFilesTests : TeamTest
         var random = new Random(7);
         for (var i = 0; i < 300; i++)
         {
-            var rule = new TrustRule(
-                "r",
-                Text(),
-                Text(),
-                new Dictionary<string, string> { [Text()] = Text() },
-                [Text()]
-            )
+            var rule = new Protocol.V1.JwtTrustRule
             {
+                Name = "r",
+                Issuer = Text(),
+                Audience = Text(),
+                Claims = { [Text()] = Text() },
+                Roles = { Text() },
                 KeysUrl = Text(),
                 CertificateAuthority = i == 0 ? authority.ExportCertificatePem() : Text(),
             };
             Write(AccessFile, AccessWriter.Write(new() { Trust = new() { ["r"] = rule } }));
 
-            Assert.Equivalent(rule, AccessReader.Read([PathOf(AccessFile)]).Trust!["r"], strict: true);
+            Assert.Equal(rule, AccessReader.Read([PathOf(AccessFile)]).Trust!["r"]);
         }
 
         string Text() => string.Concat(random.GetItems(parts, random.Next(1, 6)));

@@ -1,5 +1,6 @@
 using Concord.Client;
 using Concord.Client.Configs;
+using DraftEffect = Concord.Protocol.V1.PutDraftsResponse.Types.Effect;
 
 namespace Concord.Tests.Cli;
 
@@ -229,16 +230,19 @@ public sealed class ApplyCommandTests : TeamTest
         await ReleaseAsync("app7/prod", "a=1");
         Assert.Equal("conflict", (await Assert.ThrowsAsync<ConcordServerException>(PutAsync)).Code);
 
-        async Task<DraftEffect> PutAsync() =>
-            (
-                await client.Bulk.PutDraftsAsync(
-                    documents,
-                    new() { Author = "ada" },
-                    TestContext.Current.CancellationToken
-                )
-            )
-                .Select(static one => one.Effect)
-                .Distinct()
-                .Single();
+        async Task<DraftEffect> PutAsync()
+        {
+            var bundled = documents.Select(static one => new Protocol.V1.BundledDocument
+            {
+                Id = one.Key.ToMessage(),
+                Document = one.Value.ToMessage(),
+                Secret = { one.Value.SecretKeys ?? [] },
+            });
+            var answer = await client.Bulk.PutDraftsAsync(
+                new() { Documents = { bundled }, Author = "ada" },
+                cancellationToken: TestContext.Current.CancellationToken
+            );
+            return answer.Entries.Select(static one => one.Effect).Distinct().Single();
+        }
     }
 }

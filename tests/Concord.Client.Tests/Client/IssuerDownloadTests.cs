@@ -47,7 +47,7 @@ public sealed class IssuerDownloadTests
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
 
         var asked = RefuseAsync(issuer, stop.Token);
-        Task call = client.Members.ListAsync(stop.Token);
+        Task call = client.Gossip.ListGossipMembersAsync(new(), cancellationToken: stop.Token).ResponseAsync;
         using var socket = await listener.AcceptTcpClientAsync(Cancellation);
         await using var server = new SslStream(socket.GetStream());
         try

@@ -38,7 +38,11 @@ public abstract class AuthorizedReaderContract : ReaderContract
         await using var views = FollowAsync("alice").GetAsyncEnumerator(Cancellation);
         Assert.Equal("a=1", await NextAsync(views));
 
-        await (isRevoked ? Root.Users.RevokeRoleAsync("alice", "r") : ImportSharedAsync());
+        await (
+            isRevoked
+                ? Root.Auth.UserRevokeRoleAsync(new() { Name = "alice", Role = "r" }).ResponseAsync
+                : ImportSharedAsync()
+        );
 
         Assert.Equal(Denied, await NextAsync(views));
     }

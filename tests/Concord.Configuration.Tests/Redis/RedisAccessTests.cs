@@ -2,10 +2,10 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Concord.Api.Redis;
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Store;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
@@ -132,9 +132,9 @@ public sealed class RedisAccessTests
         Assert.Equal("*0\r\n", await client.AskAsync("KEYS *"));
 
         // A view needs the permission for every layer, as in the other APIs.
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/prod/")));
+        await root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/prod/")));
         Assert.StartsWith("-NOPERM ", await client.AskAsync("HGETALL orders/prod"), StringComparison.Ordinal);
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/default/")));
+        await root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/default/")));
         Assert.StartsWith("%2\r\n", await client.AskAsync("HGETALL orders/prod"), StringComparison.Ordinal);
         Assert.StartsWith("-NOPERM ", await client.AskAsync("HGETALL billing/prod"), StringComparison.Ordinal);
         Assert.Equal("*2\r\n$6\r\norders\r\n$11\r\norders/prod\r\n", await client.AskAsync("KEYS *"));
@@ -145,7 +145,7 @@ public sealed class RedisAccessTests
     {
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
+        await root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
         using var client = await ConnectAsync(server);
         await client.AskAsync("AUTH alice alice");
         await client.AskAsync("PSUBSCRIBE __keyevent*");
@@ -156,7 +156,7 @@ public sealed class RedisAccessTests
             await client.ReadAsync()
         );
 
-        await root.Users.DeleteUserAsync("alice");
+        await root.Auth.UserDeleteAsync(new() { Name = "alice" });
         await client.WaitForEndAsync();
     }
 
@@ -166,7 +166,7 @@ public sealed class RedisAccessTests
     {
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
+        await root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
         using var client = await ConnectAsync(server);
         await client.AskAsync("HELLO 3 AUTH alice alice");
         await client.AskAsync("CLIENT TRACKING on");
@@ -185,7 +185,7 @@ public sealed class RedisAccessTests
     {
         await using var server = await StartAsync();
         await using var root = server.Client("root", "root");
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
+        await root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix(Heads + "orders/")));
         using var client = await ConnectAsync(server);
         await client.AskAsync("HELLO 3 AUTH alice alice");
         await client.AskAsync("CLIENT TRACKING on BCAST");

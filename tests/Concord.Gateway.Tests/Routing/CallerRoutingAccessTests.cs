@@ -1,8 +1,8 @@
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Balancing;
 using Concord.Client.Configs;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Gateway;
@@ -51,7 +51,7 @@ public sealed class CallerRoutingAccessTests
             new PublishOptions { Author = "root" },
             patience.Token
         );
-        await root.Users.GrantPermissionAsync(
+        await root.GrantPermissionAsync(
             "r",
             new KeyPermission(KeyAccess.Read, KeyRange.Prefix("/concord/registry/instances/shop/")),
             patience.Token
@@ -89,7 +89,7 @@ public sealed class CallerRoutingAccessTests
         await Wait.UntilAsync(() => log.Debugs > 2, "it is asked again");
         Assert.Equal(1, log.Warnings);
 
-        await root.Users.GrantPermissionAsync(
+        await root.GrantPermissionAsync(
             "r",
             new KeyPermission(KeyAccess.Read, KeyRange.Prefix("/concord/config/heads/routing/")),
             patience.Token

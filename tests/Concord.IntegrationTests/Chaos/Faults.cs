@@ -117,25 +117,29 @@ internal sealed class Faults(ChaosWorld world, Releases releases)
                 async _ =>
                 {
                     await PatientAsync(AddRootAsync);
-                    await PatientAsync(() => world.Client.Users.EnableAsync());
+                    await PatientAsync(() => world.Client.Auth.AuthEnableAsync(new()).ResponseAsync);
                     return null;
                 },
-                () => PatientAsync(() => world.Client.Users.DisableAsync())
+                () => PatientAsync(() => world.Client.Auth.AuthDisableAsync(new()).ResponseAsync)
             ),
             new(
                 "everybody is signed out",
                 async _ =>
                 {
                     await PatientAsync(AddRootAsync);
-                    await PatientAsync(() => world.Client.Users.EnableAsync());
+                    await PatientAsync(() => world.Client.Auth.AuthEnableAsync(new()).ResponseAsync);
 
                     // Every client that has received this release has a token. A password change makes all tokens
                     // invalid.
                     await releases.PublishAsync();
-                    await PatientAsync(() => world.Client.Users.ChangePasswordAsync("root", "root"));
+                    await PatientAsync(() =>
+                        world
+                            .Client.Auth.UserChangePasswordAsync(new() { Name = "root", Password = "root" })
+                            .ResponseAsync
+                    );
                     return null;
                 },
-                () => PatientAsync(() => world.Client.Users.DisableAsync())
+                () => PatientAsync(() => world.Client.Auth.AuthDisableAsync(new()).ResponseAsync)
             ),
         ];
 
@@ -257,12 +261,12 @@ internal sealed class Faults(ChaosWorld world, Releases releases)
 
     private async Task AddRootAsync()
     {
-        if (!(await world.Client.Users.ListUsersAsync()).Contains("root"))
+        if (!(await world.Client.Auth.UserListAsync(new())).Users.Contains("root"))
         {
-            await world.Client.Users.AddUserAsync("root", "root");
+            await world.Client.Auth.UserAddAsync(new() { Name = "root", Password = "root" });
         }
 
-        await world.Client.Users.GrantRoleAsync("root", "root");
+        await world.Client.Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
     }
 
     private static async Task PatientAsync(Func<Task> act)

@@ -1,9 +1,9 @@
 using Concord.Agent;
 using Concord.Agent.Cache;
 using Concord.Agent.Forwarding;
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Protocol.V1;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
@@ -26,7 +26,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
     {
         _server = await AuthServer.EnabledAsync();
         _root = _server.Client("root", "root");
-        await _root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("/concord/")));
+        await _root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("/concord/")));
     }
 
     public async ValueTask DisposeAsync()
@@ -44,7 +44,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
         using var reader = watches.Open(new() { Service = "shop" });
         Assert.NotNull((await reader.NextAsync(Patience)).Full);
 
-        await _root.Users.ChangePasswordAsync("alice", "alice");
+        await _root.Auth.UserChangePasswordAsync(new() { Name = "alice", Password = "alice" });
         await _root.Registry.RegisterPersistentAsync(
             new()
             {
@@ -72,7 +72,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
         var answers = Path.Combine(_folder.FullName, "answers");
         await Wait.UntilAsync(() => Directory.EnumerateFiles(answers).Any(), "the view is remembered");
 
-        await _root.Users.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"));
+        await _root.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"));
 
         var refusal = await Assert.ThrowsAsync<RpcException>(async () =>
         {
@@ -126,7 +126,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
     {
         if (change == "access")
         {
-            await _root.Users.DisableAsync(Patience);
+            await _root.Auth.AuthDisableAsync(new(), cancellationToken: Patience);
         }
 
         await using var client = _server.Client("alice", "alice");
@@ -136,18 +136,22 @@ public sealed class AgentAccessTests : IAsyncLifetime
         store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
 
         // The agent keeps its answers when this user gets more rights, or when other users change.
-        await _root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("more/")), Patience);
-        await _root.Users.AddUserAsync("newcomer", "newcomer", Patience);
+        await _root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("more/")), Patience);
+        await _root.Auth.UserAddAsync(new() { Name = "newcomer", Password = "newcomer" }, cancellationToken: Patience);
         await rights.LookAsync(Patience);
         Assert.NotNull(store.Recall("ConfigView", new ViewId(), EffectiveConfiguration.Parser));
 
         await (
             change switch
             {
-                "permission" => _root.Users.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"), Patience),
-                "role" => _root.Users.RevokeRoleAsync("alice", "r", Patience),
-                "user" => _root.Users.DeleteUserAsync("alice", Patience),
-                _ => _root.Users.EnableAsync(Patience),
+                "permission" => _root.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"), Patience),
+                "role" => _root
+                    .Auth.UserRevokeRoleAsync(new() { Name = "alice", Role = "r" }, cancellationToken: Patience)
+                    .ResponseAsync,
+                "user" => _root
+                    .Auth.UserDeleteAsync(new() { Name = "alice" }, cancellationToken: Patience)
+                    .ResponseAsync,
+                _ => _root.Auth.AuthEnableAsync(new(), cancellationToken: Patience).ResponseAsync,
             }
         );
         await rights.LookAsync(Patience);
@@ -171,7 +175,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
         }
 
         store.Remember("ConfigView", new ViewId(), new EffectiveConfiguration());
-        await _root.Users.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"), Patience);
+        await _root.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"), Patience);
 
         await using var agent = await StartAsync("alice");
 
@@ -185,7 +189,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
     [Fact]
     public async Task Their_instances_and_configurations_go_on_when_access_begins_to_be_checked()
     {
-        await _root.Users.DisableAsync(Patience);
+        await _root.Auth.AuthDisableAsync(new(), cancellationToken: Patience);
         await PublishAsync("one");
         await using var agent = await StartAsync("root");
         await using var process = new ConcordClient($"http://{agent.Address}");
@@ -201,7 +205,7 @@ public sealed class AgentAccessTests : IAsyncLifetime
         await using var configuration = process.Subscribe(new("shop", "prod"));
         await configuration.WaitForServerAsync(Patience);
 
-        await _root.Users.EnableAsync(Patience);
+        await _root.Auth.AuthEnableAsync(new(), cancellationToken: Patience);
         await PublishAsync("two");
 
         await Wait.UntilAsync(() => configuration.Current!.Settings["key"] == "two", "the new release is there");
@@ -213,11 +217,8 @@ public sealed class AgentAccessTests : IAsyncLifetime
     public async Task A_configuration_that_continues_on_a_new_stream_is_remembered_again_after_a_refusal()
     {
         await PublishAsync("one");
-        await _root.Users.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"));
-        await _root.Users.GrantPermissionAsync(
-            "r",
-            new(KeyAccess.Read, KeyRange.Prefix("/concord/config/heads/shop/"))
-        );
+        await _root.RevokePermissionAsync("r", KeyRange.Prefix("/concord/"));
+        await _root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("/concord/config/heads/shop/")));
         await using var agent = await StartAsync("alice");
         await using var process = new ConcordClient($"http://{agent.Address}");
         var configs = new Concord.Protocol.V1.Configs.ConfigsClient(process.Invoker);

@@ -50,7 +50,7 @@ public sealed class CertificateUserTests : IAsyncLifetime
         await using var configuration = process.Subscribe(new("shop", "prod"));
         await configuration.WaitForServerAsync(Patience);
 
-        await _root.Users.EnableAsync(Patience);
+        await _root.Auth.AuthEnableAsync(new(), cancellationToken: Patience);
         await PublishAsync("two");
 
         await Wait.UntilAsync(() => configuration.Current!.Settings["key"] == "two", "the new release is there");
@@ -68,7 +68,7 @@ public sealed class CertificateUserTests : IAsyncLifetime
         await using var process = agent is null ? Client("ada") : new($"http://{agent.Address}");
         await using var instance = await process.Registry.RegisterAsync(Shop, cancellationToken: Patience);
 
-        await _root.Users.EnableAsync(Patience);
+        await _root.Auth.AuthEnableAsync(new(), cancellationToken: Patience);
 
         await Assert.ThrowsAsync<ConcordServerException>(() => instance.Completion.WaitAsync(Patience));
     }
@@ -87,7 +87,7 @@ public sealed class CertificateUserTests : IAsyncLifetime
             .GetAsyncEnumerator(patience);
         await NextChangeAsync();
 
-        await _root.Users.EnableAsync(Patience);
+        await _root.Auth.AuthEnableAsync(new(), cancellationToken: Patience);
         await _root.Kv.PutAsync("a", "2", cancellationToken: Patience);
 
         await (namesUsers ? NextChangeAsync() : Assert.ThrowsAsync<ConcordServerException>(NextChangeAsync));
@@ -108,7 +108,7 @@ public sealed class CertificateUserTests : IAsyncLifetime
         await using var client = Client("stranger", new("root", "root"));
         await client.Kv.PutAsync("a", "1", cancellationToken: Patience);
 
-        await _root.Users.EnableAsync(Patience);
+        await _root.Auth.AuthEnableAsync(new(), cancellationToken: Patience);
 
         await client.Kv.PutAsync("a", "2", cancellationToken: Patience);
     }
@@ -129,8 +129,8 @@ public sealed class CertificateUserTests : IAsyncLifetime
         _root = Client("root", new("root", "root"));
         foreach (var user in (string[])["root", "ada"])
         {
-            await _root.Users.AddUserAsync(user, user, Patience);
-            await _root.Users.GrantRoleAsync(user, "root", Patience);
+            await _root.Auth.UserAddAsync(new() { Name = user, Password = user }, cancellationToken: Patience);
+            await _root.Auth.UserGrantRoleAsync(new() { User = user, Role = "root" }, cancellationToken: Patience);
         }
     }
 

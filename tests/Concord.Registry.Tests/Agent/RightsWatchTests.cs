@@ -1,8 +1,8 @@
 using System.Net;
 using Concord.Agent;
 using Concord.Agent.Cache;
+using Concord.Cli.Access;
 using Concord.Client.Kv;
-using Concord.Client.Users;
 using Concord.Protocol.V1;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
@@ -23,7 +23,15 @@ public sealed class RightsWatchTests : IDisposable
         await using var server = await AuthServer.EnabledAsync();
         await using var root = server.Client("root", "root");
         await using var alice = server.Client("alice", "alice");
-        await root.Identities.GrantAsync("r", "read", "shop/prod", Patience);
+        await root.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "r",
+                Right = "read",
+                Target = "shop/prod",
+            },
+            cancellationToken: Patience
+        );
         foreach (var application in (string[])["shop", "platform"])
         {
             await root.Configs.PutDraftAsync(
@@ -54,12 +62,12 @@ public sealed class RightsWatchTests : IDisposable
         await using var server = await AuthServer.EnabledAsync();
         await using var root = server.Client("root", "root");
         await using var alice = server.Client("alice", "alice");
-        await root.Users.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("/concord/")), Patience);
+        await root.GrantPermissionAsync("r", new(KeyAccess.Read, KeyRange.Prefix("/concord/")), Patience);
         var store = _folder.OpenStore(Options());
         using var rights = new RightsWatch(alice, store, TimeProvider.System);
         await rights.LookAsync(Patience);
         Directory.Delete(Path.Combine(_folder.FullName, "answers"), recursive: true);
-        await root.Users.RevokeRoleAsync("alice", "r", Patience);
+        await root.Auth.UserRevokeRoleAsync(new() { Name = "alice", Role = "r" }, cancellationToken: Patience);
 
         await rights.LookAsync(Patience);
 

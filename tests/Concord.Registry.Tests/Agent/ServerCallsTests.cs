@@ -32,8 +32,8 @@ public sealed class ServerCallsTests
                 var call in (Func<Task>[])
                     [
                         () => client.Kv.PutAsync("a", "1", cancellationToken: Stop),
-                        () => client.Cluster.GetStatusAsync(Stop),
-                        () => client.Users.ListUsersAsync(Stop),
+                        () => client.Maintenance.StatusAsync(new(), cancellationToken: Stop).ResponseAsync,
+                        () => client.Auth.UserListAsync(new(), cancellationToken: Stop).ResponseAsync,
                     ]
             )
             {

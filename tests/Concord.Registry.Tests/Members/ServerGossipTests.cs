@@ -1,11 +1,9 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Concord.Agent;
 using Concord.Agent.Gossip;
 using Concord.Client;
-using Concord.Client.Members;
 using Concord.Gossip;
 using Concord.Members;
 using Concord.Members.Keys;
@@ -15,6 +13,7 @@ using Concord.Server.Hosting;
 using Concord.Server.Members;
 using Concord.Settings;
 using Concord.Tests.Client;
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,7 +40,9 @@ public sealed class ServerGossipTests : IDisposable
         await using var client = Client(server);
         var places = server.Services.GetRequiredService<GossipService>().OfLists;
 
-        var list = await places.AssertQueuesAsync(async () => await client.Members.ListAsync(Patience));
+        var list = await places.AssertQueuesAsync(async () =>
+            await client.Gossip.ListGossipMembersAsync(new(), cancellationToken: Patience)
+        );
 
         Assert.Single(list.Members);
     }
@@ -57,35 +58,47 @@ public sealed class ServerGossipTests : IDisposable
             cancellation: Patience
         );
         await using var client = Client(server);
-        Concord.Client.Members.GossipMember self;
+        V1.GossipMember self;
         do
         {
             // A server tells its client addresses as soon as it knows them.
-            self = Assert.Single((await client.Members.ListAsync(Patience)).Members);
+            self = Assert.Single(
+                (await client.Gossip.ListGossipMembersAsync(new(), cancellationToken: Patience)).Members
+            );
         } while (self.ClientUrls.Count == 0);
-        Assert.Equal(("default", GossipStatus.Alive, "server", "eu-1"), (self.Name, self.Status, self.Role, self.Zone));
+        Assert.Equal(
+            ("default", V1.GossipStatus.Alive, "server", "eu-1"),
+            (self.Name, self.Status, self.Role, self.Zone)
+        );
         Assert.Equal(server.ClientUrls[0], new Uri(self.ClientUrls[0]));
 
-        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var events = client
-            .Members.WatchEventsAsync(["deploy"], begun.SetResult, Patience)
-            .GetAsyncEnumerator(Patience);
-        var next = events.MoveNextAsync().AsTask();
-        await begun.Task.WaitAsync(Patience);
-        await client.Members.SendEventAsync("other", default, Patience);
-        await client.Members.SendEventAsync("deploy", Encoding.UTF8.GetBytes("1.4.2"), Patience);
-        Assert.True(await next);
+        using var watch = client.Gossip.WatchEvents(new() { Names = { "deploy" } }, cancellationToken: Patience);
+        var events = watch.ResponseStream;
+        Assert.True(await events.MoveNext(Patience), "The first message confirms the watch.");
+        await SendAsync("other", "");
+        await SendAsync("deploy", "1.4.2");
+        Assert.True(await events.MoveNext(Patience));
         Assert.Equal(
             ("deploy", "1.4.2", "default"),
-            (events.Current.Name, Encoding.UTF8.GetString(events.Current.Payload.Span), events.Current.Origin)
+            (events.Current.Name, events.Current.Payload.ToStringUtf8(), events.Current.Origin)
         );
 
-        var tooLong = await Assert.ThrowsAsync<ConcordServerException>(() =>
-            client.Members.SendEventAsync("deploy", new byte[513], Patience)
-        );
+        var tooLong = await Assert.ThrowsAsync<ConcordServerException>(() => SendAsync("deploy", new('x', 513)));
         Assert.Equal("bad_event", tooLong.Code);
-        var noKey = await Assert.ThrowsAsync<ConcordServerException>(() => client.Members.ListKeysAsync(Patience));
+        var noKey = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            client
+                .Gossip.ChangeKeyringAsync(new() { Operation = V1.KeyringOperation.List }, cancellationToken: Patience)
+                .ResponseAsync
+        );
         Assert.Equal("keyring_refused", noKey.Code);
+
+        Task SendAsync(string name, string payload) =>
+            client
+                .Gossip.SendEventAsync(
+                    new() { Name = name, Payload = ByteString.CopyFromUtf8(payload) },
+                    cancellationToken: Patience
+                )
+                .ResponseAsync;
     }
 
     [Fact]
@@ -102,19 +115,26 @@ public sealed class ServerGossipTests : IDisposable
             cancellation: Patience
         );
         await using var client = Client(server);
-        Assert.True((await client.Members.ListAsync(Patience)).IsEncrypted);
+        Assert.True((await client.Gossip.ListGossipMembersAsync(new(), cancellationToken: Patience)).Encrypted);
 
-        await client.Members.AddKeyAsync(Convert.FromBase64String(fresh.Text), Patience);
-        await client.Members.UseKeyAsync(fresh.Fingerprint, Patience);
-        var answer = Assert.Single(await client.Members.RemoveKeyAsync(old.Fingerprint, Patience));
+        await ChangeAsync(new() { Operation = V1.KeyringOperation.Add, Key = ByteString.FromBase64(fresh.Text) });
+        await ChangeAsync(new() { Operation = V1.KeyringOperation.Use, Fingerprint = fresh.Fingerprint });
+        var answer = Assert.Single(
+            await ChangeAsync(new() { Operation = V1.KeyringOperation.Remove, Fingerprint = old.Fingerprint })
+        );
         Assert.Equal(("", fresh.Fingerprint), (answer.Error, Assert.Single(answer.Fingerprints)));
         Assert.Equal(fresh.Fingerprint, Assert.Single(file.Read().All).Fingerprint);
 
         var inUse = await Assert.ThrowsAsync<ConcordServerException>(() =>
-            client.Members.RemoveKeyAsync(fresh.Fingerprint, Patience)
+            ChangeAsync(new() { Operation = V1.KeyringOperation.Remove, Fingerprint = fresh.Fingerprint })
         );
         Assert.Equal("keyring_refused", inUse.Code);
-        await Assert.ThrowsAsync<ConcordServerException>(() => client.Members.AddKeyAsync(new byte[5], Patience));
+        await Assert.ThrowsAsync<ConcordServerException>(() =>
+            ChangeAsync(new() { Operation = V1.KeyringOperation.Add, Key = ByteString.CopyFrom(new byte[5]) })
+        );
+
+        async Task<IList<V1.ChangeKeyringResponse.Types.MemberKeyring>> ChangeAsync(V1.ChangeKeyringRequest request) =>
+            (await client.Gossip.ChangeKeyringAsync(request, cancellationToken: Patience)).Members;
     }
 
     /// <summary>
@@ -316,7 +336,9 @@ public sealed class ServerGossipTests : IDisposable
             cancellation: Patience
         );
         await using var client = Client(server);
-        var refused = await Assert.ThrowsAsync<ConcordServerException>(() => client.Members.ListAsync(Patience));
+        var refused = await Assert.ThrowsAsync<ConcordServerException>(() =>
+            client.Gossip.ListGossipMembersAsync(new(), cancellationToken: Patience).ResponseAsync
+        );
         Assert.Equal("no_gossip", refused.Code);
         Assert.Contains("--gossip-listen", refused.Remedy, StringComparison.Ordinal);
     }

@@ -1,8 +1,8 @@
 using System.Net;
+using Concord.Cli.Access;
 using Concord.Client;
 using Concord.Client.Kv;
 using Concord.Client.Registry;
-using Concord.Client.Users;
 using Concord.Tests.Auth;
 using Concord.Tests.Client;
 using Concord.Tests.Configs.Rest;
@@ -180,7 +180,7 @@ public sealed class RegistryAccessTests : IAsyncLifetime
         await using var watch = Alice.WatchAsync(InstanceFilter.Of("orders"), Patience).GetAsyncEnumerator(Patience);
         Assert.True(await watch.MoveNextAsync());
 
-        await _root!.Users.RevokePermissionAsync("r", KeyRange.Prefix(Instances + "orders/"), Patience);
+        await _root!.RevokePermissionAsync("r", KeyRange.Prefix(Instances + "orders/"), Patience);
 
         await DeniedAsync(async () => await watch.MoveNextAsync());
     }
@@ -223,5 +223,5 @@ public sealed class RegistryAccessTests : IAsyncLifetime
     }
 
     private Task GrantAsync(KeyAccess access, string prefix) =>
-        _root!.Users.GrantPermissionAsync("r", new KeyPermission(access, KeyRange.Prefix(prefix)), Patience);
+        _root!.GrantPermissionAsync("r", new KeyPermission(access, KeyRange.Prefix(prefix)), Patience);
 }

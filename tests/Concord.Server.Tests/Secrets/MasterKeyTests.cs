@@ -61,7 +61,10 @@ public sealed class MasterKeyTests : SecretServers
         await Wait.UntilAsync(() => instance.Current?.Settings["Db:Password"] == "two", "the old key still works");
 
         Files.Write("n2", $"{next}\n{Key}");
-        await Wait.UntilAsync(async () => (await client.Secrets.GetStatusAsync()).DataKeys.Count == 1, "it is rotated");
+        await Wait.UntilAsync(
+            async () => (await client.SecretKeys.GetStatusAsync(new())).DataKeys.Count == 1,
+            "it is rotated"
+        );
         await RunAsync(cluster.Server(0), "config rollback orders/prod --to 1 -m back --confirm secrets");
         await Wait.UntilAsync(() => instance.Current?.Settings["Db:Password"] == "one", "the history has the new key");
 
@@ -201,10 +204,16 @@ public sealed class MasterKeyTests : SecretServers
         await using (var server = await ConcordServer.StartAsync(OptionsIn("data", secrets)))
         {
             await using var client = Connect(server);
-            await Wait.UntilAsync(async () => !(await client.Secrets.GetStatusAsync()).Members[0].Ready, "it reports");
+            await Wait.UntilAsync(
+                async () => !(await client.SecretKeys.GetStatusAsync(new())).Members[0].Ready,
+                "it reports"
+            );
             Assert.Contains("403", await RunAsync(server, "secrets status", 1), StringComparison.Ordinal);
             Files.Write("token", RealVault.Token);
-            await Wait.UntilAsync(async () => (await client.Secrets.GetStatusAsync()).Members[0].Ready, "it recovers");
+            await Wait.UntilAsync(
+                async () => (await client.SecretKeys.GetStatusAsync(new())).Members[0].Ready,
+                "it recovers"
+            );
             Assert.Equal("one", await DeliveredAsync(server));
         }
 

@@ -27,7 +27,10 @@ public sealed class SecretUseTests : SecretServers
         await RunAsync(server, "secrets mark orders/prod a gone");
         await RunAsync(server, "config publish orders/prod -m marked");
         await using var client = Connect(server);
-        await Wait.UntilAsync(async () => (await client.Secrets.GetStatusAsync()).Unprotected.Count == 0, "it is done");
+        await Wait.UntilAsync(
+            async () => (await client.SecretKeys.GetStatusAsync(new())).Unprotected.Count == 0,
+            "it is done"
+        );
 
         await RunAsync(server, "config get orders/prod --release 1");
         await RunAsync(server, "config show 2");

@@ -60,12 +60,12 @@ public sealed class IdentityPageTests
         page = await root.SubmitAsync(page.Form("access/tokens"), null, OK, ("name", "ci"), ("role", "r"));
         var token = page.QuerySelector("#token")!.TextContent;
         await using var client = server.Client("token", token);
-        Assert.Equal(["r"], (await client.Identities.WhoAmIAsync()).Roles);
+        Assert.Equal(["r"], (await client.Identities.WhoAmIAsync(new())).Roles);
 
         page = await root.OpenAsync("access/tokens");
         Assert.DoesNotContain(token, page.Source.Text, StringComparison.Ordinal);
         await root.SubmitAsync(page.Form("access/tokens"), "Revoke ci");
-        await Assert.ThrowsAsync<ConcordServerException>(() => client.Identities.WhoAmIAsync());
+        await Assert.ThrowsAsync<ConcordServerException>(() => client.Identities.WhoAmIAsync(new()).ResponseAsync);
     }
 
     [Fact]

@@ -19,7 +19,14 @@ public sealed class SharingPageTests
         await RightsTests.SetAsync(root, "platform", "Host", "db");
         await client.Configs.PutDraftAsync(new("shop", "prod", "imports"), new(DocumentFormat.Text, "platform"), "ann");
         await client.Configs.PublishAsync([new("shop", "prod")], new() { Author = "ann", Message = "m" });
-        await client.Identities.GrantAsync("r", "read", "shop/prod");
+        await client.Identities.GrantRightAsync(
+            new()
+            {
+                Role = "r",
+                Right = "read",
+                Target = "shop/prod",
+            }
+        );
         var page = await root.OpenAsync(Place);
 
         page = await root.SubmitAsync(

@@ -1,3 +1,4 @@
+using Concord.Cli.Access;
 using Concord.Protocol.Etcd;
 using Concord.Protocol.V1;
 using Google.Protobuf;
@@ -19,7 +20,8 @@ internal static class WaysInData
 
     /// <summary>
     /// The request for each method, and who may call it in addition to root. Only root may call methods that are not
-    /// listed. So the test fails for a new method that others may call, until somebody adds it here.
+    /// listed, and the gate must refuse the others. So the tests fail for a new method that others may call, until
+    /// somebody adds it here.
     /// </summary>
     public static readonly Dictionary<string, (string Callers, Func<string, IMessage> Request)> Methods = new()
     {
@@ -121,6 +123,9 @@ internal static class WaysInData
         ["concord.v1.Cluster/GetVersions"] = ("grep", static _ => new GetVersionsRequest()),
         ["concord.v1.Cluster/ListProblems"] = ("grep", static _ => new ListProblemsRequest()),
         ["concord.v1.Gossip/ListGossipMembers"] = ("grep", static _ => new ListGossipMembersRequest()),
+
+        ["concord.v1.Audit/ListAudit"] = ("", static _ => new ListAuditRequest()),
+        ["concord.v1.Audit/VerifyAudit"] = ("", static _ => new VerifyAuditRequest()),
 
         ["concord.v1.Approvals/ListPolicies"] = ("grep", static _ => new ListPoliciesRequest()),
         ["concord.v1.Approvals/GetRequirements"] = ("ep", static _ => new GetRequirementsRequest
@@ -362,6 +367,22 @@ internal static class WaysInData
         }),
     };
 
+    /// <summary>
+    /// The methods whose response to that request has no stored data, even for root. DisclosureTests requires of the
+    /// others that root sees some, because the request would otherwise prove nothing.
+    /// </summary>
+    public static readonly HashSet<string> WithoutStoredData =
+    [
+        "concord.v1.Audit/VerifyAudit",
+        "concord.v1.Cluster/GetVersions",
+        "concord.v1.Cluster/ListMembers",
+        "concord.v1.Cluster/ListProblems",
+        "concord.v1.Gossip/ListGossipMembers",
+        "concord.v1.Identities/ListSessions",
+        "concord.v1.Identities/WhoAmI",
+        "concord.v1.Registry/WatchChecks",
+    ];
+
     /// <summary>The same for the REST API, by the names of the operations in its description.</summary>
     public static readonly Dictionary<string, (string Callers, string Query, string? Body)> Operations = new()
     {
@@ -549,23 +570,23 @@ internal static class WaysInData
 
         foreach (var user in Callers[1..^1])
         {
-            await client.Users.AddUserAsync(user, user);
-            await client.Users.AddRoleAsync(user);
-            await client.Users.GrantRoleAsync(user, user);
+            await client.Auth.UserAddAsync(new() { Name = user, Password = user });
+            await client.Auth.RoleAddAsync(new() { Name = user });
+            await client.Auth.UserGrantRoleAsync(new() { User = user, Role = user });
             foreach (var (access, prefix) in Rights(user))
             {
-                await client.Users.GrantPermissionAsync(user, new(access, Concord.Client.Kv.KeyRange.Prefix(prefix)));
+                await client.GrantPermissionAsync(user, new(access, Concord.Client.Kv.KeyRange.Prefix(prefix)));
             }
         }
 
         return server;
     }
 
-    private static IEnumerable<(Concord.Client.Users.KeyAccess, string)> Rights(string user)
+    private static IEnumerable<(KeyAccess, string)> Rights(string user)
     {
         const string Configs = "/concord/config/",
             Instances = "/concord/registry/instances/shop/";
-        var (read, all) = (Concord.Client.Users.KeyAccess.Read, Concord.Client.Users.KeyAccess.ReadWrite);
+        var (read, all) = (KeyAccess.Read, KeyAccess.ReadWrite);
         return user switch
         {
             "reader" => [(read, "a"), (read, Configs + "heads/shop/"), (read, Instances)],

@@ -1,13 +1,14 @@
 using System.Runtime.CompilerServices;
+using Concord.Client;
 using Concord.Protocol.V1;
 using Grpc.Core;
 
-namespace Concord.Client.Cluster;
+namespace Concord.Cli.Snapshot;
 
 /// <summary>
 /// A copy of a cluster's state while it is downloaded. Read <see cref="ReadAsync"/> to the end, then dispose it.
 /// </summary>
-public sealed class SnapshotDownload : IDisposable
+internal sealed class SnapshotDownload : IDisposable
 {
     private readonly AsyncServerStreamingCall<SaveSnapshotResponse> _call;
 
@@ -29,7 +30,7 @@ public sealed class SnapshotDownload : IDisposable
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        while (await _call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false))
+        while (await _call.ResponseStream.MoveNext(cancellationToken))
         {
             var part = _call.ResponseStream.Current;
             if (part.PartCase == SaveSnapshotResponse.PartOneofCase.End)
@@ -50,12 +51,32 @@ public sealed class SnapshotDownload : IDisposable
 
     public void Dispose() => _call.Dispose();
 
-    internal static async Task<SnapshotDownload> BeginAsync(
-        AsyncServerStreamingCall<SaveSnapshotResponse> call,
-        CancellationToken cancellation
-    ) =>
-        await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false)
-        && call.ResponseStream.Current.Header is { } header
-            ? new(call, header)
-            : throw new ConcordUnavailableException("The server did not begin the backup with its header.", null);
+    /// <summary>The copy comes from the first endpoint that answers.</summary>
+    /// <param name="local">True: the data of that member, even without a leader. False: every acknowledged write.</param>
+    public static async Task<SnapshotDownload> BeginAsync(ConcordClient client, bool local, CancellationToken stop)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var call = client.Cluster.SaveSnapshot(new() { Local = local }, cancellationToken: stop);
+            try
+            {
+                return await call.ResponseStream.MoveNext(stop) && call.ResponseStream.Current.Header is { } header
+                    ? new(call, header)
+                    : throw new ConcordUnavailableException(
+                        "The server did not begin the backup with its header.",
+                        null
+                    );
+            }
+            catch (ConcordUnavailableException) when (attempt < client.Options.Endpoints.Count)
+            {
+                // The copy has not begun, so another endpoint can do it.
+                call.Dispose();
+            }
+            catch
+            {
+                call.Dispose();
+                throw;
+            }
+        }
+    }
 }
