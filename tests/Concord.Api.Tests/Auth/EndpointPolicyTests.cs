@@ -14,9 +14,6 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
 {
     private static readonly string[] Open =
     [
-        "concord.v1.Identities/Login",
-        "concord.v1.Identities/PollLogin",
-        "concord.v1.Identities/StartLogin",
         "etcdserverpb.Auth/Authenticate",
         "etcdserverpb.Watch/Watch",
         "grpc.health.v1.Health/Check",
@@ -30,26 +27,6 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
     /// </summary>
     private static readonly string[] Users =
     [
-        "concord.v1.Audit/ListAudit",
-        "concord.v1.Audit/VerifyAudit",
-        "concord.v1.Approvals/ActOnReview",
-        "concord.v1.Approvals/GetRequirements",
-        "concord.v1.Approvals/GetReview",
-        "concord.v1.Approvals/ListPolicies",
-        "concord.v1.Approvals/ListReviews",
-        "concord.v1.Approvals/RequestReview",
-        "concord.v1.Cluster/GetVersions",
-        "concord.v1.Cluster/ListMembers",
-        "concord.v1.Cluster/ListProblems",
-        "concord.v1.Gossip/ListGossipMembers",
-        "concord.v1.Identities/ChangeOwnPassword",
-        "concord.v1.Identities/GrantRight",
-        "concord.v1.Identities/ListRights",
-        "concord.v1.Identities/ListSessions",
-        "concord.v1.Identities/RevokeRight",
-        "concord.v1.Identities/RevokeSession",
-        "concord.v1.Identities/WhoAmI",
-        "concord.v1.SecretKeys/ProtectHistory",
         "etcdserverpb.Auth/AuthStatus",
         "etcdserverpb.Auth/RoleGet",
         "etcdserverpb.Auth/UserGet",
@@ -68,21 +45,7 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         "etcdserverpb.Maintenance/Status",
     ];
 
-    private static readonly string[] UserServices =
-    [
-        "concord.v1.Configs",
-        "concord.v1.History",
-        "concord.v1.Overview",
-        "concord.v1.ConfigEnvironments",
-        "concord.v1.Sharing",
-        "concord.v1.BulkConfigs",
-        "concord.v1.Schemas",
-        "concord.v1.Rollouts",
-        "concord.v1.Registry",
-        "concord.v1.Flags",
-        "v3electionpb.Election",
-        "v3lockpb.Lock",
-    ];
+    private static readonly string[] UserServices = ["v3electionpb.Election", "v3lockpb.Lock"];
 
     [Fact]
     public void Every_endpoint_declares_a_policy() =>
@@ -114,8 +77,8 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
         foreach (var method in methods)
         {
             var expected =
-                Open.Contains(method) ? AccessLevel.Open
-                : method == "concord.v1.Overview/GetHandover" ? AccessLevel.Root
+                method.StartsWith("concord.v1.", StringComparison.Ordinal) ? LevelInWaysIn(method)
+                : Open.Contains(method) ? AccessLevel.Open
                 : Users.Contains(method) || UserServices.Contains(method.Split('/')[0]) ? AccessLevel.User
                 : AccessLevel.Root;
             Assert.Equal((method, expected), (method, PolicyOf("/" + method).Access));
@@ -243,6 +206,12 @@ public sealed class EndpointPolicyTests(EtcdServer shared) : IClassFixture<EtcdS
             (answer.Headers.GetValues("grpc-status").Single(), answer.Headers.GetValues("grpc-message").Single())
         );
     }
+
+    /// <summary>The own API has its expectations in one table, which WaysInTests compares with real calls.</summary>
+    private static AccessLevel LevelInWaysIn(string method) =>
+        !WaysInData.Methods.TryGetValue(method, out var listed) ? AccessLevel.Root
+        : listed.Callers.Contains('n', StringComparison.Ordinal) ? AccessLevel.Open
+        : AccessLevel.User;
 
     private IEnumerable<RouteEndpoint> Endpoints() =>
         shared.Services.GetRequiredService<EndpointDataSource>().Endpoints.Cast<RouteEndpoint>();

@@ -8,7 +8,7 @@ namespace Concord.Tests.Compatible.Disclosure;
 
 /// <summary>
 /// The requests of <see cref="DisclosureTests"/>, in the form of <see cref="Sample.Parse"/>. A method or REST route
-/// without a line here gets its request from <see cref="WaysInData"/>.
+/// without a line here gets its request from <see cref="WaysInData"/>, or an empty one if only root may call it.
 /// </summary>
 internal static partial class Samples
 {
@@ -27,12 +27,8 @@ internal static partial class Samples
         RPC Approvals/RequestReview {"targets":[{{Shop}}],"rollbackTo":1,"message":"m"}
         - RPC Approvals/GetRequirements {"targets":[{{Shop}}]}
         RPC Audit/ListAudit
-        - RPC Audit/VerifyAudit
         RPC BulkConfigs/ApplyConfigs {"applications":[{"name":"shop","documents":[{"id":{{Shop}},"document":{{Plain}} }]}],"prune":true,"force":true,"dryRun":true}
         - RPC BulkConfigs/PutDrafts {"documents":[{"id":{{Shop}},"document":{{Plain}} }],"dryRun":true}
-        - RPC Cluster/ListMembers
-        - RPC Cluster/ListProblems
-        - RPC Cluster/GetVersions
         RPC Configs/ListConfigurations {"application":"shop"}
         RPC Configs/ListConfigurations {"application":"shop-xxap"}
         RPC Configs/GetConfiguration {"id":{{Shop}} }
@@ -65,17 +61,14 @@ internal static partial class Samples
         - RPC ConfigEnvironments/RestoreScope {"scope":{{Test}},"dryRun":true}
         RPC Flags/ChangeFlag {"id":{{Shop}},"flag":{"name":"f"},"fields":["enabled"],"dryRun":true}
         - RPC Flags/GetFlagRules {"id":{{Shop}} }
-        - RPC Gossip/ListGossipMembers
         RPC History/Undo {"revert":2,"dryRun":true,"withPreview":true}
         RPC History/Undo {"targets":[{{Shop}}],"toRelease":1,"dryRun":true,"withPreview":true}
         RPC History/Prune {"keep":1,"dryRun":true}
         - RPC History/SetPin {"application":"shop","environment":"prod","release":1,"pinned":true}
-        - RPC Identities/WhoAmI
         - RPC Identities/ChangeOwnPassword {"currentPassword":"wrong","newPassword":"new"}
         - RPC Identities/StartLogin {"machine":"desk"}
         - RPC Identities/PollLogin {"token":"guess"}
         - RPC Identities/Login {"user":"nobody","password":"wrong","machine":"desk"}
-        - RPC Identities/ListSessions
         - RPC Identities/RevokeSession {"id":"0"}
         - RPC Identities/GrantRight {"role":"r","right":"read","target":"shop/prod"}
         - RPC Identities/RevokeRight {"role":"r","right":"read","target":"shop/prod"}
@@ -99,7 +92,6 @@ internal static partial class Samples
         RPC Registry/ListServiceInstances {"filter":{} }
         RPC Registry/Watch {"filter":{"service":"shop","environment":"prod"} }
         RPC Registry/Watch {"filter":{} }
-        - RPC Registry/WatchChecks
         - RPC Registry/ReportCheck {"service":"shop","id":"a","generation":1,"state":"INSTANCE_STATE_WARNING"}
         RPC Rollouts/GetRollout {"release":3}
         RPC Rollouts/ControlRollout {"release":3,"command":"COMMAND_PAUSE"}
@@ -112,17 +104,6 @@ internal static partial class Samples
         - RPC SecretKeys/ProtectHistory {"id":{{Shop}},"keys":["password"]}
         RPC Webhooks/ListWebhooks
         RPC Webhooks/ListDeliveries {"name":"chat"}
-        """;
-
-    /// <summary>The gate refuses other users before it reads the request, so an empty one is enough.</summary>
-    private const string RootMethods = """
-        Approvals/SetPolicy Approvals/DeletePolicy Cluster/Reconfigure Cluster/SaveSnapshot Gossip/SendEvent
-        Gossip/WatchEvents Gossip/ChangeKeyring Identities/CreateToken Identities/RevokeToken Identities/AddTrustRule
-        Identities/ListTrustRules Identities/DeleteTrustRule Regions/ListRegions Regions/ChangeRegions Regions/SetGlobal
-        Regions/GetGlobal Regions/SpreadRelease Regions/GetSpread Regions/PublishEverywhere Regions/UndoEverywhere
-        Regions/StartRegionalRollout SecretKeys/GetStatus SecretKeys/Rotate Stores/AddMirror Stores/RemoveMirror
-        Stores/ListMirrors Stores/MoveEngine Stores/GetEngine Webhooks/AddWebhook Webhooks/RemoveWebhook
-        Webhooks/TestWebhook Webhooks/Redeliver Overview/GetHandover Cluster/GetFacts
         """;
 
     private const string Rest = $$"""
@@ -279,19 +260,16 @@ internal static partial class Samples
 
     public static List<Sample> For(ServedRoutes routes)
     {
-        var rootMethods = RootMethods.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        Assert.All(rootMethods, static name => Assert.True(MethodTable.All[name].HasFlag(MethodTraits.Root), name));
         List<Sample> samples =
         [
             .. Sample.Parse("concord", $"{Methods}\n{Rest}"),
-            .. rootMethods.Select(static name => new Sample("concord", Sample.Rpc, name, null) { IsBlank = true }),
             .. Sample.Parse("spring", Spring),
             .. Sample.Parse("consul", Consul),
             .. Sample.Parse("nacos", Nacos),
             .. Sample.Parse("eureka", string.Join('\n', [.. EurekaRoots.Select(Eureka), "- GET /unknown"])),
             .. Sample.Parse("apollo", string.Join('\n', [.. ApolloRoots.Select(Apollo), "- GET /unknown"])),
         ];
-        samples.InsertRange(0, [.. routes.All.Except(samples.Select(routes.Find)).Select(FromWaysIn).OfType<Sample>()]);
+        samples.InsertRange(0, [.. routes.All.Except(samples.Select(routes.Find)).Select(Derived).OfType<Sample>()]);
         return [.. samples.SelectMany(WithJsonRoute)];
     }
 
@@ -322,7 +300,7 @@ internal static partial class Samples
             - GET {{root}}/services/config
             """;
 
-    private static Sample? FromWaysIn(ServedRoute route)
+    private static Sample? Derived(ServedRoute route)
     {
         if (route.Api != "concord")
         {
@@ -332,7 +310,19 @@ internal static partial class Samples
         if (WaysInData.Methods.TryGetValue(route.Pattern[1..], out var method))
         {
             var name = route.Pattern[(1 + MethodTable.Package.Length)..];
-            return new(route.Api, Sample.Rpc, name, $"{method.Request("guest")}");
+            return new(route.Api, Sample.Rpc, name, $"{method.Request("guest")}")
+            {
+                IsBlank = WaysInData.WithoutStoredData.Contains(route.Pattern[1..]),
+            };
+        }
+
+        // The gate refuses other users before it reads the request, so an empty one is enough.
+        if (MethodTable.Has(route.Pattern, MethodTraits.Root))
+        {
+            return new(route.Api, Sample.Rpc, route.Pattern[(1 + MethodTable.Package.Length)..], null)
+            {
+                IsBlank = true,
+            };
         }
 
         var operation = route.Endpoint.Metadata.GetMetadata<IEndpointNameMetadata>()?.EndpointName ?? "";
