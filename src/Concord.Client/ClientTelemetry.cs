@@ -7,7 +7,7 @@ namespace Concord.Client;
 /// <summary>
 /// The meter and the activity source, both named "Concord". Names and units follow the conventions of OpenTelemetry.
 /// </summary>
-public static class ClientTelemetry
+internal static class ClientTelemetry
 {
     /// <summary>The name to give to <c>AddMeter</c> and <c>AddSource</c>.</summary>
     public const string Name = "Concord";

@@ -61,7 +61,7 @@ public sealed partial class ConcordClient
     /// <param name="labels">Labels of the caller, for overlays; null: none.</param>
     /// <param name="cacheDirectory">The directory for the last good rules. With them, a process can start while no
     /// server is available. Null: they are not stored. Other users must not be able to write there.</param>
-    public RouteRulesFollower FollowRouting(
+    internal RouteRulesFollower FollowRouting(
         string service,
         string environment,
         IReadOnlyDictionary<string, string>? labels = null,

@@ -56,7 +56,7 @@ public sealed partial class ConcordClient : IAsyncDisposable
     /// The endpoint that the streams use at present. Single calls use it too, unless they are spread over all endpoints
     /// (<see cref="ConcordClientOptions.SpreadOverEndpoints"/>).
     /// </summary>
-    public Uri CurrentEndpoint => _shared.Ring[_shared.Ring.CurrentIndex];
+    internal Uri CurrentEndpoint => _shared.Ring[_shared.Ring.CurrentIndex];
 
     /// <summary>
     /// The invoker for generated gRPC clients. It fails over, and throws only <see cref="ConcordException"/>s and <see
@@ -88,7 +88,7 @@ public sealed partial class ConcordClient : IAsyncDisposable
     /// Creates another client on the same connections and with the same sign-in. Each ends only its own calls when it
     /// is disposed, and the last one closes the connections.
     /// </summary>
-    public ConcordClient ShareConnections(ILoggerFactory loggerFactory)
+    internal ConcordClient ShareConnections(ILoggerFactory loggerFactory)
     {
         ArgumentNullException.ThrowIfNull(loggerFactory);
         ObjectDisposedException.ThrowIf(_disposed != 0, this);

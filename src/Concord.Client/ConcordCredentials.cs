@@ -6,16 +6,16 @@ namespace Concord.Client;
 public sealed class ConcordCredentials
 {
     /// <summary>The environment variable with the user: <c>name:password</c>, or the name alone.</summary>
-    public const string UserVariable = "CONCORD_USER";
+    internal const string UserVariable = "CONCORD_USER";
 
     /// <summary>The environment variable with the password of a user that is named without one.</summary>
-    public const string PasswordVariable = "CONCORD_PASSWORD";
+    internal const string PasswordVariable = "CONCORD_PASSWORD";
 
     /// <summary>The environment variable with an access token, or with the JWT of a trusted issuer.</summary>
-    public const string TokenVariable = "CONCORD_TOKEN";
+    internal const string TokenVariable = "CONCORD_TOKEN";
 
     /// <summary>The environment variable with the path of a file that contains a token.</summary>
-    public const string TokenFileVariable = "CONCORD_TOKEN_FILE";
+    internal const string TokenFileVariable = "CONCORD_TOKEN_FILE";
 
     /// <summary>A token signs in like a password. The servers ignore the name that comes with it.</summary>
     private const string TokenUser = "token";
@@ -34,7 +34,7 @@ public sealed class ConcordCredentials
     public string Password { get; }
 
     /// <summary>If true, only the servers know the user's name.</summary>
-    public bool IsToken { get; private init; }
+    internal bool IsToken { get; private init; }
 
     /// <summary>The file that is read at each sign-in. Null if there is none.</summary>
     public string? TokenFile { get; private init; }
@@ -57,7 +57,7 @@ public sealed class ConcordCredentials
     }
 
     /// <summary>The token if there is one, or else the file. Null if both are null or blank.</summary>
-    public static ConcordCredentials? FromTokenOrFile(string? token, string? path) =>
+    internal static ConcordCredentials? FromTokenOrFile(string? token, string? path) =>
         !string.IsNullOrWhiteSpace(token) ? FromToken(token)
         : !string.IsNullOrWhiteSpace(path) ? FromTokenFile(path)
         : null;
@@ -94,14 +94,14 @@ public sealed class ConcordCredentials
 
     /// <summary>The credentials from the environment variables; null if there are none.</summary>
     /// <exception cref="FormatException">There is a name but no password.</exception>
-    public static ConcordCredentials? FromEnvironment() => FromVariables(Environment.GetEnvironmentVariable);
+    internal static ConcordCredentials? FromEnvironment() => FromVariables(Environment.GetEnvironmentVariable);
 
     /// <summary>
     /// As <see cref="FromEnvironment"/>. An access token or the JWT of an issuer takes precedence over a user. Any
     /// other text in its variable is ignored: scripts keep the token of a sign-in there, for other programs.
     /// </summary>
     /// <exception cref="FormatException">There is a name but no password.</exception>
-    public static ConcordCredentials? FromVariables(Func<string, string?> variable)
+    internal static ConcordCredentials? FromVariables(Func<string, string?> variable)
     {
         ArgumentNullException.ThrowIfNull(variable);
         var token = variable(TokenVariable)?.Trim() ?? "";

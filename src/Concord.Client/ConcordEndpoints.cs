@@ -4,7 +4,7 @@ namespace Concord.Client;
 public static class ConcordEndpoints
 {
     /// <summary>The environment variable that names the endpoints, separated by commas.</summary>
-    public const string EnvironmentVariable = "CONCORD_ENDPOINTS";
+    internal const string EnvironmentVariable = "CONCORD_ENDPOINTS";
 
     /// <summary>A server on this machine with the default port.</summary>
     public static Uri Default { get; } = new("http://localhost:2379");
@@ -52,7 +52,7 @@ public static class ConcordEndpoints
     }
 
     /// <summary>The endpoints from <see cref="EnvironmentVariable"/>, or the default.</summary>
-    public static IReadOnlyList<Uri> FromEnvironment() =>
+    internal static IReadOnlyList<Uri> FromEnvironment() =>
         Environment.GetEnvironmentVariable(EnvironmentVariable) is { Length: > 0 } text ? Parse(text) : [Default];
 
     private static Uri ParseOne(string entry, bool isSecure)

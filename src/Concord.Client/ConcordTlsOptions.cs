@@ -9,16 +9,16 @@ public sealed record ConcordTlsOptions
     /// <summary>
     /// The environment variable for <see cref="CaFile"/>. The command-line tool and the configuration source read it.
     /// </summary>
-    public const string CaFileVariable = "CONCORD_CACERT";
+    internal const string CaFileVariable = "CONCORD_CACERT";
 
     /// <inheritdoc cref="CaFileVariable"/>
-    public const string CertificateFileVariable = "CONCORD_CERT";
+    internal const string CertificateFileVariable = "CONCORD_CERT";
 
     /// <inheritdoc cref="CaFileVariable"/>
-    public const string KeyFileVariable = "CONCORD_KEY";
+    internal const string KeyFileVariable = "CONCORD_KEY";
 
     /// <inheritdoc cref="CaFileVariable"/>
-    public const string SkipVerificationVariable = "CONCORD_INSECURE_SKIP_TLS_VERIFY";
+    internal const string SkipVerificationVariable = "CONCORD_INSECURE_SKIP_TLS_VERIFY";
 
     /// <summary>The certificate authorities that the client trusts. Null: those of the system.</summary>
     public string? CaFile { get; init; }

@@ -18,7 +18,7 @@ public sealed class ConcordUnavailableException : ConcordException
     public bool TimedOut { get; init; }
 
     /// <summary>The endpoint answered, but it is not a server of Concord or etcd. The port is probably wrong.</summary>
-    public bool IsForeign { get; init; }
+    internal bool IsForeign { get; init; }
 
     /// <inheritdoc/>
     public override bool IsTransient => true;

@@ -11,7 +11,7 @@ public sealed class ConcordConfigurationOptions
     /// <summary>
     /// Setting this environment variable to true or 1 switches the source off: it stays empty and connects to nothing.
     /// </summary>
-    public const string DisabledVariable = "CONCORD_CONFIG_DISABLED";
+    internal const string DisabledVariable = "CONCORD_CONFIG_DISABLED";
 
     /// <summary>
     /// False switches Concord off for this process: it gets no configuration, registers nothing, takes part in no

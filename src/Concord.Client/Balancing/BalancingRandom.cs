@@ -4,7 +4,7 @@ namespace Concord.Client.Balancing;
 /// Random numbers for load balancing, from a seed. The generator is SplitMix64. Its state advances with one atomic
 /// addition, so threads share it without a lock. With one thread, a run can be repeated.
 /// </summary>
-public sealed class BalancingRandom(ulong seed)
+internal sealed class BalancingRandom(ulong seed)
 {
     private ulong _state = seed;
 

@@ -57,7 +57,7 @@ public sealed class EndpointPool : IDisposable
     private int _isTicking;
 
     /// <exception cref="ArgumentException">An option is invalid; the message names all that are.</exception>
-    public EndpointPool(string service, EndpointPoolOptions? options = null)
+    internal EndpointPool(string service, EndpointPoolOptions? options = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(service);
 
@@ -91,16 +91,16 @@ public sealed class EndpointPool : IDisposable
     public IReadOnlyList<PoolEndpoint> Endpoints => Volatile.Read(ref _table).Candidates;
 
     /// <summary>The endpoints that calls go to at present, considering health and routes.</summary>
-    public IReadOnlyList<PoolEndpoint> Callable => Volatile.Read(ref _table).Callable;
+    internal IReadOnlyList<PoolEndpoint> Callable => Volatile.Read(ref _table).Callable;
 
     /// <summary>The policy that splits and ranks the instances; null: none.</summary>
-    public IRoutingPolicy? Routing => _options.Routing;
+    internal IRoutingPolicy? Routing => _options.Routing;
 
     /// <summary>Limits retries and hedged calls.</summary>
-    public RetryBudget RetryBudget { get; }
+    internal RetryBudget RetryBudget { get; }
 
     /// <summary>Completes when the pool has got its first view, even if that has no instances.</summary>
-    public Task Filled => _filled.Task;
+    internal Task Filled => _filled.Task;
 
     /// <summary>The number of healthy endpoints.</summary>
     internal int Healthy => Volatile.Read(ref _table).Healthy;
@@ -126,11 +126,11 @@ public sealed class EndpointPool : IDisposable
     /// Chooses an endpoint without counting a call, for callers that may still decide otherwise; they call <see
     /// cref="Begin(PoolEndpoint)"/> afterwards. Null if there is none.
     /// </summary>
-    public PoolEndpoint? Peek(in SelectionContext context) =>
+    internal PoolEndpoint? Peek(in SelectionContext context) =>
         Volatile.Read(ref _table).Select(context with { Now = Now }, _random);
 
     /// <summary>Counts a call to this endpoint as in flight.</summary>
-    public EndpointPick Begin(PoolEndpoint endpoint)
+    internal EndpointPick Begin(PoolEndpoint endpoint)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         return Begin(endpoint, Now);
@@ -174,7 +174,7 @@ public sealed class EndpointPool : IDisposable
     }
 
     /// <summary>Takes the registry's view of the service; other services in it are ignored.</summary>
-    public void Update(ServiceView view)
+    internal void Update(ServiceView view)
     {
         ArgumentNullException.ThrowIfNull(view);
         var before = Volatile.Read(ref _table);

@@ -4,7 +4,7 @@ namespace Concord.Client.Balancing;
 /// Limits retries. Retries are harmless while one instance fails. But they keep an overloaded service down, because
 /// each call becomes three. Calls add to the budget, retries use it, and unused budget expires after the window.
 /// </summary>
-public sealed class RetryBudget
+internal sealed class RetryBudget
 {
     private readonly Lock _gate = new();
     private readonly RetryBudgetOptions _options;

@@ -8,7 +8,7 @@ namespace Concord.Client.Balancing;
 /// mixes the upper bits of short texts badly. It is not a cryptographic hash: one can easily find keys with the same
 /// hash.
 /// </summary>
-public static class StableHash
+internal static class StableHash
 {
     internal const ulong Golden = 0x9E3779B97F4A7C15;
 

@@ -14,7 +14,7 @@ namespace Concord.Client.Cache;
 /// server is available. A damaged, unreadable or foreign file is ignored with a warning, and never makes the service
 /// fail.
 /// </summary>
-public sealed class ConfigCacheFile
+internal sealed class ConfigCacheFile
 {
     private readonly LastKnownGoodFile _file;
     private readonly ConfigurationView _view;

@@ -22,13 +22,13 @@ public sealed class ConfigsClient
     internal ConfigsClient(CallInvoker invoker) => _configs = new V1.Configs.ConfigsClient(invoker);
 
 #pragma warning disable RS0027 // No call fits both overloads.
-    public Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(
+    internal Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(
         CancellationToken cancellationToken = default
     ) => ListApplicationsAsync(withDeleted: false, cancellationToken);
 #pragma warning restore RS0027
 
     /// <summary>A deleted environment has neither configurations nor drafts.</summary>
-    public async Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(
+    internal async Task<IReadOnlyList<ApplicationSummary>> ListApplicationsAsync(
         bool withDeleted,
         CancellationToken cancellationToken
     )
@@ -47,14 +47,14 @@ public sealed class ConfigsClient
     }
 
     /// <summary>The configurations of an application in one environment. Null: in all environments.</summary>
-    public Task<IReadOnlyList<ConfigurationSummary>> ListConfigurationsAsync(
+    internal Task<IReadOnlyList<ConfigurationSummary>> ListConfigurationsAsync(
         string application,
         string? environment = null,
         CancellationToken cancellationToken = default
     ) => ListConfigurationsAsync(application, environment, release: 0, cancellationToken);
 
     /// <summary>The configurations after a release, without drafts. 0: at present.</summary>
-    public async Task<IReadOnlyList<ConfigurationSummary>> ListConfigurationsAsync(
+    internal async Task<IReadOnlyList<ConfigurationSummary>> ListConfigurationsAsync(
         string application,
         string? environment,
         long release,
@@ -130,7 +130,7 @@ public sealed class ConfigsClient
     }
 
     /// <summary>The draft that a document would become, with its notes and errors. Nothing is written.</summary>
-    public Task<ConfigurationDraft> CheckDraftAsync(
+    internal Task<ConfigurationDraft> CheckDraftAsync(
         ConfigurationPath path,
         ConfigurationDocument document,
         CancellationToken cancellationToken = default
@@ -199,7 +199,7 @@ public sealed class ConfigsClient
     /// Removes the draft if the configuration has not changed since it was read
     /// (<see cref="ConfigurationState.ETag"/>). False if there was no draft.
     /// </summary>
-    public async Task<bool> DiscardDraftIfMatchAsync(
+    internal async Task<bool> DiscardDraftIfMatchAsync(
         ConfigurationPath path,
         string ifMatch,
         CancellationToken cancellationToken = default
@@ -213,13 +213,13 @@ public sealed class ConfigsClient
     }
 
     /// <summary>What publishing the drafts of the targets would change.</summary>
-    public Task<ConfigurationDiff> DiffDraftsAsync(
+    internal Task<ConfigurationDiff> DiffDraftsAsync(
         IEnumerable<ReleaseTarget> targets,
         CancellationToken cancellationToken = default
     ) => DiffReleasesAsync(targets, 0, 0, cancellationToken);
 
     /// <summary>Compares the targets after two releases (0: the newest).</summary>
-    public async Task<ConfigurationDiff> DiffReleasesAsync(
+    internal async Task<ConfigurationDiff> DiffReleasesAsync(
         IEnumerable<ReleaseTarget> targets,
         long fromRelease,
         long toRelease,
@@ -343,14 +343,14 @@ public sealed class ConfigsClient
     ) => GetAsync(view, render, V1.SecretAccess.Deliver, cancellationToken);
 
     /// <summary>As <see cref="GetEffectiveAsync"/>, with masks for secrets. It needs only the right to read.</summary>
-    public Task<ConfigurationSnapshot> GetMaskedAsync(
+    internal Task<ConfigurationSnapshot> GetMaskedAsync(
         ConfigurationView view,
         DocumentFormat render = DocumentFormat.Unspecified,
         CancellationToken cancellationToken = default
     ) => GetAsync(view, render, V1.SecretAccess.Mask, cancellationToken);
 
     /// <summary>As <see cref="GetEffectiveAsync"/>, to show secrets to a person. The audit log records it.</summary>
-    public Task<ConfigurationSnapshot> RevealAsync(
+    internal Task<ConfigurationSnapshot> RevealAsync(
         ConfigurationView view,
         DocumentFormat render = DocumentFormat.Unspecified,
         CancellationToken cancellationToken = default
@@ -406,7 +406,7 @@ public sealed class ConfigsClient
     /// <summary>
     /// The layer and the release that each key comes from. With a key, only this key and the keys below it.
     /// </summary>
-    public async Task<Explanation> ExplainAsync(
+    internal async Task<Explanation> ExplainAsync(
         ConfigurationView view,
         string? key = null,
         CancellationToken cancellationToken = default
@@ -422,7 +422,7 @@ public sealed class ConfigsClient
     /// <summary>
     /// The instances that are connected at present. Without arguments, the instances of all applications.
     /// </summary>
-    public async Task<IReadOnlyList<ConnectedInstance>> ListInstancesAsync(
+    internal async Task<IReadOnlyList<ConnectedInstance>> ListInstancesAsync(
         string? application = null,
         string? environment = null,
         CancellationToken cancellationToken = default

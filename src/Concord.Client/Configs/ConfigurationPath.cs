@@ -73,7 +73,7 @@ public sealed class ConfigurationPath : IEquatable<ConfigurationPath>
     }
 
     /// <summary>Splits at '/' and reads the labels after '@'. The number of parts is not checked.</summary>
-    public static bool TrySplit(
+    internal static bool TrySplit(
         string text,
         out string[] parts,
         out Dictionary<string, string> labels,

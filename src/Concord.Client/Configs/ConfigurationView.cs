@@ -51,7 +51,7 @@ public sealed record ConfigurationView(string Application, string Environment)
     }
 
     /// <summary>Whether the server accepts this as the name of an application, environment or configuration.</summary>
-    public static bool IsName(string? name)
+    internal static bool IsName(string? name)
     {
         if (string.IsNullOrEmpty(name) || !(char.IsAsciiLetterLower(name[0]) || char.IsAsciiDigit(name[0])))
         {

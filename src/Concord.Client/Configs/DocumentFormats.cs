@@ -1,7 +1,7 @@
 namespace Concord.Client.Configs;
 
 /// <summary>The names and file extensions of the formats.</summary>
-public static class DocumentFormats
+internal static class DocumentFormats
 {
     /// <summary>The names of the formats on the command line and in JSON.</summary>
     public static IReadOnlyList<string> Names { get; } =

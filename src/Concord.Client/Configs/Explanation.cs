@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Concord.Client.Configs;
 
 /// <summary>Where the values of a view come from.</summary>
-public sealed record Explanation
+internal sealed record Explanation
 {
     public required IReadOnlyList<ExplainedKey> Keys { get; init; }
 
@@ -11,7 +11,7 @@ public sealed record Explanation
     public required IReadOnlyList<ConfigurationLayer> Layers { get; init; }
 }
 
-public sealed record ExplainedKey
+internal sealed record ExplainedKey
 {
     public required string Key { get; init; }
 
@@ -29,7 +29,7 @@ public sealed record ExplainedKey
 /// <summary>
 /// The value of a key in one layer. <paramref name="Release"/> is the release that gave it this value there.
 /// </summary>
-public sealed record ValueSource(ConfigurationPath Path, long Release, string Value)
+internal sealed record ValueSource(ConfigurationPath Path, long Release, string Value)
 {
     /// <summary>The author of that release. Null if the server does not report it.</summary>
     public string? Author { get; init; }
@@ -46,4 +46,4 @@ public sealed record ValueSource(ConfigurationPath Path, long Release, string Va
 /// <summary>
 /// One layer. <paramref name="Kind"/> is the server's name for it: import, defaults, environment or overlay.
 /// </summary>
-public sealed record ConfigurationLayer(ConfigurationPath Path, long Release, string Kind);
+internal sealed record ConfigurationLayer(ConfigurationPath Path, long Release, string Kind);

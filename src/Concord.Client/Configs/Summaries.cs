@@ -1,13 +1,13 @@
 namespace Concord.Client.Configs;
 
 /// <summary>An application and the environments that it has configurations in.</summary>
-public sealed record ApplicationSummary(string Name, IReadOnlyList<EnvironmentSummary> Environments);
+internal sealed record ApplicationSummary(string Name, IReadOnlyList<EnvironmentSummary> Environments);
 
 /// <summary>An environment of an application; release 0 means that nothing is published there yet.</summary>
-public sealed record EnvironmentSummary(string Name, long Release, int Configurations, int Drafts);
+internal sealed record EnvironmentSummary(string Name, long Release, int Configurations, int Drafts);
 
 /// <summary>A configuration without its content.</summary>
-public sealed record ConfigurationSummary
+internal sealed record ConfigurationSummary
 {
     public required ConfigurationPath Path { get; init; }
 

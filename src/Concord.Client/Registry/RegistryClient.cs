@@ -135,7 +135,7 @@ public sealed class RegistryClient
             .ResponseAsync.ConfigureAwait(false);
 
     /// <summary>Drains an instance as an operator, or undoes that. It then gets its last known state.</summary>
-    public async Task<DrainOutcome> SetDrainAsync(
+    internal async Task<DrainOutcome> SetDrainAsync(
         string service,
         string id,
         bool enabled,
@@ -180,7 +180,7 @@ public sealed class RegistryClient
     }
 
     /// <summary>Takes an instance out of service, or back into service. False if nothing changed.</summary>
-    public async Task<bool> SetMaintenanceAsync(
+    internal async Task<bool> SetMaintenanceAsync(
         string service,
         string id,
         bool enabled,
@@ -204,7 +204,7 @@ public sealed class RegistryClient
     }
 
     /// <summary>Takes all instances in a zone out of service, or back into service. False if nothing changed.</summary>
-    public async Task<bool> SetZoneMaintenanceAsync(
+    internal async Task<bool> SetZoneMaintenanceAsync(
         string zone,
         bool enabled,
         string reason = "",
@@ -230,7 +230,7 @@ public sealed class RegistryClient
     /// Sets the panic threshold of a service. If less than this percentage of its instances is healthy, callers that
     /// ask for healthy instances get all of them.
     /// </summary>
-    public async Task SetPanicPercentAsync(
+    internal async Task SetPanicPercentAsync(
         string service,
         int percent,
         CancellationToken cancellationToken = default

@@ -1,7 +1,7 @@
 namespace Concord.Client.Routing;
 
 /// <summary>The zone and region of a caller. An empty value is unknown, and steps that need it are skipped.</summary>
-public sealed record CallerPlace(string Zone = "", string Region = "")
+internal sealed record CallerPlace(string Zone = "", string Region = "")
 {
     public static CallerPlace Unknown { get; } = new();
 }

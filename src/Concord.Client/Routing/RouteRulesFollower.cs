@@ -9,7 +9,7 @@ namespace Concord.Client.Routing;
 /// Follows the routing rules of one service. Invalid rules are rejected and reported to the server, and the last good
 /// ones stay in use, also after a restart if they are kept on disk. Without any rules, calls go to all instances.
 /// </summary>
-public sealed class RouteRulesFollower : IAsyncDisposable
+internal sealed class RouteRulesFollower : IAsyncDisposable
 {
     private readonly ConfigSubscription _subscription;
     private volatile ParsedRules _parsed = new(null, RouteRules.None);

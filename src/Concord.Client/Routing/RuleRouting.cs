@@ -8,7 +8,7 @@ namespace Concord.Client.Routing;
 /// Makes a pool follow the published rules of the service: traffic splits, the failover order as tiers, and zones in
 /// maintenance are left out.
 /// </summary>
-public sealed class RuleRouting : IRoutingPolicy, IDisposable
+internal sealed class RuleRouting : IRoutingPolicy, IDisposable
 {
     private readonly RouteRulesFollower _rules;
     private readonly CallerPlace _place;

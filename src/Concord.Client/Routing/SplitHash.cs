@@ -6,7 +6,7 @@ namespace Concord.Client.Routing;
 /// The key that keeps a caller on one side of a traffic split. It is the same in every process, in gateways as well as
 /// in callers.
 /// </summary>
-public static class SplitHash
+internal static class SplitHash
 {
     /// <summary>
     /// The key for <see cref="SelectionContext.Key"/>. Null if the text is missing: then the side is random.

@@ -50,7 +50,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     public SettingsSnapshot? Current => _verdict.InUse;
 
     /// <summary>What the server sent last. It differs from <see cref="Current"/> if it was rejected.</summary>
-    public SettingsSnapshot? Received => Feed.Received;
+    internal SettingsSnapshot? Received => Feed.Received;
 
     public ConfigSubscriptionState State =>
         _verdict is { Rejection: { } reason, Judged: { } rejected }
@@ -65,7 +65,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// Completes when the server has answered, or when every endpoint has failed once. Waiting longer may not help.
     /// It also completes when the subscription or its client is disposed.
     /// </summary>
-    public Task FirstAttempt => Feed.FirstAttempt;
+    internal Task FirstAttempt => Feed.FirstAttempt;
 
     /// <summary>Raised after <see cref="Current"/> has new content, on the thread that reads the stream.</summary>
     public event Action<SettingsSnapshot>? Changed;
@@ -74,7 +74,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// Raised if <see cref="Current"/> has the same content as before but another release, for instance after a
     /// rollback. It is also raised when the rollout of its release is completed.
     /// </summary>
-    public event Action<SettingsSnapshot>? Renewed;
+    internal event Action<SettingsSnapshot>? Renewed;
 
     /// <summary>Raised after <see cref="State"/> was replaced.</summary>
     public event Action<ConfigSubscriptionState>? StateChanged;
@@ -83,7 +83,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// Raised once, when a rollout asks this process to stop, so that its supervisor starts it again. Only a process
     /// with a <see cref="ConfigSubscriptionOptions.Workload"/> and a handler is asked.
     /// </summary>
-    public event Action<ConfigSubscription>? RestartRequested
+    internal event Action<ConfigSubscription>? RestartRequested
     {
         add => ChangeRestart(() => _restartRequested += value);
         remove => ChangeRestart(() => _restartRequested -= value);
@@ -103,7 +103,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// Ends <see cref="ConfigSubscriptionOptions.HoldReports"/>: saves the current snapshot, and reports the decision
     /// about the last one.
     /// </summary>
-    public void StartReporting()
+    internal void StartReporting()
     {
         Feed.StartReporting();
         RequestSave();
@@ -113,7 +113,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// Tells the server how this process uses its keys, unless that is known. Call it from <see cref="Changed"/> too,
     /// so that a release that needs a restart never counts as fully applied.
     /// </summary>
-    public void ReportUsage(KeyUsageReport usage)
+    internal void ReportUsage(KeyUsageReport usage)
     {
         ArgumentNullException.ThrowIfNull(usage);
         Feed.SetUsage(usage);
@@ -124,7 +124,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// to the server.
     /// </summary>
     /// <returns>False if other settings have become current. Then nothing changes.</returns>
-    public bool FallBack(SettingsSnapshot rejected, SettingsSnapshot earlier, string reason)
+    internal bool FallBack(SettingsSnapshot rejected, SettingsSnapshot earlier, string reason)
     {
         ArgumentNullException.ThrowIfNull(rejected);
         ArgumentNullException.ThrowIfNull(earlier);
@@ -139,7 +139,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     /// Asks the server for the newest settings and decides about them again. Use it when the reason for a rejection
     /// lay outside the settings, and has gone.
     /// </summary>
-    public void Reconsider()
+    internal void Reconsider()
     {
         _judgesAgain = true;
         Feed.AskAgain();

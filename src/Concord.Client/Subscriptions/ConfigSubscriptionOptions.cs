@@ -9,13 +9,13 @@ public sealed record ConfigSubscriptionOptions
     /// A snapshot from an earlier run. It is current until the server sends a newer one. If it is still valid, it is
     /// not sent again.
     /// </summary>
-    public SettingsSnapshot? Known { get; init; }
+    internal SettingsSnapshot? Known { get; init; }
 
     /// <summary>
     /// The last known good file. Its snapshot is judged and then counts as <see cref="Known"/>, before the subscription
     /// is returned. Each accepted snapshot is saved in it.
     /// </summary>
-    public ConfigCacheFile? Cache { get; init; }
+    internal ConfigCacheFile? Cache { get; init; }
 
     /// <summary>
     /// Decides about new settings before they become current. A rejection is reported to the server with its reason. It
@@ -27,13 +27,13 @@ public sealed record ConfigSubscriptionOptions
     /// Report and save nothing before <see cref="ConfigSubscription.StartReporting"/>. A process that is starting does
     /// not know yet whether its settings work.
     /// </summary>
-    public bool HoldReports { get; init; }
+    internal bool HoldReports { get; init; }
 
     /// <summary>
     /// A name that the successor of this process has too, such as that of the host. In a rollout with restarts, the
     /// successor of a canary is then a canary.
     /// </summary>
-    public string Workload { get; init; } = "";
+    internal string Workload { get; init; } = "";
 
     /// <summary>
     /// The owner takes <see cref="ConfigSubscription.Pending"/> and calls <see cref="ConfigSubscription.Report"/>

@@ -3,7 +3,7 @@ using V1 = Concord.Protocol.V1;
 namespace Concord.Client.Subscriptions;
 
 /// <summary>How a process uses its settings. It names keys as the server does, and has no values.</summary>
-public sealed class KeyUsageReport
+internal sealed class KeyUsageReport
 {
     /// <summary>The keys whose changes the process follows.</summary>
     public IReadOnlyList<string> Live { get; init; } = [];

@@ -115,7 +115,7 @@ public static class ConcordBalancingExtensions
     /// The environment of this process as the servers name it, such as "prod": that of <c>builder.AddConcord()</c>,
     /// else the setting Concord:Environment, else the host's. Empty if that is not a valid name.
     /// </summary>
-    public static string GetConcordEnvironment(this IServiceProvider provider) =>
+    internal static string GetConcordEnvironment(this IServiceProvider provider) =>
         ServerNames.OrNone(PlaceOf(provider).Environment);
 
     private static ConfiguredEnvironment PlaceOf(IServiceProvider provider)

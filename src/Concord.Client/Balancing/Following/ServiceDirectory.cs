@@ -78,7 +78,7 @@ public sealed class ServiceDirectory : IAsyncDisposable
     /// of them, unless somebody has called <see cref="Get"/> for this service.
     /// </summary>
     /// <exception cref="InvalidOperationException">This process already follows two thousand services.</exception>
-    public IAsyncDisposable Feed(EndpointPool pool)
+    internal IAsyncDisposable Feed(EndpointPool pool)
     {
         ArgumentNullException.ThrowIfNull(pool);
         FollowedService followed;
