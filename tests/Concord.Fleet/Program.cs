@@ -29,8 +29,7 @@ await using var client = new ConcordClient(
     new ConcordClientOptions
     {
         Endpoints = ConcordEndpoints.Parse(
-            Environment.GetEnvironmentVariable(ConcordEndpoints.EnvironmentVariable)
-                ?? ConcordEndpoints.Default.ToString()
+            Environment.GetEnvironmentVariable("CONCORD_ENDPOINTS") ?? ConcordEndpoints.Default.ToString()
         ),
         LoggerFactory = app.Services.GetRequiredService<ILoggerFactory>(),
     }
