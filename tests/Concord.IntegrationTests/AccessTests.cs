@@ -1,5 +1,4 @@
 using Concord.Client;
-using Concord.Client.Kv;
 using Google.Protobuf;
 
 namespace Concord.IntegrationTests;

@@ -375,7 +375,7 @@ internal sealed class MigrateCommand : CliCommand
     )
     {
         var documents = plan
-            .Documents.Select(static one => new Protocol.V1.BundledDocument
+            .Documents.Select(static one => new BundledDocument
             {
                 Id = one.Path.ToClient().ToMessage(),
                 Document = one.Document.ToClient().ToMessage(),
@@ -384,7 +384,7 @@ internal sealed class MigrateCommand : CliCommand
             .ToList();
         using var progress = new Progress(call.Host, "Sending");
         progress.Show($"{documents.Count} documents");
-        var request = new Protocol.V1.PutDraftsRequest
+        var request = new PutDraftsRequest
         {
             Documents = { documents },
             Author = call.Author,

@@ -52,7 +52,7 @@ internal sealed class SnapshotDownload : IDisposable
     public void Dispose() => _call.Dispose();
 
     /// <summary>The copy comes from the first endpoint that answers.</summary>
-    /// <param name="local">True: the data of that member, even without a leader. False: every acknowledged write.</param>
+    /// <param name="local">True: its own data, even without a leader. False: every acknowledged write.</param>
     public static async Task<SnapshotDownload> BeginAsync(ConcordClient client, bool local, CancellationToken stop)
     {
         for (var attempt = 1; ; attempt++)

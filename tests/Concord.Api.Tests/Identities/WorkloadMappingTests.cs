@@ -183,7 +183,7 @@ public sealed class WorkloadMappingTests : IdentityTestBase
 
     private Task AddRuleAsync(TestIssuer issuer, string pattern, string role, string name = "pods")
     {
-        var rule = new Protocol.V1.JwtTrustRule
+        var rule = new JwtTrustRule
         {
             Name = name,
             Issuer = issuer.Url,
