@@ -7,10 +7,9 @@ namespace Concord.IntegrationTests;
 public sealed class FirstStartTests
 {
     [Fact]
+    [LongTest("it downloads the packages and builds the server")]
     public async Task A_new_checkout_builds_and_serves()
     {
-        Assert.SkipUnless(Tier.IsLong, "it downloads the packages and builds the server: CONCORD_LONG=1");
-
         await using var run = TestProcess.Start(Repository.PathOf("eng/first-start.sh"), []);
         await run.WaitForExitAsync(TimeSpan.FromMinutes(15));
 

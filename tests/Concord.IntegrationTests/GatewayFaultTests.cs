@@ -137,9 +137,9 @@ public sealed partial class GatewayFaultTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [LongTest("the gateway checks its memory once a minute")]
     public async Task A_quiet_gateway_returns_the_memory_of_connections_that_have_ended()
     {
-        Assert.SkipUnless(Tier.IsLong, "the gateway checks its memory once a minute: CONCORD_LONG=1");
         var stop = TestContext.Current.CancellationToken;
         using var folder = new TemporaryFolder();
         await using var server = await ServerProcess.StartAsync(folder["data"], 0);

@@ -72,9 +72,9 @@ public sealed class ProcessLimitTests
     }
 
     [Fact]
+    [LongTest("the server waits for a quiet minute")]
     public async Task A_quiet_server_returns_the_memory_of_its_compacted_history()
     {
-        Assert.SkipUnless(Tier.IsLong, "the server waits for a quiet minute: CONCORD_LONG=1");
         var stop = TestContext.Current.CancellationToken;
         using var folder = new TemporaryFolder();
 

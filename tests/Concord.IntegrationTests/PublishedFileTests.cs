@@ -9,9 +9,9 @@ namespace Concord.IntegrationTests;
 public sealed partial class PublishedFileTests
 {
     [Fact]
+    [LongTest("publishing takes its time")]
     public async Task One_file_in_an_empty_folder_serves_the_console_with_all_that_its_pages_name()
     {
-        Assert.SkipUnless(Tier.IsLong, "publishing takes its time: CONCORD_LONG=1");
         var stop = TestContext.Current.CancellationToken;
         using var published = new TemporaryFolder();
         using var empty = new TemporaryFolder();

@@ -27,9 +27,9 @@ public sealed class AheadOfTimeTests : IDisposable
     }
 
     [Fact]
+    [LongTest("it compiles a program to native code")]
     public async Task Everything_compiles_without_a_warning_and_works()
     {
-        Assert.SkipUnless(Tier.IsLong, "Set CONCORD_LONG=1 to run.");
         Directory.CreateDirectory(_directory);
         await File.WriteAllTextAsync(Path.Combine(_directory, "Aot.csproj"), Project(), Stop);
         await File.WriteAllTextAsync(Path.Combine(_directory, "Program.cs"), Program, Stop);

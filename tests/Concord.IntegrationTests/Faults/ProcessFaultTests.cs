@@ -111,9 +111,9 @@ public sealed class ProcessFaultTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [LongTest("seven processes on two cores take their time")]
     public async Task Seven_members_serve_with_three_dead()
     {
-        Assert.SkipUnless(Tier.IsLong, "seven processes on two cores take their time: CONCORD_LONG=1");
         await using var cluster = await ClusterProcesses.StartAsync(7, FaultyTime.Settings);
         await using var time = new FaultyTime(cluster);
         await time.ServesAsync();

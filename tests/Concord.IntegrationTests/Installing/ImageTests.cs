@@ -13,9 +13,9 @@ namespace Concord.IntegrationTests.Installing;
 public sealed class ImageTests
 {
     [Fact]
+    [LongTest("the SDK takes its time to make the image")]
     public async Task The_server_runs_without_rights_on_one_volume_and_tells_its_health()
     {
-        Assert.SkipUnless(Tier.IsLong, "the SDK takes its time to make the image: CONCORD_LONG=1");
         var (made, reason) = await SpareMachine.TryMakeAsync();
         Assert.SkipWhen(made is null, reason ?? "");
         await using var machine = made!;

@@ -33,9 +33,9 @@ public sealed partial class PackageTests
     /// Packs the build output, installs the packages into an empty home directory, and uses them for the main tasks.
     /// </summary>
     [Fact]
+    [LongTest("packing, installing and building take a minute")]
     public async Task Tools_and_a_service_made_of_the_packages_alone_do_the_main_job()
     {
-        Assert.SkipUnless(Tier.IsLong, "packing, installing and building take a minute: CONCORD_LONG=1");
         using var home = new EmptyHome();
         var solution = Repository.PathOf("Concord.slnx");
         string[] built = ["--no-build", "-c", Built.Configuration];
