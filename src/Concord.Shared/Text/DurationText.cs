@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 
 namespace Concord.Shared.Text;
@@ -8,7 +9,7 @@ namespace Concord.Shared.Text;
 /// </summary>
 internal static class DurationText
 {
-    private const string NumberCharacters = "0123456789.";
+    private static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");
 
     /// <summary>False if the text is not a duration, or if it is longer than <paramref name="longest"/>.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, TimeSpan longest, out TimeSpan time)
@@ -16,7 +17,7 @@ internal static class DurationText
         time = TimeSpan.Zero;
         do
         {
-            var number = text[..^text.TrimStart(NumberCharacters).Length];
+            var number = text.IndexOfAnyExcept(NumberCharacters) is var end and >= 0 ? text[..end] : text;
             text = text[number.Length..];
             var unit = text.IndexOfAny(NumberCharacters) is var next and >= 0 ? text[..next] : text;
             text = text[unit.Length..];

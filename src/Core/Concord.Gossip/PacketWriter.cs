@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Concord.Kernel;
 
 namespace Concord.Gossip;
 

@@ -6,7 +6,6 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Retention;
 

@@ -31,7 +31,7 @@ public sealed class PinnedReleases(ConfigStore store)
         return (await store.UpdateAsync(options, state => Plan(state, request), cancellation)).Result;
     }
 
-    private Update<bool> Plan(ConfigState state, SetPinRequest request)
+    private static Update<bool> Plan(ConfigState state, SetPinRequest request)
     {
         var application = ConfigNames.Application(request.Application, "application");
         var environment = state.Spelled(application, ConfigNames.Environment(request.Environment, "environment"));

@@ -564,7 +564,7 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
         return at;
     }
 
-    private Update<long> Save(ReviewView view, ReviewStep step, ReviewAction action, List<ReviewRecord> reviews)
+    private static Update<long> Save(ReviewView view, ReviewStep step, ReviewAction action, List<ReviewRecord> reviews)
     {
         var number = view.Record.Number;
         var impact = TellsImpact(step, view.State.Store) ? view.Check.Context.Analysis.WithoutNames() : null;

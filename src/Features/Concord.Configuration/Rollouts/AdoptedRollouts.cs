@@ -6,7 +6,6 @@ using Concord.Documents.Formats;
 using Concord.Documents.Merging;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Rollouts;
 

@@ -7,7 +7,6 @@ using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Documents.Model;
-using Concord.Store;
 
 namespace Concord.Configuration.Rollouts;
 

@@ -6,7 +6,6 @@ using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Mvcc;
-using Concord.Store;
 using RestartMode = Concord.Protocol.V1.WatchConfigRequest.Types.RestartMode;
 
 namespace Concord.Configuration.Rollouts;

@@ -6,7 +6,6 @@ using Concord.Documents.Model;
 using Concord.Mvcc;
 using Concord.Mvcc.Auth;
 using Concord.Protocol.V1;
-using Concord.Store;
 
 namespace Concord.Configuration.Webhooks;
 
