@@ -52,6 +52,23 @@ public sealed class AccessCommandTests
         Assert.Equal(6, (await job.RunAsync("auth", "whoami")).ExitCode);
     }
 
+    /// <summary>The request has whole seconds, and zero means that the token never expires.</summary>
+    [Theory]
+    [InlineData("0s")]
+    [InlineData("999ms")]
+    public async Task A_token_cannot_live_for_less_than_a_second(string lifetime)
+    {
+        await using var server = await AuthServer.EnabledAsync();
+
+        var run = await RunAsync(
+            server,
+            ["token", "create", "ci", "--role", "r", "--expires", lifetime, "--user", "root:root"]
+        );
+
+        Assert.Equal((2, ""), (run.ExitCode, run.Out));
+        Assert.Contains("give at least a second", run.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("AQEAAAAAAAAAcm9vdA", false)]
     [InlineData("e30.eyJ1c2VybmFtZSI6InJvb3QifQ.c2ln", false)]

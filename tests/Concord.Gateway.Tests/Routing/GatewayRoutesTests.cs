@@ -96,6 +96,9 @@ public sealed class GatewayRoutesTests
     [InlineData("routes:a:preserveHost", "routes:a:service=a", "routes:a:match:path=/a", "routes:a:preserveHost=yes")]
     [InlineData("routes:a:idleTimeout", "routes:a:service=a", "routes:a:match:path=/a", "routes:a:idleTimeout=1ms")]
     [InlineData("routes:a:timeout", "routes:a:service=a", "routes:a:match:path=/a", "routes:a:timeout=30")]
+    [InlineData("routes:a:timeout", "routes:a:service=a", "routes:a:match:path=/a", "routes:a:timeout=1.5s")]
+    [InlineData("routes:a:timeout", "routes:a:service=a", "routes:a:match:path=/a", "routes:a:timeout=1m30s")]
+    [InlineData("routes:a:timeout", "routes:a:service=a", "routes:a:match:path=/a", "routes:a:timeout=1d")]
     [InlineData("routes:a:timeout", "routes:a:service=a", "routes:a:match:path=/a", "routes:a:timeout=2147483647h")]
     [InlineData(
         "routes:a:retries:attempts",

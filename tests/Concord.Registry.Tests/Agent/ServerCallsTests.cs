@@ -180,6 +180,53 @@ public sealed class ServerCallsTests
         folder.Delete(recursive: true);
     }
 
+    /// <summary>A refusal would tell the process that nothing has changed.</summary>
+    [Fact]
+    public async Task A_write_whose_answer_has_no_room_is_reset_instead_of_refused()
+    {
+        var folder = Directory.CreateTempSubdirectory("concord-agent-");
+        await using var server = await AuthServer.StartAsync();
+        await using (var agent = await StartAgentAsync(server, folder, callBytesMax: 16 * CallBudget.CallBytes))
+        {
+            using var toServer = GrpcChannel.ForAddress(server.Url);
+            using var toAgent = GrpcChannel.ForAddress($"http://{agent.Address}");
+            var direct = new Concord.Protocol.V1.Configs.ConfigsClient(toServer);
+            Concord.Protocol.V1.ConfigurationId id = new()
+            {
+                Application = "orders",
+                Environment = "dev",
+                Name = "main",
+            };
+            var text = string.Concat(Enumerable.Range(0, 200).Select(static i => $"k{i}={new string('x', 1000)}\n"));
+            await direct.PutDraftAsync(
+                new()
+                {
+                    Id = id,
+                    Author = "me",
+                    Document = new() { Format = Concord.Protocol.V1.Format.Properties, Content = text },
+                },
+                cancellationToken: Stop
+            );
+
+            using var edit = new Concord.Protocol.V1.Configs.ConfigsClient(toAgent).EditDraftAsync(
+                new()
+                {
+                    Id = id,
+                    Author = "me",
+                    Set = { ["added"] = "yes" },
+                },
+                cancellationToken: Stop
+            );
+
+            var error = await Assert.ThrowsAsync<RpcException>(() => edit.ResponseAsync);
+            Assert.Equal(StatusCode.Internal, error.StatusCode);
+            var stored = await direct.GetConfigurationAsync(new() { Id = id }, cancellationToken: Stop);
+            Assert.Contains("added", stored.Draft.Document.Content, StringComparison.Ordinal);
+        }
+
+        folder.Delete(recursive: true);
+    }
+
     private static AsyncServerStreamingCall<Concord.Protocol.V1.WatchServicesResponse> Watch(
         GrpcChannel channel,
         string service
