@@ -101,7 +101,9 @@ internal sealed class PeerEnd : IDisposable
     /// <summary>Waits for an event about a member and ignores other events before it.</summary>
     public async Task ExpectAsync(MemberId member, PeerEvent what)
     {
-        while (await _events.Reader.ReadAsync(Patience) != (member, what)) { }
+        // One limit for the whole wait, because a refused member causes other events without end.
+        var patience = Patience;
+        while (await _events.Reader.ReadAsync(patience) != (member, what)) { }
     }
 
     public async Task<(MemberId Member, PeerEvent What)> NextEventAsync() => await _events.Reader.ReadAsync(Patience);
