@@ -156,7 +156,7 @@ public sealed class TrustRuleTests : IdentityTestBase
         Assert.Equal("InvalidToken", await UserOfAsync(tokens, await kubernetes.TokenAsync("shop-web", "vault")));
     }
 
-    private Task AddAsync(JwtTrustRule rule, bool replace = false) =>
+    private Task<Protocol.V1.AddTrustRuleResponse> AddAsync(JwtTrustRule rule, bool replace = false) =>
         Root.Identities.AddTrustRuleAsync(new() { Rule = rule, Replace = replace }).ResponseAsync;
 
     private static JwtTrustRule Rule(TestIssuer issuer, string name, string subject) =>

@@ -181,7 +181,12 @@ public sealed class WorkloadMappingTests : IdentityTestBase
         }
     }
 
-    private Task AddRuleAsync(TestIssuer issuer, string pattern, string role, string name = "pods")
+    private Task<AddTrustRuleResponse> AddRuleAsync(
+        TestIssuer issuer,
+        string pattern,
+        string role,
+        string name = "pods"
+    )
     {
         var rule = new JwtTrustRule
         {

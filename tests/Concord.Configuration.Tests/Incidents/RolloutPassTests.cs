@@ -4,7 +4,6 @@ using Concord.Configuration.Releases;
 using Concord.Configuration.Rollouts;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
-using Concord.Mvcc;
 using Concord.Tests.Configs;
 using Concord.Tests.Retention;
 

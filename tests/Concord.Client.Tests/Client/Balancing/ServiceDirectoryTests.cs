@@ -1,6 +1,5 @@
 using Concord.Client;
 using Concord.Client.Balancing;
-using Concord.Client.Balancing.Following;
 using Concord.Client.Connection;
 using Concord.Tests.Extensions.Balancing;
 using Grpc.Core;
