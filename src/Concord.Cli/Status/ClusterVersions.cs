@@ -8,7 +8,7 @@ namespace Concord.Cli.Status;
 internal sealed record MemberVersion(string Name, string? Version, bool IsReachable);
 
 /// <summary>The versions of all members, also of those that are no endpoint, and the state of their upgrade.</summary>
-/// <param name="DataNeeds">The oldest release that can open the data. Null until the audit log has an entry.</param>
+/// <param name="DataNeeds">The oldest release that can open the data. Null if no member has said so.</param>
 /// <param name="WaitsFor">The members that hold the upgrade back.</param>
 internal sealed record ClusterVersions(
     IReadOnlyList<MemberVersion> Members,
