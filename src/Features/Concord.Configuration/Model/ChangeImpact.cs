@@ -50,6 +50,7 @@ public sealed record ChangeImpact
 
     public Tally WithoutCanary { get; init; } = Tally.None;
 
+    [JsonPropertyName("pinned")]
     public Tally OnFixedRelease { get; init; } = Tally.None;
 
     public IReadOnlyList<string> Silent { get; init; } = [];
