@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Concord.Cli.AccessFiles;
 using Concord.Cli.Output;
 
 namespace Concord.Cli.Access;
@@ -45,6 +46,14 @@ internal sealed class UserAddCommand : CliCommand
             );
         }
 
+        // The user and its roles are separate writes, so a misspelled role must fail before the first. The role root
+        // needs no record.
+        var roles = call.Get(_roles) ?? [];
+        foreach (var role in roles.Where(static role => role != AccessSet.RootRole))
+        {
+            await call.Client.Auth.RoleGetAsync(new() { Role = role }, cancellationToken: stop);
+        }
+
         var password =
             call.Get(_noPassword) ? null
             : colon >= 0 ? text[(colon + 1)..]
@@ -56,7 +65,7 @@ internal sealed class UserAddCommand : CliCommand
             Options = new() { NoPassword = password is null },
         };
         await call.Client.Auth.UserAddAsync(request, cancellationToken: stop);
-        foreach (var role in call.Get(_roles) ?? [])
+        foreach (var role in roles)
         {
             await call.Client.Auth.UserGrantRoleAsync(new() { User = name, Role = role }, cancellationToken: stop);
         }

@@ -181,6 +181,7 @@ public sealed class AccessCommandTests
         await OkAsync(server, ["user", "revoke", "orders", "orders-app", .. AsRoot]);
         await OkAsync(server, ["user", "grant", "orders", "orders-app", .. AsRoot]);
         Assert.Equal(3, (await RunAsync(server, ["user", "add", "orders:x", .. AsRoot])).ExitCode);
+        Assert.Equal(4, (await RunAsync(server, ["user", "add", "none:x", "--role", "typo", .. AsRoot])).ExitCode);
         Assert.Equal(4, (await RunAsync(server, ["user", "show", "none", .. AsRoot])).ExitCode);
         await OkAsync(server, ["user", "add", "machine", "--no-password", .. AsRoot]);
         await OkAsync(server, ["user", "delete", "orders", .. AsRoot]);
