@@ -25,10 +25,12 @@ CLEAN_ENVIRONMENT = {name: value for name, value in os.environ.items() if not na
 
 
 def until(read, expected):
-    deadline = time.monotonic() + 90
+    deadline, pause = time.monotonic() + 90, 0.05
     while (actual := read()) != expected:
         assert time.monotonic() < deadline, f"{actual!r} did not become {expected!r}"
-        time.sleep(0.05)
+        time.sleep(pause)
+        # Many reads start a process, which would keep a core busy for the whole wait.
+        pause = min(2 * pause, 1)
 
 
 class Cluster(contextlib.ExitStack):

@@ -2,7 +2,8 @@
 
 python3 clients/scenarios/scenarios.py [-k WORD]     after a build of the server and the command line
 
-LANGUAGES="go python" runs only those. driver.py shows the commands that the driver of a language must know.
+LANGUAGES="go python" runs only those, and CONCORD_LONG=1 adds the slow scenarios.
+driver.py shows the commands that the driver of a language must know.
 """
 
 import json
@@ -33,6 +34,7 @@ TOOLS = {**CLEAN_ENVIRONMENT, "PYTHON": sys.executable}
 LANGUAGES = sorted(subprocess.check_output([REPOSITORY / "clients/languages"], env=TOOLS, text=True).split())
 COUNT = len(LANGUAGES)
 WITH_FLAGS = [name for name in LANGUAGES if name in ("node", "python")]
+slow = unittest.skipUnless(os.environ.get("CONCORD_LONG") == "1", "CONCORD_LONG=1")
 
 
 class Clients:
@@ -117,6 +119,7 @@ class Scenarios(unittest.TestCase):
     def cached(self):
         return {name: json.loads(file.read_text())["settings"]["size"] for name, file in self.caches.items()}
 
+    @slow
     def test_a_canary_counts_only_after_the_restart_that_the_schema_asks_for(self):
         self.publish(size=1, db={"hosts": ["a"]})
         schema = self.folder / f"{self.app}.json"
@@ -237,6 +240,7 @@ class Scenarios(unittest.TestCase):
 
         self.assertEqual({host: query.get("from") for host, query in member.first_queries.items()}, revisions)
 
+    @slow
     def test_a_member_that_hangs_is_passed_over(self):
         self.publish(size=1)
         other = self.enterContext(Balancer(self.cluster.ports))
@@ -250,6 +254,7 @@ class Scenarios(unittest.TestCase):
 
         clients.until("size", 2)
 
+    @slow
     def test_a_member_without_a_leader_is_used_only_while_no_other_answers(self):
         def register(name):
             body = {"endpoints": [{"scheme": "http", "host": name, "port": 81}], "ttlSeconds": 300}
@@ -452,6 +457,7 @@ class Scenarios(unittest.TestCase):
         until(registered, 0)
 
     @unittest.skipUnless("python" in LANGUAGES, "needs Python")
+    @slow
     def test_a_forked_child_of_multiprocessing_ends_without_aborting_a_rollout(self):
         program = """if True:
             import concord, multiprocessing, sys, time

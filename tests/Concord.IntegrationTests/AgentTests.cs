@@ -89,6 +89,7 @@ public sealed partial class AgentTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [LongTest("it waits until gossip declares the host dead")]
     public async Task A_host_that_was_only_cut_off_gets_its_instances_back()
     {
         using var folder = new TemporaryFolder();

@@ -46,6 +46,7 @@ public sealed class ClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [LongTest("it restarts each member under load")]
     public async Task A_rolling_restart_costs_no_call_more_than_a_retry()
     {
         await using var cluster = await ClusterProcesses.StartAsync(3);
@@ -174,6 +175,7 @@ public sealed class ClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [LongTest("it restarts all servers")]
     public async Task A_removed_member_learns_of_it_and_stops_even_if_all_others_were_restarted()
     {
         await using var cluster = await ClusterProcesses.StartAsync(4);
@@ -242,6 +244,7 @@ public sealed class ClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [LongTest("it starts five servers")]
     public async Task Five_members_serve_with_two_dead_and_refuse_with_three()
     {
         await using var cluster = await ClusterProcesses.StartAsync(5);

@@ -61,6 +61,7 @@ public sealed partial class LiveConfigurationTests
     }
 
     [Fact]
+    [LongTest("it kills and restarts each member")]
     public async Task A_running_service_sees_what_is_published_through_the_death_of_any_one_member()
     {
         using var folder = new TemporaryFolder();

@@ -11,6 +11,7 @@ namespace Concord.IntegrationTests;
 public sealed class OperationsTests
 {
     [Fact]
+    [LongTest("it starts many servers one after another")]
     public async Task A_cluster_grows_has_a_member_replaced_shrinks_is_saved_and_restored_while_clients_write()
     {
         using var folder = new TemporaryFolder();

@@ -18,6 +18,7 @@ public sealed class OtherLanguagesTests
     }
 
     [Fact]
+    [LongTest("it runs one rollout for each language")]
     public Task A_fleet_of_all_kinds_gets_one_release_and_each_can_stop_a_rollout()
     {
         Programs.Require("nginx", "nginx");

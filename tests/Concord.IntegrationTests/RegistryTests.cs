@@ -51,6 +51,7 @@ public sealed class RegistryTests
     }
 
     [Fact]
+    [LongTest("it waits for the takeover of the checks")]
     public async Task The_checks_of_a_member_that_dies_are_taken_over()
     {
         await using var cluster = await ClusterProcesses.StartAsync(3, "--check-private-targets", "127.0.0.0/8");

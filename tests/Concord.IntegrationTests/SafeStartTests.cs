@@ -92,6 +92,7 @@ public sealed class SafeStartTests : IAsyncLifetime
     }
 
     [Fact]
+    [LongTest("it restarts a cluster several times")]
     public async Task The_first_member_of_an_open_cluster_stops_unchanged_until_the_others_have_access_control()
     {
         TestProcess[] members = [.. Enumerable.Range(1, 3).Select(n => StartMember(n, "--allow-anonymous"))];

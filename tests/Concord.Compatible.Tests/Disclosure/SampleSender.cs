@@ -10,12 +10,14 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Concord.Tests.Compatible.Disclosure;
 
 /// <summary>Sends samples as one user, and returns each response with its headers or error details.</summary>
-internal sealed class SampleSender(AdapterHost host, JavaClient nacos) : IDisposable
+internal sealed class SampleSender(AdapterHost host) : IDisposable
 {
     private static readonly Marshaller<byte[]> Bytes = Marshallers.Create(static one => one, static one => one);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(host.Url("concord"));
+
+    private JavaClient? _nacos;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -31,14 +33,12 @@ internal sealed class SampleSender(AdapterHost host, JavaClient nacos) : IDispos
 
     public static async Task<SampleSender> SignInAsync(AdapterHost host, Visitor visitor)
     {
-        var nacos = await JavaClient.ConnectAsync(host);
-        var sender = new SampleSender(host, nacos);
+        var sender = new SampleSender(host);
         if (visitor != Marks.Nobody)
         {
             var signedIn = await new Protocol.Etcd.Auth.AuthClient(host.Cluster[0]).AuthenticateAsync(
                 new() { Name = visitor.Name, Password = visitor.Name }
             );
-            nacos.Token = signedIn.Token;
             sender.Headers["accesstoken"] = signedIn.Token;
             sender.Headers["authorization"] = $"Bearer {signedIn.Token}";
         }
@@ -50,15 +50,23 @@ internal sealed class SampleSender(AdapterHost host, JavaClient nacos) : IDispos
         sample.Verb switch
         {
             Sample.Rpc => await CallAsync(sample),
-            Sample.NacosRpc => (await nacos.SendAsync(sample.Target, sample.Body ?? "{}")).Body.Json.ToStringUtf8(),
+            Sample.NacosRpc => await CallNacosAsync(sample),
             _ => await RequestAsync(sample),
         };
 
     public void Dispose()
     {
-        nacos.Dispose();
+        _nacos?.Dispose();
         _channel.Dispose();
         _http.Dispose();
+    }
+
+    /// <summary>Connects at the first call, because the server ends a stream whose client does not sign in.</summary>
+    private async Task<string> CallNacosAsync(Sample sample)
+    {
+        _nacos ??= await JavaClient.ConnectAsync(host);
+        _nacos.Token = Headers.GetValueOrDefault("accesstoken", "");
+        return (await _nacos.SendAsync(sample.Target, sample.Body ?? "{}")).Body.Json.ToStringUtf8();
     }
 
     /// <summary>A stream of events does not end, so only its first event is read.</summary>

@@ -85,6 +85,7 @@ public sealed class ChartTests
     }
 
     [Fact]
+    [LongTest("it starts the servers of the chart many times")]
     public async Task A_release_keeps_its_data_through_lost_volumes_scaling_and_a_restore()
     {
         var (made, reason) = await NetworkNamespaces.TryMakeAsync(PodRunner.Agent + 1);

@@ -37,6 +37,7 @@ public sealed class ProcessFaultTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [LongTest("it replaces a member under load")]
     public async Task A_member_whose_log_is_damaged_refuses_to_start_and_is_replaced_while_clients_write()
     {
         await using var cluster = await ClusterProcesses.StartAsync(3, FaultyTime.Settings);

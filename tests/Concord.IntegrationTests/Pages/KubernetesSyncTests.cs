@@ -14,6 +14,7 @@ public sealed class KubernetesSyncTests
     public Task The_sync_runs_with_the_context_of_kubectl_and_answers_probes() => RunAsync("kubectl-context.sh");
 
     [Fact]
+    [LongTest("three tools deploy many times")]
     public Task Helm_and_kubectl_deploy_beside_the_sync() => RunAsync("kubernetes-deploys.sh", "helm3");
 
     private static async Task RunAsync(string name, params string[] morePrograms)

@@ -9,6 +9,7 @@ public sealed class S3BackupTests
     private const string Folder = "tests/Concord.IntegrationTests/Pages";
 
     [Fact]
+    [LongTest("SeaweedFS starts slowly")]
     public Task Backups_are_written_pruned_listed_and_restored_in_SeaweedFS() => RunAsync("s3-backups.sh", "weed");
 
     [Fact]

@@ -157,10 +157,10 @@ fill() {
 until_shown() {
   local text=$1 output
   shift
-  for _ in {1..300}; do
+  for _ in {1..200}; do
     output=$("$@" 2>&1) || true
     if grep -qF -- "$text" <<<"$output"; then return; fi
-    sleep 0.1
+    sleep 0.5
   done
   printf '%s\n(did not show %s)\n' "$output" "$text"
   return 1

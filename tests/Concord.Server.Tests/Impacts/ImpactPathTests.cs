@@ -191,12 +191,13 @@ public sealed class ImpactPathTests : ImpactFleet
     private string _document = "";
     private string _target = "";
 
+    /// <summary>Each case needs its own server. The ways take the kinds in turn; the long run has all pairs.</summary>
     public static TheoryData<string, string> Cases() =>
         [
-            .. from kind in Kinds
-            from way in Ways.Keys
-            where kind.Value.NotBy?.Contains(way.Split(':')[0]) != true
-            select (kind.Key, way),
+            .. from way in Ways.Keys.Index()
+            let kinds = Kinds.Where(kind => kind.Value.NotBy?.Contains(way.Item.Split(':')[0]) != true).ToList()
+            from kind in Tier.IsLong ? kinds : [kinds[way.Index % kinds.Count]]
+            select (kind.Key, way.Item),
         ];
 
     [Theory]

@@ -34,7 +34,9 @@ public sealed class EndsInTimeAttribute : BeforeAfterTestAttribute
         );
     }
 
-    public override void After(MethodInfo methodUnderTest, IXunitTest test)
+    public override void After(MethodInfo methodUnderTest, IXunitTest test) => StopTimer(test);
+
+    internal static void StopTimer(IXunitTest test)
     {
         if (Running.TryRemove(test, out var timer))
         {
