@@ -43,7 +43,6 @@ public sealed class GeneratedExportTests
         ["mysql", "dev"],
     ];
 
-    /// <summary>10,000 seeds in the long run.</summary>
     public static TheoryData<int> Parts => [.. Enumerable.Range(0, Tier.IsLong ? 40 : 1)];
 
     [Fact]
@@ -52,6 +51,7 @@ public sealed class GeneratedExportTests
     [Theory]
     [SystemTest]
     [MemberData(nameof(Parts))]
+    [LongTest("it runs 10,000 seeds")]
     public Task Each_client_binds_what_it_did_before_for_many_seeds(int part) =>
         RunAsync(part * SeedsPerPart, SeedsPerPart);
 

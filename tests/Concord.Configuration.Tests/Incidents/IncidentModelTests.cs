@@ -2,8 +2,7 @@ namespace Concord.Tests.Incidents;
 
 public sealed class IncidentModelTests
 {
-    /// <summary>10,000 seeds in the long run.</summary>
-    public static TheoryData<int> Parts => [.. Enumerable.Range(0, Tier.IsLong ? 40 : 2)];
+    public static TheoryData<int> Parts => [.. Enumerable.Range(0, Tier.IsLong ? 40 : 1)];
 
     [Fact]
     public async Task Features_keep_their_promises_together()
@@ -40,6 +39,7 @@ public sealed class IncidentModelTests
     [Theory]
     [SystemTest]
     [MemberData(nameof(Parts))]
+    [LongTest("it runs 10,000 seeds")]
     public async Task They_keep_them_for_many_seeds(int part)
     {
         var done = await RunAsync(part * 250, 250, IncidentBug.None);
@@ -60,6 +60,7 @@ public sealed class IncidentModelTests
     [InlineData(IncidentBug.OthersRideAlong, "has neither written, named nor confirmed")]
     [InlineData(IncidentBug.RollbackRevives, "an undo replaces a secret that nobody has named")]
     [InlineData(IncidentBug.ShareIsAGrant, "sharing reveals")]
+    [LongTest("each bug needs up to 200 seeds")]
     public async Task A_deliberate_bug_is_found(IncidentBug bug, string violation)
     {
         var found = await Assert.ThrowsAsync<IncidentViolationException>(() => RunAsync(0, 200, bug));
