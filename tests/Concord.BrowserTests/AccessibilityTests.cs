@@ -12,40 +12,25 @@ namespace Concord.BrowserTests;
 /// </summary>
 public sealed class AccessibilityTests(CompanyFixture company) : IClassFixture<CompanyFixture>
 {
-    /// <summary>Rules whose result depends on colours or on the width. One run with all rules is enough for the
-    /// rest.</summary>
-    private static readonly string[] RulesOfLooks =
-    [
-        "color-contrast",
-        "link-in-text-block",
-        "scrollable-region-focusable",
-    ];
-
     private static readonly string Tour = Environment.GetEnvironmentVariable("CONCORD_TOUR") ?? "";
 
+    /// <summary>
+    /// Axe takes seconds for a page. So the usual run gives each combination a part of the pages, and only the long run
+    /// and the tour have all pages in all combinations.
+    /// </summary>
     [Theory]
-    [InlineData(1280, ColorScheme.Light)]
-    [InlineData(1280, ColorScheme.Dark)]
-    [InlineData(320, ColorScheme.Light)]
-    [InlineData(320, ColorScheme.Dark)]
-    public async Task Axe_finds_nothing_and_nothing_is_wider_than_the_screen(int width, ColorScheme scheme)
+    [InlineData(1280, ColorScheme.Light, 0)]
+    [InlineData(1280, ColorScheme.Dark, 2)]
+    [InlineData(320, ColorScheme.Light, 4)]
+    [InlineData(320, ColorScheme.Dark, 6)]
+    public async Task Axe_finds_nothing_and_nothing_is_wider_than_the_screen(int width, ColorScheme scheme, int part)
     {
-        // Colours and widths do not depend on each other, so two of the four combinations find nearly all problems.
-        var isFirst = width == 1280 && scheme == ColorScheme.Light;
-        Assert.SkipUnless(
-            isFirst || (width == 320 && scheme == ColorScheme.Dark) || Tier.IsLong,
-            "Set CONCORD_LONG=1 to run."
-        );
+        var places = Company.Places.Where((_, index) => Tier.IsLong || Tour.Length > 0 || index % 8 == part);
         var options = new AxeRunOptions { Iframes = false, ResultTypes = [ResultType.Violations] };
-        if (!isFirst && !Tier.IsLong)
-        {
-            options.RunOnly = RunOnlyOptions.Rules(RulesOfLooks);
-        }
-
         await using var shop = await Shop.OpenAsync(company.Address);
         var page = await company.Chromium.OpenAsync(company.Address, width, scheme);
         var found = new StringBuilder();
-        foreach (var place in Company.Places)
+        foreach (var place in places)
         {
             await page.GotoAsync(place);
             await ShootAsync(page, place, width, scheme);

@@ -6,8 +6,13 @@ namespace Concord.Tests.Simulator;
 [SystemTest]
 public sealed class CanaryTests
 {
+    /// <summary>The usual run takes a sample of the faults that need few seeds.</summary>
     public static TheoryData<string> Names =>
-        [.. Canary.All.Where(canary => Tier.IsLong || !canary.IsRare).Select(canary => canary.Name)];
+        [
+            .. Canary
+                .All.Where((canary, index) => Tier.IsLong || (!canary.IsRare && index % 8 == 0))
+                .Select(canary => canary.Name),
+        ];
 
     [Theory]
     [MemberData(nameof(Names))]
