@@ -45,7 +45,7 @@ build_simulator() {
   [ -n "${SKIP_BUILD:-}" ] || dotnet build "$ROOT/tests/Concord.Simulator" -c Release -v q >&2
 }
 
-simulate() { dotnet run --project "$ROOT/tests/Concord.Simulator" -c Release --no-build -- "$@"; }
+simulate() { "$ROOT/artifacts/bin/Concord.Simulator/release/Concord.Simulator" "$@"; }
 
 # Prints a port on which nothing listens at the moment. Linux gives ports from 32768 on to outgoing connections.
 free_port() {

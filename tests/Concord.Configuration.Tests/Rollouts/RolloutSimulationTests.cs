@@ -8,6 +8,7 @@ public sealed class RolloutSimulationTests
 
     [Fact]
     [SystemTest]
+    [LongTest("it runs many seeds")]
     public Task A_thousand_rollouts_survive_them() => RunAsync(1_000, RolloutBug.None);
 
     [Fact]
@@ -15,6 +16,7 @@ public sealed class RolloutSimulationTests
 
     [Fact]
     [SystemTest]
+    [LongTest("it runs many seeds")]
     public Task Canaries_restart_in_a_thousand_rollouts() => RunAsync(1_000, RolloutBug.None, restarts: true);
 
     [Fact]
@@ -22,6 +24,7 @@ public sealed class RolloutSimulationTests
 
     [Fact]
     [SystemTest]
+    [LongTest("it runs many seeds")]
     public Task Pods_are_replaced_in_a_hundred_rollouts() => RunAsync(100, RolloutBug.None, pods: true);
 
     [Fact]
@@ -29,6 +32,7 @@ public sealed class RolloutSimulationTests
 
     [Fact]
     [SystemTest]
+    [LongTest("it runs many seeds")]
     public Task Steps_wait_for_a_person_in_a_thousand_rollouts() => RunAsync(1_000, RolloutBug.None, manual: true);
 
     [Theory]
