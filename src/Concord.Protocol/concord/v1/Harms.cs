@@ -24,7 +24,11 @@ public static class Harms
     /// <summary>Services get a key that the release does not write with another spelling, value or type.</summary>
     public const string Reread = "reread";
 
-    public static IReadOnlyList<string> All { get; } = [LockOut, Delete, Others, Secrets, Flags, AsWritten, Reread];
+    /// <summary>A running instance was asked, and would reject its new settings.</summary>
+    public const string Rejected = "rejected";
+
+    public static IReadOnlyList<string> All { get; } =
+    [LockOut, Delete, Others, Secrets, Flags, AsWritten, Reread, Rejected];
 
     /// <summary>What somebody agrees to with the word, for a question or a check box.</summary>
     public static string ActionOf(string word) =>
@@ -37,6 +41,7 @@ public static class Harms
             Flags => "Switch the flags on",
             AsWritten => "Deliver the document as it is written",
             Reread => "Change the other keys too",
+            Rejected => "Publish what running services would reject",
             _ => $"Confirm '{word}'",
         };
 
