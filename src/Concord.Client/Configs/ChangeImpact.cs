@@ -50,6 +50,21 @@ public sealed record ChangeImpact
     /// <summary>The mirrors that would no longer be updated.</summary>
     public ImpactTally StoppedMirrors { get; init; } = new(0, []);
 
+    /// <summary>The instances that were asked, and would accept the new settings.</summary>
+    public ImpactTally Accepted { get; init; } = new(0, []);
+
+    /// <summary>The instances that were asked, and would reject the new settings.</summary>
+    public ImpactTally Rejected { get; init; } = new(0, []);
+
+    /// <summary>The reasons of the first ten of <see cref="Rejected"/>.</summary>
+    public IReadOnlyList<ImpactRejection> Rejections { get; init; } = [];
+
+    /// <summary>Asked instances that reject their present settings for the same reason. They refuse nothing.</summary>
+    public ImpactTally AlreadyRejecting { get; init; } = new(0, []);
+
+    /// <summary>The instances for which nobody has answered: they cannot be asked, or were silent.</summary>
+    public ImpactTally NotAsked { get; init; } = new(0, []);
+
     /// <summary>For a plan or a review: what publishing it needs in <see cref="PublishOptions.Confirm"/>.</summary>
     public IReadOnlyList<string> Unconfirmed { get; init; } = [];
 
@@ -89,6 +104,14 @@ public sealed record ChangeImpact
                 KeptFlags = From(impact.KeptFlags),
                 DeletedFor = From(impact.DeletedFor),
                 StoppedMirrors = From(impact.StoppedMirrors),
+                Accepted = From(impact.Accepted),
+                Rejected = From(impact.Rejected),
+                Rejections =
+                [
+                    .. impact.Rejections.Select(static one => new ImpactRejection(one.Scope, one.Instance, one.Reason)),
+                ],
+                AlreadyRejecting = From(impact.AlreadyRejecting),
+                NotAsked = From(impact.NotAsked),
                 Unconfirmed = [.. impact.Unconfirmed],
                 WithoutCanary = From(impact.WithoutCanary),
                 Pinned = From(impact.Pinned),
@@ -133,6 +156,11 @@ public sealed record LockOut(
 /// <param name="IsImported">The scope is imported, so its owner can share it.</param>
 public sealed record MissingGrant(string Right, string Scope, bool IsImported);
 
+/// <summary>Why an instance would reject the new settings.</summary>
+/// <param name="Scope">APP/ENV. It and the instance are empty if the caller may not know them.</param>
+/// <param name="Reason">Without secrets. Empty if the caller may not read the settings.</param>
+public sealed record ImpactRejection(string Scope, string Instance, string Reason);
+
 /// <summary>A changed key, and the instances that read it only at their start.</summary>
 public sealed record RestartKey(string Key, int Instances);
 
@@ -141,7 +169,8 @@ public sealed record KilledFlag(string Name, long Release);
 
 /// <summary>One part of an impact, for people.</summary>
 /// <param name="Kind">
-/// reach, lock-out, delete, pinned, restart, flags, secrets, kept, canaries, as-written, reread or incomplete.
+/// reach, rejected, answers, lock-out, delete, pinned, restart, flags, secrets, kept, canaries, as-written, reread
+/// or incomplete.
 /// </param>
 /// <param name="Remedy">Empty if there is none.</param>
 public sealed record ImpactLine(string Kind, bool IsWarning, string Text, string Remedy);
