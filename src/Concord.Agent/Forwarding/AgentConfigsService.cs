@@ -313,6 +313,13 @@ internal sealed class AgentConfigsService(
                 throw new RpcException(new Status(StatusCode.Unavailable, uncertain.Message));
             }
 
+            var era = backlog.Arrived();
+            if (response.Question is not null)
+            {
+                // Its settings are not published, and it does not answer a request.
+                return;
+            }
+
             ViewId? missing;
             lock (gate)
             {
@@ -320,7 +327,6 @@ internal sealed class AgentConfigsService(
                 raised.Remove(response.Subscription);
             }
 
-            var era = backlog.Arrived();
             var known = missing is null ? null : await RecallAsync(missing);
             lock (gate)
             {

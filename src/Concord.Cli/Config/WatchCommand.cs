@@ -43,8 +43,9 @@ internal sealed class WatchCommand : CliCommand
             view,
             new()
             {
-                // This command applies nothing, so it reports nothing.
+                // This command applies nothing, so it reports nothing and answers no questions.
                 HoldReports = true,
+                Validator = "",
                 // This is called from the first snapshot on. An event handler is added later and could miss it.
                 Judge = snapshot =>
                 {

@@ -32,7 +32,7 @@ internal sealed class ExternalSecrets(ReferenceResolver? resolver, SidecarLog lo
         }
         catch (ReferenceException error)
         {
-            _unresolved = settings.Version;
+            _unresolved = settings.IsProposed ? _unresolved : settings.Version;
             throw new CommandException(ExitCode.Failure, error.Message) { Code = "rejected" };
         }
 

@@ -27,19 +27,30 @@ internal sealed class FileRenderer(
     );
     private Content? _unsaved;
 
+    /// <summary>Processes with the same template or format, and the same check, give the same answers.</summary>
+    public string Validator =>
+        Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.UTF8.GetBytes($"{template?.Source ?? format}\0{file.Check}"))
+        )[..16];
+
+    private bool IsDocument => template is null && format is not ("env" or "docker-env");
+
+    /// <summary>Fails as <see cref="DeliverAsync"/> would, but changes nothing. False if it cannot tell.</summary>
+    public async Task<bool> ValidateAsync(SettingsSnapshot proposed, CancellationToken stop)
+    {
+        if (IsDocument)
+        {
+            // The servers give documents only for releases.
+            return file.Check is null;
+        }
+
+        var bytes = await RenderAsync(proposed, context.Variables with { Warn = static _ => { } }, stop);
+        return await file.TryCheckAsync(bytes, isPrivate: proposed.Masks.Count > 0, stop);
+    }
+
     public async Task<bool> DeliverAsync(SettingsSnapshot settings, CancellationToken stop)
     {
-        var bytes = Encoding.UTF8.GetBytes(
-            template is not null
-                ? template.Render(
-                    FileTemplate.Marked(settings.Settings, settings.Nulls),
-                    await services.GetAsync(stop),
-                    stop
-                )
-            : format == "env" ? context.Variables.ToScript(settings.Settings)
-            : format == "docker-env" ? context.Variables.ToEnvFile(settings.Settings)
-            : context.Secrets.ResolveIn(await DocumentAsync(settings, stop), isProperties: format == "properties")
-        );
+        var bytes = await RenderAsync(settings, context.Variables, stop);
         if (await file.WriteAsync(bytes, isPrivate: settings.Masks.Count > 0, stop))
         {
             context.Log.Note($"Wrote {file.Path} from release {settings.Release}.");
@@ -78,6 +89,23 @@ internal sealed class FileRenderer(
             await file.WriteAsync(content, isPrivate: context.CachesSecrets && saved is not { Masks.Count: 0 }, stop);
         }
     }
+
+    private async Task<byte[]> RenderAsync(
+        SettingsSnapshot settings,
+        EnvironmentVariables variables,
+        CancellationToken stop
+    ) =>
+        Encoding.UTF8.GetBytes(
+            template is not null
+                ? template.Render(
+                    FileTemplate.Marked(settings.Settings, settings.Nulls),
+                    await services.GetAsync(stop),
+                    stop
+                )
+            : format == "env" ? variables.ToScript(settings.Settings)
+            : format == "docker-env" ? variables.ToEnvFile(settings.Settings)
+            : context.Secrets.ResolveIn(await DocumentAsync(settings, stop), isProperties: format == "properties")
+        );
 
     /// <summary>Only the server knows types and lists. A canary asks by its id, and a late caller by release.</summary>
     private async Task<string> DocumentAsync(SettingsSnapshot settings, CancellationToken stop)

@@ -10,8 +10,10 @@ using Scriban.Syntax;
 namespace Concord.Cli.Sidecar;
 
 /// <summary>A Scriban template. A missing name is an error, because an empty value often passes a check.</summary>
-internal sealed class FileTemplate(Template template)
+internal sealed class FileTemplate(Template template, string source)
 {
+    public string Source => source;
+
     /// <exception cref="CommandException">The file cannot be read or parsed.</exception>
     public static FileTemplate Read(string path)
     {
@@ -35,7 +37,7 @@ internal sealed class FileTemplate(Template template)
     public static FileTemplate Parse(string text, string path) =>
         Template.Parse(text, path) is var parsed && parsed.HasErrors
             ? throw new CommandException(ExitCode.Usage, parsed.Messages[0].ToString(), "Correct the template.")
-            : new(parsed);
+            : new(parsed, text);
 
     /// <summary>The settings for <see cref="Render"/>, in which a condition can tell null from an empty text.</summary>
     public static Dictionary<string, string> Marked(

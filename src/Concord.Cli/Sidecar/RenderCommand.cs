@@ -32,7 +32,7 @@ internal sealed class RenderCommand : SidecarCommand
         HelpName = "COMMAND",
         Description =
             "A shell command that checks the new file. If it fails, the old file stays and the release is rejected. "
-            + "If it names $CONCORD_FILE, it runs before the file is replaced",
+            + "If it names $CONCORD_FILE, it runs before the file is replaced, and also for unpublished changes",
     };
     private readonly Option<string?> _reload = new("--reload")
     {
@@ -74,7 +74,12 @@ internal sealed class RenderCommand : SidecarCommand
         };
         var services = new FollowedServices(context, call.Get(_services) ?? []);
         var renderer = new FileRenderer(context, file, template, format, services);
-        await using var delivery = new SettingsDelivery(context, renderer.DeliverAsync);
+        await using var delivery = new SettingsDelivery(
+            context,
+            renderer.DeliverAsync,
+            new() { Validator = once ? "" : renderer.Validator }
+        );
+        var questions = new PendingQuestions(delivery, renderer.ValidateAsync, context.Time);
         try
         {
             await delivery.StartAsync(stop);
@@ -106,7 +111,7 @@ internal sealed class RenderCommand : SidecarCommand
         {
             await services.FollowAsync(
                 delivery.NoteNewInput,
-                ending => FollowAsync(context, delivery, renderer, ending),
+                ending => FollowAsync(context, delivery, questions, renderer, ending),
                 stop
             );
         }
@@ -121,6 +126,7 @@ internal sealed class RenderCommand : SidecarCommand
     private static async Task FollowAsync(
         SidecarContext context,
         SettingsDelivery delivery,
+        PendingQuestions questions,
         FileRenderer renderer,
         CancellationToken stop
     )
@@ -129,7 +135,11 @@ internal sealed class RenderCommand : SidecarCommand
         {
             try
             {
-                await (delivery.IsBehind ? delivery.CatchUpAsync(stop) : delivery.WaitAsync(stop));
+                await (
+                    delivery.IsBehind ? delivery.CatchUpAsync(stop)
+                    : questions.Take() is { } question ? questions.AnswerAsync(question, stop)
+                    : delivery.WaitAsync(stop)
+                );
                 renderer.Save(delivery.Subscription.Current);
             }
             catch (ConcordException outage) when (outage.IsTransient)

@@ -140,6 +140,26 @@ internal sealed class SettingsDelivery : IAsyncDisposable
         return isDone;
     }
 
+    /// <summary>Resolves the references of the settings, and passes them on. It keeps and reports nothing.</summary>
+    /// <returns>The fault is one line, without secrets.</returns>
+    public async Task<(bool IsTried, string? Fault)> TryAsync(
+        Deliver deliver,
+        SettingsSnapshot settings,
+        CancellationToken stop
+    )
+    {
+        var resolved = settings;
+        try
+        {
+            return (await deliver(resolved = _context.Secrets.Resolve(settings), stop), null);
+        }
+        catch (Exception error) when (error is CommandException or ConcordException { IsTransient: false })
+        {
+            var reason = $"{error.Message} {(error as CommandException)?.Remedy}".TrimEnd();
+            return (true, resolved.Redact(_context.Secrets.Redact(reason)).ReplaceLineEndings(" "));
+        }
+    }
+
     /// <summary>Asks for another delivery of the same settings, because something else goes into it.</summary>
     public void NoteNewInput()
     {
@@ -212,25 +232,15 @@ internal sealed class SettingsDelivery : IAsyncDisposable
         return isTried;
     }
 
-    /// <returns>The fault is one line, without secrets.</returns>
     private async Task<(bool IsTried, string? Fault)> TryDeliverAsync(SettingsSnapshot settings, CancellationToken stop)
     {
-        var resolved = settings;
-        try
+        var outcome = await TryAsync(_deliver, settings, stop);
+        if (outcome is (IsTried: true, Fault: null))
         {
-            var isTried = await _deliver(resolved = _context.Secrets.Resolve(settings), stop);
-            if (isTried)
-            {
-                (_isDelivered, _hasNewSecret) = (true, false);
-                _context.Secrets.KeepResolved();
-            }
+            (_isDelivered, _hasNewSecret) = (true, false);
+            _context.Secrets.KeepResolved();
+        }
 
-            return (isTried, null);
-        }
-        catch (Exception error) when (error is CommandException or ConcordException { IsTransient: false })
-        {
-            var reason = $"{error.Message} {(error as CommandException)?.Remedy}".TrimEnd();
-            return (true, resolved.Redact(_context.Secrets.Redact(reason)).ReplaceLineEndings(" "));
-        }
+        return outcome;
     }
 }

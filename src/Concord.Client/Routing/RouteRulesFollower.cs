@@ -34,6 +34,8 @@ internal sealed class RouteRulesFollower : IAsyncDisposable
             new ConfigSubscriptionOptions
             {
                 Judge = Judge,
+                // Only this library validates rules, so one answer holds for all programs with its version.
+                Validator = "routing",
                 Cache = cacheDirectory is null ? null : new ConfigCacheFile(cacheDirectory, view, log),
                 SavesInBackground = true,
             }

@@ -38,7 +38,13 @@ public sealed class ConfigSubscription : IAsyncDisposable
         var known = options.Known ?? Load();
         _verdict = new(known, options.JudgesLater ? null : known, null);
         _saver = options.Cache is null ? null : new(Save, log);
-        Feed = new(view, options with { Known = known }, client, log);
+        var validator = options.Validator ?? (options.Judge is null ? "" : InstanceIdentity.Build);
+        Feed = new(view, options with { Known = known, Validator = validator }, client, log);
+        if (options.Judge is not null && validator.Length > 0)
+        {
+            Feed.Asked += OnAsked;
+        }
+
         Feed.Arrived += OnArrived;
         Feed.RestartAnswered += OnRestartAnswered;
         Feed.StateChanged += _ => Feed.Raise(StateChanged, State);
@@ -187,6 +193,12 @@ public sealed class ConfigSubscription : IAsyncDisposable
         }
     }
 
+    private void OnAsked(ConfigQuestion question) =>
+        Feed.Answer(
+            question,
+            Judge(question.Settings) is { } reason ? ConfigVerdict.Rejected(reason) : ConfigVerdict.Accepted
+        );
+
     private void Decide(SettingsSnapshot snapshot)
     {
         using var activity = ClientTelemetry.Activities.StartActivity("concord.config.apply");
@@ -208,7 +220,11 @@ public sealed class ConfigSubscription : IAsyncDisposable
         }
         catch (Exception error)
         {
-            ClientLog.JudgeFailed(_log, error, View, snapshot.Release);
+            if (!snapshot.IsProposed)
+            {
+                ClientLog.JudgeFailed(_log, error, View, snapshot.Release);
+            }
+
             return snapshot.Redact($"{error.GetType().Name}: {error.Message}");
         }
     }

@@ -21,7 +21,18 @@ public sealed record ConfigSubscriptionOptions
     /// Decides about new settings before they become current. A rejection is reported to the server with its reason. It
     /// runs on the thread that reads the stream. An exception counts as a rejection.
     /// </summary>
+    /// <remarks>
+    /// It must have no side effects. Before a release, the server asks it about settings that may never be published.
+    /// Use <see cref="ConfigSubscription.Changed"/> to act on settings.
+    /// </remarks>
     public Func<SettingsSnapshot, ConfigVerdict>? Judge { get; init; }
+
+    /// <summary>
+    /// Identifies the code that validates. Of the instances with the same one, the server asks only one. Empty if this
+    /// subscriber answers no questions. Null means the build of the program if there is a <see cref="Judge"/>. Without
+    /// a judge, the owner answers <see cref="ViewFeed.Asked"/> itself.
+    /// </summary>
+    internal string? Validator { get; init; }
 
     /// <summary>
     /// Report and save nothing before <see cref="ConfigSubscription.StartReporting"/>. A process that is starting does

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Security.Cryptography;
 using V1 = Concord.Protocol.V1;
 
@@ -13,6 +14,13 @@ internal static class InstanceIdentity
     private static readonly string Version = typeof(InstanceIdentity).Assembly.GetName().Version is { } version
         ? $"{version.Major}.{version.Minor}.{version.Build}"
         : "";
+
+    /// <summary>
+    /// Identifies the build of this program. The compiler derives the id of a module from its content, which includes
+    /// the version and the commit.
+    /// </summary>
+    public static string Build { get; } =
+        Assembly.GetEntryAssembly()?.ManifestModule.ModuleVersionId.ToString("N") ?? "unknown";
 
     public static V1.Instance Of(string host) =>
         new()

@@ -67,8 +67,15 @@ public sealed class SettingsSnapshot
     /// </remarks>
     internal long Retry { get; private init; }
 
+    /// <summary>These are the settings of a <see cref="ConfigQuestion"/>. Nothing of them may be kept.</summary>
+    internal bool IsProposed { get; private init; }
+
     /// <param name="before">The last snapshot of the subscription.</param>
-    internal static SettingsSnapshot From(V1.EffectiveConfiguration full, SettingsSnapshot? before = null)
+    internal static SettingsSnapshot From(
+        V1.EffectiveConfiguration full,
+        SettingsSnapshot? before = null,
+        bool isProposed = false
+    )
     {
         var settings = new Dictionary<string, string>(full.Settings.Count, StringComparer.Ordinal);
         foreach (var setting in full.Settings)
@@ -87,6 +94,7 @@ public sealed class SettingsSnapshot
         {
             Masks = MasksOf(full.Settings).ToDictionary(),
             IsStaged = full.Staged,
+            IsProposed = isProposed,
             Retry = before?.RetryAfter(full.Version, full.Retry) ?? full.Retry,
         };
     }
@@ -137,6 +145,7 @@ public sealed class SettingsSnapshot
         {
             Masks = Masks.Keys.Union(secrets.Keys).ToDictionary(static key => key, static _ => V1.SecretMask.Hidden),
             IsStaged = IsStaged,
+            IsProposed = IsProposed,
             Retry = Retry,
         };
 

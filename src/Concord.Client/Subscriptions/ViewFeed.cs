@@ -52,9 +52,13 @@ internal sealed class ViewFeed(
     private V1.WatchConfigRequest.Types.Report? _sentKeys;
     private V1.WatchConfigRequest.Types.PodReport? _pods;
     private V1.WatchConfigRequest.Types.PodReport? _sentPods;
+    private readonly List<V1.WatchConfigRequest> _answers = [];
 
     /// <summary>Raised for each snapshot, even with known content, on the thread that reads the stream.</summary>
     public event Action<SettingsSnapshot>? Arrived;
+
+    /// <summary>Raised for each question, on the thread that reads the stream. See <see cref="Answer"/>.</summary>
+    public event Action<ConfigQuestion>? Asked;
 
     /// <summary>True if the leader asks for a restart or permits one. False if a queued program must wait.</summary>
     public event Action<bool>? RestartAnswered;
@@ -93,6 +97,18 @@ internal sealed class ViewFeed(
                 _status = _status with { Judged = snapshot, Rejection = rejection };
             }
         });
+
+    /// <param name="verdict">Its reason has no secrets. Null if this process cannot tell.</param>
+    public void Answer(ConfigQuestion question, ConfigVerdict? verdict)
+    {
+        var answer = new V1.WatchConfigRequest.Types.Answer { Id = question.Id };
+        if (verdict is not null)
+        {
+            (answer.Accepted, answer.Reason) = (verdict.Reason is null, verdict.Reason ?? "");
+        }
+
+        Change(() => _answers.Add(new() { Answer = answer }));
+    }
 
     /// <summary>Sets what goes with each verdict: how the process restarts, and whether it may still fail.</summary>
     public void SetRestart(RestartMode mode, bool isWatched = false) =>
@@ -159,6 +175,8 @@ internal sealed class ViewFeed(
             }
 
             TakeReports_NeedsGate(due);
+            due.AddRange(_answers);
+            _answers.Clear();
             return wait;
         }
     }
@@ -218,6 +236,9 @@ internal sealed class ViewFeed(
                 break;
             case V1.WatchConfigResponse.EventOneofCase.Restart or V1.WatchConfigResponse.EventOneofCase.Queued:
                 Raise(RestartAnswered, message.Restart is not null);
+                break;
+            case V1.WatchConfigResponse.EventOneofCase.Question:
+                Raise(Asked, ConfigQuestion.From(message.Question));
                 break;
             default:
                 // A newer server may send events that this client does not know.
@@ -361,7 +382,12 @@ internal sealed class ViewFeed(
             Subscription = Number,
             View = View.ToMessage(),
             Instance = options.OnBehalfOf
-                ?? new(instance) { Workload = options.Workload, ProgramRestarts = options.ProgramRestarts },
+                ?? new(instance)
+                {
+                    Workload = options.Workload,
+                    ProgramRestarts = options.ProgramRestarts,
+                    Validator = options.Validator ?? "",
+                },
             KnownRevision = options.KnownRevision,
         };
         if (_received is { } known && !_wantsFullView)

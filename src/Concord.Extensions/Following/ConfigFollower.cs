@@ -63,7 +63,9 @@ internal sealed class ConfigFollower : IAsyncDisposable
                 new ConfigSubscriptionOptions
                 {
                     Cache = _file,
-                    Judge = Judge,
+                    Judge = snapshot => snapshot.IsProposed ? Answer(snapshot) : Judge(snapshot),
+                    // No options are made from flags, so nothing validates them.
+                    Validator = settings.Mapping.IsForFlags ? "" : null,
                     HoldReports = settings.ConfirmedByHost,
                     Workload = settings.Workload ?? client.Options.Host,
                 }
@@ -389,6 +391,16 @@ internal sealed class ConfigFollower : IAsyncDisposable
 
             _judged = candidate;
             return ConfigVerdict.Accepted;
+        }
+    }
+
+    /// <summary>Judges unpublished settings. Nothing of them is kept, and no read counts as the use of a key.</summary>
+    private ConfigVerdict Answer(SettingsSnapshot proposed)
+    {
+        lock (_changing)
+        {
+            var reason = KeyTracker.Look(() => TryMap(proposed, out var data, out var fault) ? Validate(data) : fault);
+            return reason is null ? ConfigVerdict.Accepted : ConfigVerdict.Rejected(reason);
         }
     }
 

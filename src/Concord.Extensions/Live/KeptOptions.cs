@@ -15,7 +15,14 @@ internal sealed class KeptOptions<
     private object? _gate;
     private T? _value;
 
-    public T Value => Volatile.Read(ref _value) ?? LazyInitializer.EnsureInitialized(ref _value, ref _gate, Make);
+    /// <remarks>A validator may be the first reader. The settings that it judges must not be kept.</remarks>
+    public T Value =>
+        Volatile.Read(ref _value)
+        ?? (
+            ReadScope.IsJudging
+                ? factory.Create(Options.DefaultName)
+                : LazyInitializer.EnsureInitialized(ref _value, ref _gate, Make)
+        );
 
     private T Make()
     {

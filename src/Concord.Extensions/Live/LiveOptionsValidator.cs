@@ -117,13 +117,13 @@ internal sealed class LiveOptionsValidator(IConfiguration configuration, IServic
             // ones.
             Exception? before = null;
             ReadScope.WithCandidate(follower, follower.Data, () => before = Try(watched.Make));
-            if (before is not null)
-            {
-                ExtensionsLog.OptionsAlreadyBroken(_log, OptionsFault.NameOf(type, name), OptionsFault.Describe(error));
-            }
-            else
+            if (before is null)
             {
                 faults.Add($"{OptionsFault.NameOf(type, name)}: {OptionsFault.Describe(error)}");
+            }
+            else if (candidate.Snapshot is not { IsProposed: true })
+            {
+                ExtensionsLog.OptionsAlreadyBroken(_log, OptionsFault.NameOf(type, name), OptionsFault.Describe(error));
             }
         }
     }

@@ -14,7 +14,7 @@ internal sealed class KeyTracker
     private const int UnsetMax = 2_000;
     private const int UnsetCharactersMax = 256;
 
-    /// <summary>The tracker's own look at the configuration is not a read.</summary>
+    /// <summary>What a report or the answer to a question reads is no use of a key.</summary>
     [ThreadStatic]
     private static bool _isLooking;
 
@@ -82,7 +82,7 @@ internal sealed class KeyTracker
 
     public void NoteKept(FollowedData data, string key)
     {
-        if (Keys.TryGetValue(key, out var tracked) && !tracked.IsKept)
+        if (!_isLooking && Keys.TryGetValue(key, out var tracked) && !tracked.IsKept)
         {
             tracked.FixedValue = tracked.IsFixed ? tracked.FixedValue : data.Values.GetValueOrDefault(key);
             tracked.IsKept = true;

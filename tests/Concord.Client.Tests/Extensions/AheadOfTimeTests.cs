@@ -40,7 +40,9 @@ public sealed class AheadOfTimeTests : IDisposable
 
         await using var server = await FakeConfigServer.StartAsync(("Greeting:Text", "hello"), ("Greeting:Times", "1"));
         var running = RunAsync(Path.Combine(_directory, "out", "Aot"), server.Endpoint.ToString());
+        Assert.Matches("^(?!0+$)[0-9a-f]{32}$", (await server.NextSubscribeAsync()).Instance.Validator);
         await server.NextReportAsync();
+        Assert.Equal("Greeting: Too often.", (await server.AskAsync(("Greeting:Times", "50"))).Reason);
         server.Publish(("Greeting:Text", "hello"), ("Greeting:Times", "99"));
         await server.NextAsync(request => request.Report is { Reason.Length: > 0 });
         server.Publish(("Greeting:Text", "goodbye"), ("Greeting:Times", "2"));

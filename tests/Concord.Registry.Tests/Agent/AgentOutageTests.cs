@@ -125,6 +125,34 @@ public sealed class AgentOutageTests : IDisposable
         await server.NextAsync(static request => request.Subscribe?.KnownVersion.Length > 0);
     }
 
+    [Fact]
+    public async Task A_question_and_its_answer_pass_and_only_the_release_is_saved()
+    {
+        using var patience = new CancellationTokenSource(Wait.Bound);
+        await using var server = await FakeConfigServer.StartAsync(("a", "1"));
+        var options = Options(server.Endpoint);
+        await using (var agent = await AgentProcess.StartAsync(options, NullLoggerFactory.Instance, patience.Token))
+        {
+            await using var process = new ConcordClient($"http://{agent.Address}");
+            process.Subscribe(
+                TestClients.Orders,
+                new()
+                {
+                    Judge = static one =>
+                        one.Settings["a"] == "1" ? ConfigVerdict.Accepted : ConfigVerdict.Rejected("no"),
+                }
+            );
+            Assert.NotEmpty((await server.NextSubscribeAsync()).Instance.Validator);
+            await server.NextReportAsync();
+
+            Assert.Equal("no", (await server.AskAsync(("a", "2"))).Reason);
+        }
+
+        var view = new ViewId { Application = "orders", Environment = "dev" };
+        var saved = _folder.OpenStore(options).Recall("ConfigView", view, EffectiveConfiguration.Parser);
+        Assert.Equal("1", saved?.Settings.Single().Value);
+    }
+
     /// <summary>A member that is cut off refuses a subscription only if it names a newer revision.</summary>
     [Theory]
     [InlineData("", 0, 9)]

@@ -68,6 +68,21 @@ internal sealed class FakeConfigServer : IAsyncDisposable
     /// <summary>Sends this to every subscription as it is.</summary>
     public void SendRaw(Func<int, WatchConfigResponse> message) => _centre.SendRaw(message);
 
+    public Task<WatchConfigRequest.Types.Answer> AskAsync(params (string Key, string Value)[] settings) =>
+        AskAsync(settings.Select(static one => new Setting { Key = one.Key, Value = one.Value }));
+
+    /// <summary>Asks every subscription whether it would accept these settings, and returns the first answer.</summary>
+    public async Task<WatchConfigRequest.Types.Answer> AskAsync(IEnumerable<Setting> settings)
+    {
+        var question = new WatchConfigResponse.Types.Question
+        {
+            Id = Guid.NewGuid().ToString(),
+            Settings = new() { Version = "proposed", Settings = { settings } },
+        };
+        SendRaw(number => new() { Subscription = number, Question = question });
+        return (await NextAsync(request => request.Answer?.Id == question.Id)).Answer;
+    }
+
     /// <summary>From now on the server accepts everything and answers nothing.</summary>
     public void FallSilent() => _centre.Silent = true;
 
