@@ -1,6 +1,7 @@
 using Concord.Client;
 using Concord.Client.Coordination;
 using Concord.Client.Kv;
+using Concord.Client.Subscriptions;
 using Concord.Tests.Etcd;
 using Concord.Tests.Rules;
 using KeyRange = Concord.Client.Kv.KeyRange;
@@ -167,6 +168,24 @@ public sealed class TourTests(EtcdServer server) : IClassFixture<EtcdServer>
         await client.DisposeAsync();
     }
 
+    [Fact]
+    public async Task Settings_without_a_host()
+    {
+        await using var configs = await FakeConfigServer.StartAsync(("Db:Host", "db"));
+        await using var client = new ConcordClient(TestClients.Options(configs.Endpoint));
+
+        static ConfigVerdict Judge(SettingsSnapshot next) =>
+            next.Settings.ContainsKey("Db:Host")
+                ? ConfigVerdict.Accepted
+                : ConfigVerdict.Rejected("Db:Host is missing.");
+
+        await using var orders = client.Subscribe(new("orders", "prod"), new() { Judge = Judge });
+        orders.Changed += settings => Console.WriteLine(settings.Settings["Db:Host"]);
+
+        await configs.NextReportAsync();
+        Assert.Equal("Db:Host is missing.", (await configs.AskAsync(("Db:Hots", "db"))).Reason);
+    }
+
     /// <summary>
     /// Compares line by line, so that page and test cannot drift apart. Spaces and line ends do not count, because the
     /// formatter breaks lines here that are whole on the page.
@@ -188,7 +207,7 @@ public sealed class TourTests(EtcdServer server) : IClassFixture<EtcdServer>
                 && !Elsewhere.Any(one => line.Contains(one, StringComparison.Ordinal))
             );
 
-        Assert.Equal(6, snippets.Count);
+        Assert.Equal(7, snippets.Count);
         Assert.Empty(missing);
     }
 

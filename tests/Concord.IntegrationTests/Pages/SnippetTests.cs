@@ -28,6 +28,7 @@ public sealed partial class SnippetTests
         global using Microsoft.Extensions.Configuration; global using Microsoft.Extensions.DependencyInjection; global using Microsoft.Extensions.Hosting;
         global using Concord.Client; global using Concord.Client.Balancing; global using Concord.Client.Balancing.Following; global using Concord.Client.Balancing.Policies;
         global using Concord.Client.Coordination; global using Concord.Client.Kv; global using Concord.Client.Leases; global using Concord.Client.Registry; global using Concord.Client.Routing;
+        global using Concord.Client.Subscriptions;
         global using Concord.Extensions; global using Concord.Extensions.Balancing; global using Concord.Extensions.Leading;
         global using Grpc.Core; global using Grpc.Net.Client;
 
