@@ -213,7 +213,13 @@ internal static class ReviewCommands
         };
         private readonly RolloutSettingsArguments _rollout = new();
         private readonly ReleaseWait _wait = new();
-        private readonly ConfirmOption _confirm = new(Harms.LockOut, Harms.Delete, Harms.AsWritten, Harms.Reread);
+        private readonly ConfirmOption _confirm = new(
+            Harms.LockOut,
+            Harms.Delete,
+            Harms.AsWritten,
+            Harms.Reread,
+            Harms.Rejected
+        );
 
         public ActionCommand(ReviewAction action, string description, string example)
             : base(action.ToString().ToLowerInvariant(), description)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Concord.Cli.Errors;
 using Concord.Cli.Output;
 using Concord.Client;
 using Concord.Client.Configs;
@@ -72,7 +73,12 @@ internal sealed class ConfirmOption : Option<string[]>
 
     private static async Task AskAsync(Invocation call, ErrorDetail refusal, CancellationToken stop)
     {
-        PublishReport.Warn(call, [refusal.Message]);
+        ErrorReport.WriteMessage(
+            call.ErrorScreen,
+            new Ink("warning: ", Palette.Warning),
+            refusal.Message,
+            refusal.Confirm
+        );
         call.Told.Add(refusal.Message);
         foreach (var word in refusal.Confirm)
         {

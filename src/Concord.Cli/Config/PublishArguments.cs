@@ -25,7 +25,8 @@ internal sealed class PublishArguments(string[] harms, bool needsMessage = true,
     };
 
     /// <summary>For a command that publishes drafts.</summary>
-    public static string[] HarmsOfDrafts => [Harms.LockOut, Harms.Delete, Harms.Others, Harms.AsWritten, Harms.Reread];
+    public static string[] HarmsOfDrafts =>
+        [Harms.LockOut, Harms.Delete, Harms.Others, Harms.AsWritten, Harms.Reread, Harms.Rejected];
 
     public void AddTo(Command command)
     {

@@ -10,7 +10,7 @@ namespace Concord.Cli.Config;
 internal sealed class UndoArguments
 {
     private readonly PublishArguments _publish = new(
-        [Harms.Secrets, Harms.Flags, Harms.LockOut, Harms.Delete],
+        [Harms.Secrets, Harms.Flags, Harms.LockOut, Harms.Delete, Harms.Rejected],
         optionalWith: "--draft"
     );
     private readonly ReleaseWait _wait = new();

@@ -197,7 +197,7 @@ internal sealed record ErrorReport
 
     public void WriteText(Screen screen, SourceText? source)
     {
-        screen.Line(new Ink("error: ", Palette.Problem), Visible.Of(Message));
+        WriteMessage(screen, new Ink("error: ", Palette.Problem), Message, Confirm);
         if (Line > 0 && source is not null)
         {
             SourceExcerpt.Write(screen, source, Line, Column);
@@ -208,7 +208,8 @@ internal sealed record ErrorReport
             screen.Line(Ink.Dim("  configuration: "), Path.ToString());
         }
 
-        if (Field.Length > 0)
+        // The remedy of a harm names its option.
+        if (Field.Length > 0 && Confirm.Count == 0)
         {
             screen.Line(Ink.Dim("  field: "), Visible.Of(Field));
         }
@@ -226,6 +227,17 @@ internal sealed record ErrorReport
         if (Remedy.Length > 0)
         {
             screen.Line(Ink.Dim("  remedy: "), Visible.Of(Remedy));
+        }
+    }
+
+    /// <summary>Only the rejections of instances have a line each. Other line breaks come from quoted values.</summary>
+    public static void WriteMessage(Screen screen, Ink label, string message, IEnumerable<string> confirm)
+    {
+        var lines = confirm.Contains(Protocol.V1.Harms.Rejected) ? message.Split('\n') : [message];
+        screen.Line(label, Visible.Of(lines[0]));
+        foreach (var line in lines[1..])
+        {
+            screen.Line("  ", Visible.Of(line));
         }
     }
 

@@ -36,7 +36,13 @@ internal sealed class ApplyCommand : CliCommand
         Description = "Request a review even if no policy requires one",
     };
 
-    private readonly ConfirmOption _confirm = new(Harms.LockOut, Harms.Delete, Harms.AsWritten, Harms.Reread);
+    private readonly ConfirmOption _confirm = new(
+        Harms.LockOut,
+        Harms.Delete,
+        Harms.AsWritten,
+        Harms.Reread,
+        Harms.Rejected
+    );
 
     public ApplyCommand()
         : base("apply", "Publish a directory as one release, or request one review if that is required.")

@@ -502,6 +502,10 @@ public sealed class LocalReplica : IStore, IStoreMaintenance, ICluster, IAsyncDi
 
     public void Answer(Func<string, ReadOnlyMemory<byte>> answer) => _engine.Network?.Answer = answer;
 
+    public void NotifyOthers(ReadOnlyMemory<byte> notice) => _engine.Network?.Notify(notice);
+
+    public void OnNotice(Action<ReadOnlyMemory<byte>> receive) => _engine.Network?.Noticed = receive;
+
     /// <summary>Sets <see cref="PeerNetwork.Admit"/>.</summary>
     internal void AdmitWith(Func<PeerOptions, Func<PeerHello, string?>> create) =>
         _engine.Network?.Admit = create(_options.Peers!);

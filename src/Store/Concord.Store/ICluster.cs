@@ -36,6 +36,13 @@ public interface ICluster
         CancellationToken cancellation
     );
 
+    /// <summary>Sends a notice to the connected members, without waiting. It may be lost.</summary>
+    /// <param name="notice">A new kind of notice must wait for its <see cref="Feature"/>.</param>
+    void NotifyOthers(ReadOnlyMemory<byte> notice);
+
+    /// <summary>Sets who gets the notices of other members. It must neither block nor throw.</summary>
+    void OnNotice(Action<ReadOnlyMemory<byte>> receive);
+
     /// <summary>Transfers leadership to another voter and waits until it leads. Only the leader can do this.</summary>
     /// <param name="target">0 for the best successor.</param>
     /// <exception cref="StoreException">The transfer is not possible, or the target did not take over in time. Then

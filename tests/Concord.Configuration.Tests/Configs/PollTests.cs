@@ -62,7 +62,7 @@ public sealed class PollTests : IAsyncLifetime
         await _centre.PutAsync("shop/prod", ConfigFormat.Properties, "on=False\nversion=1.10\nz[0]=true\nz[1]=TRUE");
         await _centre.PublishAsync("shop/prod");
 
-        var answer = await _centre.Reader.PollEventAsync(Query with { IsTyped = true }, First, default);
+        var (answer, _) = await _centre.Reader.PollEventAsync(Query with { IsTyped = true }, First, default);
 
         Assert.Contains(
             """{"on":false,"text":"false","version":"1.10","z":[true,true]},"spellings":{"on":"False","z:1":"TRUE"},""",

@@ -7,6 +7,7 @@ using Concord.Configuration.Storage;
 using Concord.Mirrors;
 using Concord.Regions;
 using Concord.Regions.Rollouts;
+using Concord.Store;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Concord.Api.Native.Configs;
@@ -26,6 +27,7 @@ public static class ConfigsSlice
                     {
                         Mirrors = StoredMirrors.Views,
                     },
+                Questions = all.GetRequiredService<ConfigHub>().Questions,
             }
         );
         services.AddSingleton<ConfigAccess>();
@@ -50,5 +52,10 @@ public static class ConfigsSlice
         routes.MapBulk();
         routes.AddService<SchemasService>("Schemas");
         app.Services.GetRequiredService<OtherServers>().Answer(app.Services.GetRequiredService<FleetInstances>().Tell);
+
+        var cluster = app.Services.GetRequiredService<ICluster>();
+        var questions = app.Services.GetRequiredService<ConfigHub>().Questions;
+        questions.NotifyOthers = cluster.NotifyOthers;
+        cluster.OnNotice(questions.Receive);
     }
 }

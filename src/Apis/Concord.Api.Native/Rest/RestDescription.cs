@@ -31,6 +31,7 @@ internal static class RestDescription
         ["instance"] = "A name that is unique to the process. It needs one to report, and to be a canary.",
         ["host"] = "The host of the instance, which links it to its registration. Default: its name.",
         ["workload"] = "A name that the instance keeps over a restart, such as that of its host.",
+        ["validator"] = "Identifies the code that validates the settings. A poller that sends it answers questions.",
         ["pid"] = "The process id of the instance.",
         ["format"] = "The format of the document.",
         ["references"] =

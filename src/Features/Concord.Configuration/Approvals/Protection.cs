@@ -38,6 +38,10 @@ internal sealed record Protection(PublishPolicy Policy, Scope Scope, IReadOnlyLi
             : [.. found.Select(static one => new Protection(one.Key.Policy, one.Key.Scope, [.. one]))];
     }
 
+    /// <summary>Without required approvals, any approver of a changed environment may approve a review.</summary>
+    public static Protection Voluntary(ConfigPath path) =>
+        new(new("", 0, [], "", [], ""), new(path.Application, path.Environment), [path]);
+
     /// <summary>The changed scope and its importers. The default environment stands for all.</summary>
     /// <param name="name">The changed configuration; null for any.</param>
     public static IEnumerable<Scope> Reach(ConfigState state, Scope changed, string? name)

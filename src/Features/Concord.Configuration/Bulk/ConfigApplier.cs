@@ -1,5 +1,6 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
+using Concord.Configuration.Questions;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Reviews;
@@ -15,7 +16,7 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
     {
         Check(request);
         var census = await releases.Pipeline.TakeCensusAsync(store);
-        var ((report, targets), _) = await store.UpdateAsync(
+        var ((report, targets, questions), _) = await store.UpdateAsync(
             DraftBatch.Options(request.DryRun),
             state => Prepare(state, request, census),
             cancellation
@@ -41,7 +42,10 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
 
         if (request.DryRun || !report.NeedsReview)
         {
-            return report;
+            return report with
+            {
+                Impact = await releases.Pipeline.WithAnswersAsync(store, report.Impact, questions, cancellation),
+            };
         }
 
         // If this fails, the drafts stay, and the next call requests their review.
@@ -80,11 +84,7 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
     }
 
     /// <summary>Does all but the release or the review. There is no report if the change can be released now.</summary>
-    private Update<(ApplyReport? Report, List<ReleaseTarget> Targets)> Prepare(
-        ConfigState state,
-        ApplyRequest request,
-        InstanceCensus? census
-    )
+    private Update<Prepared> Prepare(ConfigState state, ApplyRequest request, InstanceCensus? census)
     {
         using var batch = new DraftBatch(store, state, request.Author);
         var plan = new ApplyPlan(batch, request, store.ActorOf(request.Author), store.Time.GetUtcNow());
@@ -108,7 +108,8 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
             .ToList();
 
         // Approvals are left out: an approved review is published by a person or its schedule, not by the next call.
-        var required = PolicyRequirements.Of(new(context, review: null));
+        var check = new PolicyCheck(context, review: null);
+        var required = PolicyRequirements.Of(check);
         var needsReview =
             targets.Count > 0
             && (
@@ -121,7 +122,7 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
         {
             if (targets.Count > 0 && !needsReview)
             {
-                return new((null, targets), null, []);
+                return new(new(null, targets, null), null, []);
             }
 
             plan.Write(asDrafts: true);
@@ -139,16 +140,20 @@ public sealed class ConfigApplier(ConfigStore store, ConfigReleases releases, Co
             NeedsReview = needsReview,
             Impact = request.DryRun ? context.Impact : ChangeImpact.None,
         };
-        return batch.ToUpdate<(ApplyReport?, List<ReleaseTarget>)>(
-            (
+        return batch.ToUpdate<Prepared>(
+            new(
                 required.Freeze.Length == 0 ? report : report with { Notes = [required.Freeze, .. report.Notes] },
-                targets
+                targets,
+                request.DryRun ? QuestionPlan.OfPreview(check, isReviewed: false) : null
             ),
             "draft.apply",
             plan.Detail,
             targets.Count > 0 ? null : string.Join(", ", request.Applications.Select(static one => one.Name))
         );
     }
+
+    /// <param name="Questions">Only for a dry run.</param>
+    private sealed record Prepared(ApplyReport? Report, List<ReleaseTarget> Targets, QuestionPlan? Questions);
 
     /// <summary>Plans each attempt of the release, and commits the plan's other writes with it.</summary>
     private sealed class DirectRelease(ConfigStore store, ApplyRequest request) : IChangePolicy

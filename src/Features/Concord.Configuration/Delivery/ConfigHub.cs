@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Concord.Admission;
 using Concord.Configuration.Model;
+using Concord.Configuration.Questions;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 
@@ -41,6 +42,7 @@ public sealed class ConfigHub : IDisposable
         _time = time;
         Resolver = new(new(store.Admission.Budget(MemoryPool.ConfigViews).Open("")));
         Keys = new(store, Pushes.News);
+        Questions = new(this, store, time);
         CatchUp = new(time);
         Absent = new(store, time, Pushes.News);
         Polls = new(time, ended => Remove(ended.Connection), silent => Absent.Ended(silent, "It has stopped polling."));
@@ -80,6 +82,8 @@ public sealed class ConfigHub : IDisposable
     public PushCounts Pushes { get; } = new();
 
     public KeyReports Keys { get; }
+
+    public QuestionExchange Questions { get; }
 
     internal ViewResolver Resolver { get; }
 

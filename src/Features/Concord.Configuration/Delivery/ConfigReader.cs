@@ -150,10 +150,10 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
     /// waits. The instance of the query is listed, and can be a canary.
     /// </summary>
     public async Task<ResolvedView> PollAsync(ConfigQuery query, Poll poll, CancellationToken cancellation) =>
-        (await PollEventAsync(query, poll, cancellation)).View;
+        (await PollEventAsync(query, poll, cancellation)).Present.View;
 
     /// <summary>As <see cref="PollAsync"/>, with the encodings that all subscribers of the view share.</summary>
-    public Task<WatchEvent.Full> PollEventAsync(ConfigQuery query, Poll poll, CancellationToken cancellation) =>
+    public Task<PollResult> PollEventAsync(ConfigQuery query, Poll poll, CancellationToken cancellation) =>
         new LongPoll(this, store, hub, query, poll).RunAsync(cancellation);
 
     /// <summary>As <see cref="PollAsync"/>, without a time limit.</summary>
@@ -262,6 +262,14 @@ public sealed class ConfigReader(ConfigStore store, ConfigHub hub)
                 ? throw StoreFailures.BehindClient()
                 : hub.Join(connection, number, query, known.Version, view, store);
     }
+
+    /// <summary>Takes the answer of an instance to a <see cref="WatchEvent.Question"/>. Any member takes it.</summary>
+    /// <param name="accepted">Null if the instance cannot tell.</param>
+    public void Answer(string id, bool? accepted, string reason) =>
+        hub.Questions.Answer(
+            store.User,
+            new(id, accepted, reason[..Math.Min(reason.Length, ConfigLimits.ReasonCharacters)])
+        );
 
     /// <summary>Says that a subscriber over HTTP has ended on purpose. Any member takes it.</summary>
     public void SayGoodbye(ViewKey view, InstanceIdentity instance)

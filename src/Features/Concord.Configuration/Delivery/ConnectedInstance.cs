@@ -36,6 +36,8 @@ public sealed record ConnectedInstance(
         + (Status.Pods?.Bytes ?? 0)
         + (64 * (Status.Imports.Count + Status.RestartKeys.Count));
 
+    private string? VersionLabel => Labels.Items.FirstOrDefault(static one => one.Key == "version").Value;
+
     public ConnectedInstance With(InstanceStatus status) => new(status, Labels, ConnectedUnixMs, Number, Server);
 
     /// <param name="id">That of its process.</param>
@@ -50,6 +52,17 @@ public sealed record ConnectedInstance(
             Usage = Status.Usage,
             Parts = Status.Parts,
             IsRefused = Status.Presence == Presence.Refused,
+
+            // A service that has not reported is still starting, and may not know its validators yet.
+            Respondent =
+                instance.Validator.Length > 0 && hasReported
+                    ? new(
+                        instance.Id,
+                        $"{instance.Validator} {instance.Client} {VersionLabel}",
+                        Status.AppliedRelease,
+                        Status.RejectedRelease == 0 ? null : Status.Reason
+                    )
+                    : null,
 
             // A client that cannot report counts as having applied what it was sent.
             CanBeCanary =

@@ -41,12 +41,25 @@ public static class ImpactMessages
             Unconfirmed = { impact.Unconfirmed },
             WithoutCanary = Message(impact.WithoutCanary),
             Pinned = Message(impact.OnFixedRelease),
+            Accepted = Message(impact.Accepted ?? Tally.None),
+            Rejected = Message(impact.Rejected ?? Tally.None),
+            Rejections = { impact.Rejections?.Select(Message) ?? [] },
+            AlreadyRejecting = Message(impact.AlreadyRejecting ?? Tally.None),
+            NotAsked = Message(impact.NotAsked ?? Tally.None),
             Silent = { impact.Silent },
             Incomplete = impact.Incomplete,
             Lines = { impact.Lines.Select(Message) },
         };
 
     private static Types.Tally Message(Tally tally) => new() { Count = tally.Count, Names = { tally.Names } };
+
+    private static Types.Rejection Message(Rejection rejection) =>
+        new()
+        {
+            Scope = rejection.Scope,
+            Instance = rejection.Instance,
+            Reason = rejection.Reason,
+        };
 
     private static Types.LockOut Message(LockOut lockOut) =>
         new()

@@ -16,7 +16,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
     private readonly PollConnection _connection = new(poll.Report?.Rejected?.Retry is not null, poll.IsLasting);
     private readonly SubscriberKey? _key = query.Instance is { } named ? new(store.User, named.Id, query.Key) : null;
 
-    public async Task<WatchEvent.Full> RunAsync(CancellationToken cancellation)
+    public async Task<PollResult> RunAsync(CancellationToken cancellation)
     {
         if (poll.Wait == TimeSpan.Zero)
         {
@@ -27,7 +27,7 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
             ? await new AppliedSecrets(store, hub.Resolver, query).RedactAsync(told, cancellation)
             : null;
         ViewSubscription? subscription = null;
-        WatchEvent.Full? answer;
+        PollResult? answer;
         hub.Add(_connection);
         try
         {
@@ -84,6 +84,8 @@ internal sealed class LongPoll(ConfigReader reader, ConfigStore store, ConfigHub
         else if (poll.Wait != Timeout.InfiniteTimeSpan)
         {
             _connection.UntilUnixMs = (store.Time.GetUtcNow() + poll.Wait).ToUnixTimeMilliseconds();
+            _connection.BeginWaiting();
+            hub.Questions.Offer(subscription);
         }
 
         using var timeout = store.Time.CreateTimer(

@@ -257,6 +257,7 @@ public static class Messages
                 ProcessId = status.Instance.ProcessId,
                 Client = status.Instance.Client,
                 Workload = status.Instance.Workload,
+                Validator = status.Instance.Validator,
                 ProgramRestarts = status.Instance.ProgramRestarts,
             },
             View = new()
@@ -308,6 +309,7 @@ public static class Messages
                 new(instance.Id, instance.Host, instance.ProcessId, instance.Client)
                 {
                     Workload = instance.Workload,
+                    Validator = instance.Validator,
                     ProgramRestarts = instance.ProgramRestarts,
                 },
                 new(view.Application, view.Environment, [.. view.Names], labels, view.Release),

@@ -16,6 +16,9 @@ public sealed record Poll(ResumePoint Known, TimeSpan Wait)
     public bool RetriesFor(long retry) => Report?.Rejected?.IsOutdatedBy(retry) == true;
 }
 
+/// <param name="Question">Set only if the poller has the present settings already.</param>
+public sealed record PollResult(WatchEvent.Full Present, WatchEvent.Question? Question);
+
 /// <summary>The whole state of an instance, so repeating it is harmless.</summary>
 /// <param name="Applied">The settings that it uses.</param>
 /// <param name="Rejected">Set if it has rejected the newest settings that it got.</param>

@@ -8,17 +8,24 @@ internal sealed class PollConnection(bool hearsRetries = false, bool isLasting =
 {
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private WatchEvent.Full? _newest;
+    private WatchEvent.Question? _question;
+    private volatile bool _isWaiting;
     private volatile bool _hasEnded;
 
     public override string Protocol => "http";
 
     public override bool HearsRetries => hearsRetries;
 
+    public override bool CarriesQuestions => _isWaiting && !_hasEnded;
+
     /// <summary>Completes with the first event.</summary>
     public Task Answered => _answered.Task;
 
     /// <inheritdoc cref="InstanceStatus.PolledUntilUnixMs"/>
     public long UntilUnixMs { get; set; } = long.MaxValue;
+
+    /// <summary>Its client has the present settings, so the answer has room for a question.</summary>
+    public void BeginWaiting() => _isWaiting = true;
 
     public void End()
     {
@@ -27,14 +34,23 @@ internal sealed class PollConnection(bool hearsRetries = false, bool isLasting =
     }
 
     /// <summary>Null if the hub has closed the connection. A poll that lingers must not keep an old view.</summary>
-    public WatchEvent.Full? TakeAnswer() =>
-        Interlocked.Exchange(ref _newest, null) is { } last && _hasEnded ? last : null;
+    public PollResult? TakeAnswer() =>
+        (Interlocked.Exchange(ref _newest, null), Interlocked.Exchange(ref _question, null)) is ({ } last, var question)
+        && _hasEnded
+            ? new(last, question)
+            : null;
 
     protected override ValueTask WriteAsync(int subscription, WatchEvent next)
     {
         if (next is WatchEvent.Refusal refusal)
         {
             throw new ConfigException(refusal.Error);
+        }
+
+        if (next is WatchEvent.Question question)
+        {
+            _question = question;
+            End();
         }
 
         if (next is WatchEvent.Full full)

@@ -24,6 +24,10 @@ public sealed class ViewAuthorization(ConfigStore store)
     /// <inheritdoc cref="ConfigStore.NoteShown"/>
     public void NoteShown(ResolvedView view) => store.NoteShown(view.Key.Scope, view.Release, view.Access.Shown);
 
+    /// <summary>For a view that the subscriber does not follow. Any thread may call it.</summary>
+    /// <exception cref="ConfigException">The subscriber's credentials are no longer valid.</exception>
+    public bool MayRead(ResolvedView view) => view.Access.IsGrantedTo(store.Rights(store.View()));
+
     /// <summary>The reason if the subscriber may not see the view; otherwise null.</summary>
     public ConfigError? Refusal(ResolvedView view)
     {

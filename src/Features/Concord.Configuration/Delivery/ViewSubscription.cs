@@ -1,3 +1,4 @@
+using Concord.Configuration.Questions;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Google.Protobuf;
@@ -49,6 +50,7 @@ public sealed class ViewSubscription(
     private volatile bool _hasEnded;
     private volatile SentSecrets? _secrets;
     private volatile ReportedPods? _pods;
+    private volatile QuestionInbox? _questions;
     private bool _sentStaged;
     private WatchEvent? _restartNews;
 
@@ -78,7 +80,7 @@ public sealed class ViewSubscription(
             sizeof(char)
             * (Instance.Id.Length + Instance.Host.Length + Instance.Client.Length + Instance.Workload.Length)
         )
-        + (sizeof(char) * RestartKeys.Sum(static key => key.Length))
+        + (sizeof(char) * (Instance.Validator.Length + RestartKeys.Sum(static key => key.Length)))
         + (_pods?.Bytes ?? 0)
         + BytesOf(_report)
         + BytesOf(_lastApplied)
@@ -125,6 +127,15 @@ public sealed class ViewSubscription(
     internal bool IsSilent => _report is null && (query.Instance is null || !connection.CarriesReports);
 
     internal bool HasEnded => _hasEnded;
+
+    internal bool TakesQuestions => Instance.Validator.Length > 0 && connection.CarriesQuestions;
+
+    /// <summary>Null until a question has been offered to it.</summary>
+    internal QuestionInbox? Questions
+    {
+        get => _questions;
+        set => _questions = value;
+    }
 
     /// <summary>Some keys whose new values the instance uses only after a restart.</summary>
     internal IReadOnlyList<string> RestartKeys { get; set; } = [];
@@ -219,6 +230,32 @@ public sealed class ViewSubscription(
 
     /// <summary>The event to send now, or null. Called by the one writer of the connection.</summary>
     public WatchEvent? Next()
+    {
+        var next = NextOfView() ?? NextQuestion();
+        if (next is not null && _questions is not null)
+        {
+            // A writer takes one event for each signal, and a question may be waiting behind this one.
+            connection.Signal();
+        }
+
+        return next;
+    }
+
+    /// <inheritdoc cref="ViewAuthorization.MayRead"/>
+    internal bool MayRead(ResolvedView view) => authorization.MayRead(view);
+
+    private WatchEvent.Question? NextQuestion()
+    {
+        if (IsRefused || _hasEnded || _questions?.Take(this) is not { } question)
+        {
+            return null;
+        }
+
+        authorization.NoteShown(question.View);
+        return question;
+    }
+
+    private WatchEvent? NextOfView()
     {
         var published = Group.Published;
         if (IsRefused || _hasEnded)

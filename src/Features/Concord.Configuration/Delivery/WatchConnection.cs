@@ -43,6 +43,9 @@ public abstract class WatchConnection
     /// <summary>True if a retry sends the view again. Other clients would take that for a change.</summary>
     public virtual bool HearsRetries => CarriesReports;
 
+    /// <summary>True if a question can be written to it now.</summary>
+    public virtual bool CarriesQuestions => CarriesReports;
+
     public IReadOnlyList<ViewSubscription> Subscriptions => _subscriptions;
 
     /// <summary>When something was written last, as a timestamp of the hub's clock.</summary>

@@ -65,6 +65,14 @@ public abstract class WatchEvent
     /// <summary>Only for gRPC clients that wait for a paced restart.</summary>
     public sealed class Queued : WatchEvent;
 
+    /// <summary>Asks whether the instance would accept a view that is not published.</summary>
+    public sealed class Question(string id, ResolvedView view) : WatchEvent
+    {
+        public string Id => id;
+
+        public ResolvedView View => view;
+    }
+
     public sealed class Refusal(ConfigError error) : WatchEvent
     {
         public ConfigError Error => error;

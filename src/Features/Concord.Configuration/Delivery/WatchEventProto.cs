@@ -17,6 +17,10 @@ internal static class WatchEventProto
             WatchEvent.Refusal refusal => new() { Refusal = new() { Error = Messages.Error(refusal.Error) } },
             WatchEvent.Restart => new() { Restart = new() },
             WatchEvent.Queued => new() { Queued = new() },
+            WatchEvent.Question question => new()
+            {
+                Question = new() { Id = question.Id, Settings = Messages.Effective(question.View) },
+            },
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 

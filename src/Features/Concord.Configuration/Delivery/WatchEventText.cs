@@ -11,7 +11,7 @@ namespace Concord.Configuration.Delivery;
 /// <summary>
 /// Events as server-sent events (WHATWG HTML, section 9.2): <c>view</c>, <c>delta</c> and <c>heartbeat</c>, each with
 /// an id to resume from (<see cref="ResumePoint"/>) and one line of JSON; and <c>refusal</c>, which has no id and is
-/// the last event.
+/// the last event. Only a poll gets the JSON of a question.
 /// </summary>
 public static class WatchEventText
 {
@@ -56,6 +56,10 @@ public static class WatchEventText
             case WatchEvent.Delta delta:
                 Begin(buffer, "delta", new(delta.StoreRevision, delta.View.Version));
                 Write(buffer, json => Delta(json, delta));
+                break;
+            case WatchEvent.Question question:
+                buffer.Write("event: question\ndata: "u8);
+                Write(buffer, json => Question(json, question, isTyped));
                 break;
             case WatchEvent.Refusal refusal:
                 buffer.Write("event: refusal\ndata: "u8);
@@ -102,6 +106,30 @@ public static class WatchEventText
     private static void View(Utf8JsonWriter json, ResolvedView view)
     {
         Head(json, view, view.TextVersion);
+        Settings(json, view);
+    }
+
+    private static void TypedView(Utf8JsonWriter json, ResolvedView view)
+    {
+        Head(json, view, view.TypedVersion);
+        TypedSettings(json, view);
+    }
+
+    private static void Question(Utf8JsonWriter json, WatchEvent.Question question, bool isTyped)
+    {
+        json.WriteString("id", question.Id);
+        if (isTyped)
+        {
+            TypedSettings(json, question.View);
+        }
+        else
+        {
+            Settings(json, question.View);
+        }
+    }
+
+    private static void Settings(Utf8JsonWriter json, ResolvedView view)
+    {
         json.WriteStartObject("settings");
         foreach (var setting in view.Settings)
         {
@@ -113,9 +141,8 @@ public static class WatchEventText
         Texts(json, "problems", view.ProblemTexts());
     }
 
-    private static void TypedView(Utf8JsonWriter json, ResolvedView view)
+    private static void TypedSettings(Utf8JsonWriter json, ResolvedView view)
     {
-        Head(json, view, view.TypedVersion);
         json.WriteStartObject("settings");
         ViewRenderer.WriteMembers(json, view);
         json.WriteEndObject();

@@ -53,6 +53,22 @@ public sealed record ChangeImpact
     [JsonPropertyName("pinned")]
     public Tally OnFixedRelease { get; init; } = Tally.None;
 
+    // The answers of instances. They are null where nobody is ever asked, and in webhooks, which are stored.
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Tally? Accepted { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Tally? Rejected { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Rejection>? Rejections { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Tally? AlreadyRejecting { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Tally? NotAsked { get; init; }
+
     public IReadOnlyList<string> Silent { get; init; } = [];
 
     public bool Incomplete { get; init; }
@@ -137,6 +153,10 @@ public sealed record LockOut(
 
 /// <param name="Scope">APP/ENV. Empty if the caller may not know it.</param>
 public sealed record MissingGrant(string Right, string Scope, bool IsImported);
+
+/// <summary>Each text is empty if the caller may not know it.</summary>
+/// <param name="Scope">APP/ENV.</param>
+public sealed record Rejection(string Scope, string Instance, string Reason);
 
 public sealed record RestartKey(string Key, int Instances);
 

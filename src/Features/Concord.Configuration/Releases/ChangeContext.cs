@@ -112,7 +112,13 @@ public sealed class ChangeContext(ConfigState before, ChangeSet change, ReleaseR
     public InstanceCensus? Census
     {
         get;
-        set => (field, _analysis, _followed) = (value, null, null);
+        set
+        {
+            if (!ReferenceEquals(field, value))
+            {
+                (field, _analysis, _followed) = (value, null, null);
+            }
+        }
     }
 
     /// <summary>The other members are still counting their instances.</summary>

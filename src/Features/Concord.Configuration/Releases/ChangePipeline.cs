@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Configuration.Questions;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
@@ -54,6 +55,21 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
 
     /// <summary>Without it, an impact has no instances. It waits for a silent member only briefly.</summary>
     public Func<Task<InstanceCensus>>? Census { get; init; }
+
+    /// <summary>Without it, no instance is asked whether it would accept a change.</summary>
+    public QuestionExchange? Questions { get; init; }
+
+    /// <summary>Adds the answers of the running instances to the impact of a plan or a review.</summary>
+    /// <param name="plan">Null if nobody is to be asked.</param>
+    internal async Task<ChangeImpact> WithAnswersAsync(
+        ConfigStore caller,
+        ChangeImpact impact,
+        QuestionPlan? plan,
+        CancellationToken cancellation
+    ) =>
+        Questions is null || plan is null
+            ? impact
+            : (await new Questioner(Questions, caller).AskAsync(plan, cancellation)).AddTo(impact);
 
     /// <summary>The caller holds no permit while the other members answer.</summary>
     public async Task<InstanceCensus?> TakeCensusAsync(ConfigStore caller)

@@ -1,5 +1,6 @@
 using Concord.Admission;
 using Concord.Configuration.Model;
+using Concord.Configuration.Questions;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
@@ -89,10 +90,13 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
         var isPreviewed = request is { DryRun: true, WithPreview: true };
 
         // Instances get a release as soon as it is committed, so it waits for its impact only if a stage needs that.
+        // The census is taken during the planning.
         var waits = request.DryRun || (!request.IsKillSwitch && Outbox.Webhooks(store.View()).Any());
         var later = waits ? null : Pipeline.Census?.Invoke();
         var census = later is null ? await Pipeline.TakeCensusAsync(store) : null;
+        var questioner = Pipeline.Questions is { } exchange ? new Questioner(exchange, store) : null;
         ChangeContext? last = null;
+        Answers? answers = null;
         var (plan, revision) = await store.UpdateAsync(UpdateOptions.Release(request.DryRun), Attempt, cancellation);
         if (last!.NeedsCensus)
         {
@@ -111,6 +115,7 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             plan = plan with { Impact = await ImpactAfterCommitAsync(last, later, revision, cancellation) };
         }
 
+        plan = plan with { Impact = answers?.AddTo(plan.Impact) ?? plan.Impact };
         var outcome = new ReleaseOutcome(plan, revision) { Notes = last.Warnings };
         return !last.ReachesSecrets || WarnOfSecrets is null
             ? outcome
@@ -159,11 +164,58 @@ public sealed class ConfigReleases(ConfigStore store, TimeProvider time, ILogger
             {
                 Preview = isPreviewed ? ReleasePreview.Of(context) : null,
             };
-            return new(planned, context.NeedsCensus ? null : transaction, ConfigRights.ToPublish(context.Change.Paths))
+            var rights = ConfigRights.ToPublish(context.Change.Paths);
+            var update = new Update<ReleasePlan>(planned, context.NeedsCensus ? null : transaction, rights)
             {
                 Audit = context.Audit,
                 Quota = context.Change.MayExceedQuota ? QuotaRule.Overdraft : QuotaRule.Enforced,
             };
+            answers = null;
+            return questioner is null || context.NeedsCensus || !QuestionRule.Covers(context)
+                ? update
+                : AfterQuestions(context, update);
+        }
+
+        // The transaction is kept during the questions, because planning a shared change again takes long.
+        Update<ReleasePlan> AfterQuestions(ChangeContext context, Update<ReleasePlan> update)
+        {
+            context.Census ??= later is { IsCompletedSuccessfully: true } ? later.Result : null;
+            var questions = later is null || context.Census is not null ? QuestionPlan.OfRelease(context) : null;
+            return questions is not null && questioner!.Known(questions) is { } known
+                ? Answered(known)
+                : update with
+                {
+                    Deferred = AskAsync,
+                };
+
+            async Task<Update<ReleasePlan>> AskAsync()
+            {
+                if (questions is null)
+                {
+                    context.Census = await later!;
+                    questions = await store.RunAsync(
+                        WorkClass.ConfigRead,
+                        _ => QuestionPlan.OfRelease(context),
+                        cancellation
+                    );
+                }
+
+                return Answered(await questioner!.AskAsync(questions, cancellation));
+            }
+
+            Update<ReleasePlan> Answered(Answers given)
+            {
+                answers = given;
+                if (!request.DryRun)
+                {
+                    given.RequireConsent();
+                }
+
+                return update with
+                {
+                    Audit = context.Audit,
+                };
+            }
         }
     }
 

@@ -33,6 +33,13 @@ public sealed record InstanceIdentity(string Id, string Host, int ProcessId, str
         init => field = Cut(value);
     } = "";
 
+    /// <summary>Identifies the code that validates its settings. Empty if it answers no questions.</summary>
+    public string Validator
+    {
+        get;
+        init => field = Cut(value);
+    } = "";
+
     /// <summary>Set for a program under <c>concord run --restart</c>, which each change restarts.</summary>
     public ProgramRestarts ProgramRestarts { get; init; }
 

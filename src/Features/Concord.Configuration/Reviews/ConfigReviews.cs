@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Concord.Admission;
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
+using Concord.Configuration.Questions;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Storage;
@@ -304,12 +305,30 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             confirmed ?? Confirmations.None
         );
 
-    private Task<ReviewReport> ReportAsync(
+    private async Task<ReviewReport> ReportAsync(
         long number,
         string author,
         InstanceCensus? census,
         CancellationToken cancellation
-    ) => store.ReadAsync(state => Find(state, number, author, census).Report(), cancellation);
+    )
+    {
+        var (report, questions) = await store.ReadAsync(Read, cancellation);
+        if (report.Change is not { } change)
+        {
+            return report;
+        }
+
+        var impact = await releases.Pipeline.WithAnswersAsync(store, change.Impact, questions, cancellation);
+        return report with { Change = change with { Impact = impact } };
+
+        (ReviewReport, QuestionPlan?) Read(ConfigState state)
+        {
+            var view = Find(state, number, author, census);
+            var read = view.Report();
+            var asks = read.Change is not null && QuestionRule.Covers(view.Check.Context);
+            return (read, asks ? QuestionPlan.OfPreview(view.Check, isReviewed: true) : null);
+        }
+    }
 
     /// <summary>Webhooks get the impact with the steps that bring a change closer to its release.</summary>
     private static bool TellsImpact(ReviewStep step, KeySpaceView view) =>
@@ -325,6 +344,8 @@ public sealed class ConfigReviews(ConfigStore store, TimeProvider time, ConfigRe
             .RequireOfPlan(context)
             .Where(static one => one.Word != Harms.Others)
             .Select(static one => one.Mark)
+            // The instances are asked only when it is published, so this word has no subjects.
+            .Concat(view.Confirmed.Words.Intersect([Harms.Rejected]))
             .Except(known)
             .ToList();
         if (added.Count == 0)

@@ -120,14 +120,8 @@ internal sealed class ReviewView(ConfigState state, ReviewRecord record, Actor a
             );
         }
 
-        // Without required approvals, a review is voluntary, and any approver of a changed environment will do.
         var required = Check.Protections.Where(static one => one.Policy.Approvals > 0).ToList();
-        var voluntary = Paths.Select(static path => new Protection(
-            new("", 0, [], "", [], ""),
-            new(path.Application, path.Environment),
-            [path]
-        ));
-        var refusals = (required.Count > 0 ? required : voluntary)
+        var refusals = (required.Count > 0 ? required : Paths.Select(Protection.Voluntary))
             .OrderBy(one => !one.Grants(state.Rights, ConfigurationRight.Approve))
             .Select(one => one.Refuses(state, actor))
             .ToList();

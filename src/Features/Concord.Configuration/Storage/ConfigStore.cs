@@ -55,6 +55,9 @@ public sealed class ConfigStore : CallerStore
 
     public bool HasLeader() => Store.Status.HasLeader;
 
+    /// <summary>It changes with each election.</summary>
+    internal long Term() => Store.Status.Term;
+
     /// <summary>The store with the permissions, the work class and the memory account of one request.</summary>
     public ConfigStore For(RequestContext context) =>
         new(this, context.Caller) { Context = context, IsForPage = context.IsForPage };
@@ -150,9 +153,23 @@ public sealed class ConfigStore : CallerStore
     {
         for (var attempt = 0; attempt < options.Attempts; attempt++)
         {
-            if (await AdmitAsync(Freshness.Newest, options.Work, TryCommitAsync, null, cancellation) is { } outcome)
+            var (update, revision) = await AdmitAsync(Freshness.Newest, options.Work, PlanAsync, null, cancellation);
+            if (update.Deferred is { } deferred)
             {
-                return outcome;
+                Context?.ReleasePermit();
+                update = await deferred();
+                revision = await AdmitAsync(
+                    Freshness.Local,
+                    options.Work,
+                    _ => TryCommitAsync(update),
+                    null,
+                    cancellation
+                );
+            }
+
+            if (revision is { } committed)
+            {
+                return (update.Result, committed);
             }
         }
 
@@ -165,17 +182,22 @@ public sealed class ConfigStore : CallerStore
             )
         );
 
-        async ValueTask<(T, long)?> TryCommitAsync(ConfigState state)
+        async ValueTask<(Update<T>, long?)> PlanAsync(ConfigState state)
         {
             var update = plan(state);
-            var (result, transaction, rights) = update;
+            return (update, update.Deferred is null ? await TryCommitAsync(update) : null);
+        }
+
+        async ValueTask<long?> TryCommitAsync(Update<T> update)
+        {
+            var (_, transaction, rights) = update;
             if (options.IsDryRun || transaction is null)
             {
-                return (result, 0);
+                return 0;
             }
 
             var written = await WriteAsync(transaction, rights, cancellation, update.Audit, update.Quota);
-            return written.Result is TransactionResult { Succeeded: true } ? (result, written.Revision) : null;
+            return written.Result is TransactionResult { Succeeded: true } ? written.Revision : null;
         }
     }
 

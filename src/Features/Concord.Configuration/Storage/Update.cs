@@ -15,6 +15,11 @@ public sealed record Update<T>(T Result, TransactionOperation? Transaction, IRea
     public AuditEvent? Audit { get; init; }
 
     public QuotaRule Quota { get; init; }
+
+    /// <summary>
+    /// A wait between the plan and its commit, during which no permit is held. It returns the update to commit.
+    /// </summary>
+    public Func<Task<Update<T>>>? Deferred { get; init; }
 }
 
 /// <param name="Subject">Names what is written, for the error after the last attempt.</param>

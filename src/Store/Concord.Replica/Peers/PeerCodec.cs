@@ -22,6 +22,7 @@ internal static class PeerCodec
         Leaving = 9,
         LeavingAck = 10,
         Condition = 11,
+        Notice = 12,
     }
 
     public static void Encode(PeerMessage message, FrameBuffer output)
@@ -90,6 +91,10 @@ internal static class PeerCodec
                 writer.Byte((byte)Kind.Condition);
                 writer.Byte((byte)m.What);
                 break;
+            case PeerMessage.Notice m:
+                writer.Byte((byte)Kind.Notice);
+                writer.Bytes(m.Content.Span);
+                break;
             case PeerMessage.Leaving:
                 writer.Byte((byte)Kind.Leaving);
                 break;
@@ -138,6 +143,7 @@ internal static class PeerCodec
             ),
             Kind.StateHash => ReadStateHash(ref reader),
             Kind.Condition => new PeerMessage.Condition((MemberCondition)reader.Byte()),
+            Kind.Notice => new PeerMessage.Notice(reader.Bytes().ToArray()),
             Kind.Leaving => new PeerMessage.Leaving(),
             Kind.LeavingAck => new PeerMessage.LeavingAck(),
             _ => throw new PeerProtocolException(

@@ -61,6 +61,9 @@ internal abstract record PeerMessage
     /// <summary>Tells the other members whether the sender's disk is full or its quota is reached.</summary>
     public sealed record Condition(MemberCondition What) : PeerMessage;
 
+    /// <summary>News for a feature, which is in no log. The replica never sees it.</summary>
+    public sealed record Notice(ReadOnlyMemory<byte> Content) : PeerMessage;
+
     /// <summary>
     /// The sender is about to stop. The receiver must send it no more calls, and answers with <see cref="LeavingAck"/>.
     /// </summary>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Concord.Node;
 using Concord.Raft;
+using Concord.Store;
 
 namespace Concord.Replica.Peers;
 
@@ -69,6 +70,9 @@ internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
 
     /// <summary>As <see cref="Tell"/>, for an inquiry with a question.</summary>
     public Func<string, ReadOnlyMemory<byte>> Answer { get; set; } = static _ => default;
+
+    /// <summary>Gets the notices of other members, on the connections' threads.</summary>
+    public Action<ReadOnlyMemory<byte>> Noticed { get; set; } = static _ => { };
 
     /// <summary>
     /// Adds the sender of a hello to the cluster, or returns why not. It blocks the thread of the connection.
@@ -144,6 +148,19 @@ internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
         foreach (var (_, sender) in _senders)
         {
             sender.Flush();
+        }
+    }
+
+    /// <summary>Any thread may call it. A member of 0.5 would close its connection, so it gets no notice.</summary>
+    public void Notify(ReadOnlyMemory<byte> notice)
+    {
+        foreach (var (_, sender) in _senders)
+        {
+            if (sender.IsConnected && sender.LastVersion >= Feature.Questions.Level.PeerVersion())
+            {
+                sender.Add(new PeerMessage.Notice(notice), notice.Length);
+                sender.Flush();
+            }
         }
     }
 
@@ -280,11 +297,23 @@ internal sealed class PeerNetwork : IPeerNetwork, IPeerHost, IDisposable
         do
         {
             bytes += payload.Length;
-            messages.Add(PeerCodec.Decode(from, payload));
+            var message = PeerCodec.Decode(from, payload);
+            if (message is PeerMessage.Notice notice)
+            {
+                Noticed(notice.Content);
+            }
+            else
+            {
+                messages.Add(message);
+            }
         } while (reader.HasFrame && reader.TryRead(out payload));
 
         TrafficOf(from).Received(messages, bytes);
-        _received(messages, bytes);
+        if (messages.Count > 0)
+        {
+            _received(messages, bytes);
+        }
+
         return true;
     }
 

@@ -29,13 +29,26 @@ internal sealed record UsageBody(
         };
 }
 
+[Description("The answer to a question. Without 'accepted', the instance cannot tell.")]
+internal sealed record AnswerBody(string Id, bool? Accepted = null, string? Reason = null);
+
+[Description("Would the instance accept these settings? They are not published, so it must not use them.")]
+internal sealed record QuestionBody(
+    string Id,
+    JsonElement Settings,
+    IReadOnlyList<string> Problems,
+    IReadOnlyList<string>? Nulls = null,
+    IReadOnlyDictionary<string, string>? Spellings = null
+);
+
 [Description("What an instance has done with its settings. Versions and releases come from events or answers.")]
 internal sealed record ReportBody(
     [property: Description("The settings that it uses.")] AppliedBody? Applied = null,
     [property: Description("The newest settings, if it has rejected them.")] RejectedBody? Rejected = null,
     [property: Description("The keys that have other values than at the start of the process.")]
         IReadOnlyList<string>? Changed = null,
-    UsageBody? Usage = null
+    UsageBody? Usage = null,
+    [property: Description("Only in the poll after a question.")] AnswerBody? Answer = null
 )
 {
     /// <summary>Null if it says nothing.</summary>
@@ -83,5 +96,7 @@ internal sealed record PollBody(
         IReadOnlyDictionary<string, string>? Spellings = null,
     IReadOnlyList<string>? Problems = null,
     [property: Description("If you reject these settings, pass it as 'retry' in your polls. Absent means 0.")]
-        long? Retry = null
+        long? Retry = null,
+    [property: Description("Only for a poll with 'validator'. Answer it in the next poll.")]
+        QuestionBody? Question = null
 );

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Concord.Admission;
 using Concord.Api.Native.Registry.Rest;
 using Concord.Api.Native.Rest;
@@ -120,7 +121,7 @@ internal static class SubscriberEndpoints
     )
     {
         var view = ConfigRequests.View(app, env, name, null, null);
-        var report = await ReadReportAsync(http, time)
+        var report = (await ReadReportAsync(http)).ToModel(time)
             ?? throw Invalid("The report is empty.", "body", "Send 'applied', 'rejected' or both.");
         await relay.ReportAsync(access.Store(http), view, InstanceIdentity.From(instance, "", 0, "").Id, report);
         return TypedResults.NoContent();
@@ -139,19 +140,26 @@ internal static class SubscriberEndpoints
         [AsParameters] SubscriberRequest request,
         string? wait,
         long? retry,
+        string? validator,
         ConfigAccess access,
         LeaderMonitor leader,
         TimeProvider time
     )
     {
-        var (http, query) = (request.Http, request.Query());
+        var (http, query) = (request.Http, request.Query(validator));
+        var body = await ReadReportAsync(http);
         var poll = new Poll(request.Known(), RegistryRest.Wait(wait ?? DefaultWait))
         {
-            Report = WithRetry(await ReadReportAsync(http, time), retry),
+            Report = WithRetry(body.ToModel(time), retry),
         };
         if (poll.Report is not null && query.Instance is null)
         {
             throw Invalid("A report needs the name of its instance.", "instance", "Add ?instance=NAME.");
+        }
+
+        if (body.Answer is { } told)
+        {
+            access.Reader(http).Answer(told.Id ?? "", told.Accepted, told.Reason ?? "");
         }
 
         // Services must be able to start during an outage, so only a poll that waits is refused.
@@ -159,13 +167,13 @@ internal static class SubscriberEndpoints
         var answer = waits ? leader.PollAsync(ReadAsync, http.RequestAborted) : ReadAsync(http.RequestAborted);
         await AnswerAsync(http, query, poll, await answer);
 
-        Task<WatchEvent.Full> ReadAsync(CancellationToken end) => access.Reader(http).PollEventAsync(query, poll, end);
+        Task<PollResult> ReadAsync(CancellationToken end) => access.Reader(http).PollEventAsync(query, poll, end);
     }
 
     /// <summary>All pollers of a view share the bytes of its event. A slow one does not keep the view.</summary>
-    private static Task AnswerAsync(HttpContext http, ConfigQuery query, Poll poll, WatchEvent.Full answer)
+    private static Task AnswerAsync(HttpContext http, ConfigQuery query, Poll poll, PollResult result)
     {
-        var view = answer.View;
+        var view = result.Present.View;
         var id = new ResumePoint(view.Revision, query.VersionOf(view));
         http.Response.Headers.CacheControl = "no-store";
         if (id.Version == poll.Known.Version && !poll.RetriesFor(view.Retry))
@@ -177,17 +185,38 @@ internal static class SubscriberEndpoints
                 view.Revision,
                 view.IsStaged ? true : null
             );
-            return http.Response.WriteAsJsonAsync(unchanged, RestJson.Default.PollBody, null, http.RequestAborted);
+            if (result.Question is not { } question)
+            {
+                return http.Response.WriteAsJsonAsync(unchanged, RestJson.Default.PollBody, null, http.RequestAborted);
+            }
+
+            var start = JsonSerializer.Serialize(unchanged, RestJson.Default.PollBody)[..^1];
+            return WriteAsync(http, $$"""{{start}},"question":{""", MembersOf(question), "}"u8.ToArray());
         }
 
-        var call = http.Features.Get<RequestMemory>();
-        var members = WatchEventText.MembersOf(query.IsTyped ? answer.Typed : answer.ServerSent);
+        return WriteAsync(http, $$"""{"id":"{{id}}",""", MembersOf(result.Present), default);
+
+        ReadOnlyMemory<byte> MembersOf(WatchEvent next) =>
+            WatchEventText.MembersOf(query.IsTyped ? next.Typed : next.ServerSent);
+    }
+
+    private static async Task WriteAsync(
+        HttpContext http,
+        string start,
+        ReadOnlyMemory<byte> members,
+        ReadOnlyMemory<byte> end
+    )
+    {
+        var (call, output) = (http.Features.Get<RequestMemory>(), http.Response.BodyWriter);
         SharedMessage.Hold(members, call);
-        var start = $$"""{"id":"{{id}}",""";
         http.Response.ContentType = "application/json; charset=utf-8";
-        http.Response.ContentLength = start.Length + members.Length;
-        Encoding.UTF8.GetBytes(start, http.Response.BodyWriter);
-        return SharedMessage.WriteAsync(http.Response.BodyWriter, members, call, http.RequestAborted).AsTask();
+        http.Response.ContentLength = start.Length + members.Length + end.Length;
+        Encoding.UTF8.GetBytes(start, output);
+        await SharedMessage.WriteAsync(output, members, call, http.RequestAborted);
+        if (!end.IsEmpty)
+        {
+            await output.WriteAsync(end, http.RequestAborted);
+        }
     }
 
     /// <summary>Moves the query parameter <c>retry</c> into the rejection that it belongs to.</summary>
@@ -197,8 +226,6 @@ internal static class SubscriberEndpoints
         : report is { Rejected: { } rejected } ? report with { Rejected = rejected with { Retry = retry } }
         : report;
 
-    private static async Task<InstanceReport?> ReadReportAsync(HttpContext http, TimeProvider time) =>
-        (await RestRequests.JsonAsync(http.Request, RestJson.Default.ReportBody, http.RequestAborted, new())).ToModel(
-            time
-        );
+    private static async Task<ReportBody> ReadReportAsync(HttpContext http) =>
+        await RestRequests.JsonAsync(http.Request, RestJson.Default.ReportBody, http.RequestAborted, new());
 }

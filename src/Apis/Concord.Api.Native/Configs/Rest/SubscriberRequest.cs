@@ -44,8 +44,9 @@ internal sealed class SubscriberRequest
 
     public required HttpContext Http { get; init; }
 
-    public ConfigQuery Query() =>
-        new(ConfigRequests.View(App, Env, Name, Label, Release), Identity())
+    /// <param name="validator">Only a poll can have one, because a stream has no way to answer.</param>
+    public ConfigQuery Query(string? validator = null) =>
+        new(ConfigRequests.View(App, Env, Name, Label, Release), Identity(validator))
         {
             IsTyped = Values switch
             {
@@ -83,7 +84,7 @@ internal sealed class SubscriberRequest
             );
     }
 
-    private InstanceIdentity? Identity() =>
+    private InstanceIdentity? Identity(string? validator) =>
         Instance switch
         {
             null or "" => null,
@@ -100,6 +101,7 @@ internal sealed class SubscriberRequest
             ) with
             {
                 Workload = Workload ?? "",
+                Validator = validator ?? "",
             },
         };
 }

@@ -57,13 +57,17 @@ internal sealed class GrpcWatchConnection(
             case WatchConfigRequest.RequestOneofCase.Report:
                 Take(request.Report);
                 break;
+            case WatchConfigRequest.RequestOneofCase.Answer:
+                var answer = request.Answer;
+                reader.Answer(answer.Id, answer.HasAccepted ? answer.Accepted : null, answer.Reason);
+                break;
             default:
                 throw RpcErrors.Of(
                     new ConfigError(
                         ConfigErrorCode.InvalidRequest,
                         "The request is empty.",
                         "request",
-                        "Send subscribe, unsubscribe or report."
+                        "Send subscribe, unsubscribe, report or answer."
                     )
                 );
         }
@@ -231,6 +235,7 @@ internal sealed class GrpcWatchConnection(
             : InstanceIdentity.From(instance.Id, instance.Host, instance.ProcessId, instance.Client) with
             {
                 Workload = instance.Workload,
+                Validator = instance.Validator,
                 ProgramRestarts = instance.ProgramRestarts,
             };
 

@@ -215,6 +215,7 @@ internal static class RollbackPage
         request.IfPlan = "";
         request.Confirm.Remove(Harms.LockOut);
         request.Confirm.Remove(Harms.Delete);
+        request.Confirm.Remove(Harms.Rejected);
         var hasMoved = problem.Detail?.Field == Configurations.ChangesPage.PlanField;
         var model = await PlanAsync(visit, request) with { WasSent = true };
         await visit.ShowAsync<Rollback>(

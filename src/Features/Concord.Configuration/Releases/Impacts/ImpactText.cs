@@ -3,7 +3,7 @@ using Concord.Protocol.V1;
 
 namespace Concord.Configuration.Releases.Impacts;
 
-/// <summary>The one place that puts an impact into words: for warnings, the command, the console and chats.</summary>
+/// <summary>Puts an impact into words, for warnings, the command, the console and chats.</summary>
 internal static class ImpactText
 {
     private const int NamesShown = 5;
@@ -248,11 +248,11 @@ internal static class ImpactText
 
     private static string Connected(int count) => Counted(count, "connected instance");
 
-    private static string Counted(int count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
+    public static string Counted(int count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
 
     private static string Named(Tally tally, string noun) => $"the {noun}{(tally.Count == 1 ? "" : "s")} {Some(tally)}";
 
-    private static string Listed(Tally tally) => tally.Names.Count == 0 ? "" : $": {Some(tally)}";
+    public static string Listed(Tally tally) => tally.Names.Count == 0 ? "" : $": {Some(tally)}";
 
     private static string Quoted(Tally tally) =>
         tally.Names.Count == 0

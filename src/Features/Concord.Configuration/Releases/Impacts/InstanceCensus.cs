@@ -52,4 +52,13 @@ public sealed record CountedInstance(ViewKey View)
     public bool CanBeCanary { get; init; } = true;
 
     public bool IsRefused { get; init; }
+
+    /// <summary>Null if it cannot be asked about a change.</summary>
+    public Respondent? Respondent { get; init; }
 }
+
+/// <summary>A subscriber that answers questions.</summary>
+/// <param name="Id">Its own id, which may differ from that of its process.</param>
+/// <param name="Version">The same for the instances that validate alike, as far as Concord can tell.</param>
+/// <param name="Rejection">Why it rejects its newest settings. Null if it does not.</param>
+public sealed record Respondent(string Id, string Version, long AppliedRelease, string? Rejection);

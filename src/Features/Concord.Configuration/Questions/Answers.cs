@@ -1,0 +1,155 @@
+using Concord.Configuration.Delivery;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Concord.Protocol.V1;
+
+namespace Concord.Configuration.Questions;
+
+/// <summary>What the instances have said about a change, as far as the caller may see it.</summary>
+internal sealed class Answers
+{
+    private readonly QuestionPlan _plan;
+    private readonly List<CountedInstance> _accepted = [];
+    private readonly List<CountedInstance> _rejected = [];
+    private readonly List<CountedInstance> _alreadyRejecting = [];
+    private readonly List<CountedInstance> _silent = [];
+    private readonly List<CountedInstance> _unable = [];
+    private readonly List<Rejection> _rejections = [];
+
+    /// <param name="verdicts">By the topics of their cohorts.</param>
+    /// <param name="silent">The topics of the cohorts that were asked in vain.</param>
+    public Answers(QuestionPlan plan, IReadOnlyDictionary<string, Verdict> verdicts, IReadOnlySet<string> silent)
+    {
+        _plan = plan;
+        _unable.AddRange(plan.Unable);
+        foreach (
+            var cohort in plan
+                .Cohorts.OrderBy(static one => !one.IsVisible)
+                .ThenBy(static one => one.View.Text, StringComparer.Ordinal)
+        )
+        {
+            if (verdicts.GetValueOrDefault(cohort.Topic) is { } verdict)
+            {
+                Add(cohort, verdict);
+            }
+            else
+            {
+                (silent.Contains(cohort.Topic) ? _silent : _unable).AddRange(cohort.Instances);
+            }
+        }
+    }
+
+    private bool IsHarm => _rejected.Count > 0 && !_plan.IsRollout;
+
+    private bool IsUnconfirmed => IsHarm && !Context.Request.Confirmed.Has(Harms.Rejected);
+
+    private ChangeContext Context => _plan.Context;
+
+    public ChangeImpact AddTo(ChangeImpact impact)
+    {
+        var (accepted, rejected, rejecting) = (TallyOf(_accepted), TallyOf(_rejected), TallyOf(_alreadyRejecting));
+        return impact with
+        {
+            Accepted = accepted,
+            Rejected = rejected,
+            Rejections = _rejections,
+            AlreadyRejecting = rejecting,
+            NotAsked = TallyOf([.. _unable, .. _silent, .. _plan.Withheld]),
+            Unconfirmed = IsUnconfirmed ? [.. impact.Unconfirmed, Harms.Rejected] : impact.Unconfirmed,
+            Lines =
+            [
+                .. impact.Lines,
+                .. AnswerText.OfRejections(_rejections, rejected.Count, _plan.IsRollout),
+                .. AnswerText.OfOthers(accepted, rejecting),
+                .. AnswerText.OfNotAsked(TallyOf(_silent), TallyOf(_unable), TallyOf(_plan.Withheld)),
+            ],
+        };
+    }
+
+    /// <summary>Lets the release go on if nobody rejects it, or if the request has confirmed that.</summary>
+    /// <exception cref="ConfigException">Neither is the case.</exception>
+    public void RequireConsent()
+    {
+        if (IsUnconfirmed)
+        {
+            var message = AnswerText.Refusal(_rejections, TallyOf(_rejected).Count);
+            var error = Confirmations.Lacking([Harms.Rejected], message, "Correct the settings.");
+            throw new ConfigException(error with { Plan = Context.Change.Fingerprint() });
+        }
+
+        if (IsHarm)
+        {
+            Context.Audit = Context.Audit with { Detail = $"{Context.Audit.Detail}; confirmed: {Harms.Rejected}" };
+        }
+    }
+
+    private void Add(Cohort cohort, Verdict verdict)
+    {
+        var (instance, reason) = (verdict.Instance, new Lazy<string>(() => WithoutSecrets(cohort, verdict)));
+        if (verdict.Accepts)
+        {
+            _accepted.Add(instance);
+        }
+        else if (instance.Respondent!.Rejection is { } present && IsPartOf(present))
+        {
+            _alreadyRejecting.Add(instance);
+        }
+        else
+        {
+            _rejected.Add(instance);
+            if (_rejections.Count < Tally.NamesMax)
+            {
+                var shown = cohort.IsVisible ? reason.Value.ReplaceLineEndings(" ").Trim() : "";
+                var scope = $"{cohort.View.Application}/{cohort.View.Environment}";
+                _rejections.Add(MayList(instance) ? new(scope, instance.Id, shown) : new("", "", ""));
+            }
+        }
+
+        // A change that mends one of several faults must not be refused for the others.
+        bool IsPartOf(string present) =>
+            present != SentSecrets.HiddenReason && present.Contains(reason.Value, StringComparison.Ordinal);
+    }
+
+    /// <summary>A validator may quote the new settings, the present ones, and those that it still uses.</summary>
+    private string WithoutSecrets(Cohort cohort, Verdict verdict)
+    {
+        var (key, before, after) = (cohort.View, Context.Before, Context.After);
+        var applied = new ViewKey(
+            key.Application,
+            key.Environment,
+            key.Names,
+            verdict.Instance.View.Labels,
+            verdict.Instance.Respondent!.AppliedRelease
+        );
+        try
+        {
+            before.Checkpoint();
+            var scopes = ViewLayers.Of(after, key).Scopes.Concat(ViewLayers.Of(before, key).Scopes);
+            if (!ViewSecrets.MayBeIn(before, scopes))
+            {
+                return verdict.Reason;
+            }
+
+            ResolvedView[] views =
+            [
+                Context.ViewAfter(key),
+                ResolvedView.Of(before, key),
+                ResolvedView.Of(before, applied),
+            ];
+            return SecretRedaction.Of(verdict.Reason, views.SelectMany(view => view.Revealed(before).Secrets));
+        }
+        catch (ConfigException)
+        {
+            // The applied release is pruned, or this member lacks the master key.
+            return SentSecrets.HiddenReason;
+        }
+    }
+
+    private Tally TallyOf(List<CountedInstance> instances) => Tally.Of(instances.Select(one => (one.Id, MayList(one))));
+
+    private bool MayList(CountedInstance instance) =>
+        Context.Before.Rights.MayReadSome(instance.View.Application, instance.View.Environment);
+}

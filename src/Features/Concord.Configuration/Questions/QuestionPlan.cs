@@ -1,0 +1,130 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Concord.Configuration.Model;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Releases.Impacts;
+using Concord.Configuration.Resolution;
+using Concord.Documents.Model;
+using Concord.Shared.Conventions;
+
+namespace Concord.Configuration.Questions;
+
+/// <summary>The instances of one version of a service that get the same view. One of them answers for all.</summary>
+/// <param name="Topic">The same for the same new settings and version, in every attempt of a release.</param>
+/// <param name="IsVisible">The caller may read the settings, which a reason may quote.</param>
+internal sealed record Cohort(string Topic, ViewKey View, bool IsVisible, IReadOnlyList<CountedInstance> Instances);
+
+/// <summary>Whom to ask about one change. It is made under a permit, and asked without one.</summary>
+internal sealed class QuestionPlan
+{
+    /// <summary>A deployment has two. More are probably instances that each claim a version of their own.</summary>
+    private const int VersionsMax = 8;
+
+    private readonly Func<Scope, bool> _mayAsk;
+
+    private QuestionPlan(ChangeContext context, Func<Scope, bool> mayAsk, bool isRollout)
+    {
+        (Context, _mayAsk, IsRollout) = (context, mayAsk, isRollout);
+        foreach (var (view, instances) in context.Followed.Reached)
+        {
+            context.Before.Checkpoint();
+
+            // Nobody validates flags.
+            if (view.Names is not [FlagDocuments.Name])
+            {
+                Add(view, instances.FindAll(static one => !one.IsRefused));
+            }
+        }
+    }
+
+    public ChangeContext Context { get; }
+
+    /// <summary>Its canaries decide, so a rejection is no harm.</summary>
+    public bool IsRollout { get; }
+
+    public List<Cohort> Cohorts { get; } = [];
+
+    /// <summary>The instances that cannot answer.</summary>
+    public List<CountedInstance> Unable { get; } = [];
+
+    /// <summary>The instances that could answer, but not to this caller.</summary>
+    public List<CountedInstance> Withheld { get; } = [];
+
+    public IReadOnlyList<NoticeDocument> Documents => field ??= [.. Context.Change.Documents.Select(NoticeDocument.Of)];
+
+    private string DocumentsHash =>
+        field ??= Hash(JsonSerializer.Serialize(Documents, NoticeJson.Default.IReadOnlyListNoticeDocument));
+
+    /// <summary>For a change that has passed the pipeline. Unless it is a dry run, it meets all policies.</summary>
+    public static QuestionPlan OfRelease(ChangeContext context)
+    {
+        if (!context.Request.DryRun)
+        {
+            return new(context, static _ => true, context.Request.Rollout is not null);
+        }
+
+        var check = new PolicyCheck(context, PolicyCheck.ReviewsOf(context) is [var only] ? only : null);
+        return OfPreview(check, isReviewed: check.Review?.Timeline[0].Plan == check.Fingerprint);
+    }
+
+    /// <param name="isReviewed">Somebody has requested a review of this change.</param>
+    public static QuestionPlan OfPreview(PolicyCheck check, bool isReviewed) =>
+        new(
+            check.Context,
+            QuestionRule.MayAsk(check, isReviewed),
+            check.Context.Request.Rollout is not null || check.Rollout is not null
+        );
+
+    /// <summary>Equal questions have the same id, so previews of one change share one validation.</summary>
+    public NoticeQuestion QuestionFor(Cohort cohort, CountedInstance instance)
+    {
+        var (respondent, view) = (instance.Respondent!, instance.View.WithStaged(0).Text);
+        var id = Hash($"{cohort.Topic} {Context.Request.DryRun} {instance.User} {respondent.Id} {view}");
+        return new(id, new(instance.User, respondent.Id, view));
+    }
+
+    private void Add(ViewKey view, List<CountedInstance> instances)
+    {
+        // A hidden view always counts as changed. Otherwise the answers would tell whether a guess equals its value.
+        var effect = Context.TryEffectOn(view);
+        var isVisible = effect?.IsVisibleTo(Context.Visibility) is true;
+        if (effect is null || (isVisible && effect.Changes.Count == 0))
+        {
+            return;
+        }
+
+        Unable.AddRange(instances.Where(static one => one.Respondent is null));
+        var able = instances.Where(static one => one.Respondent is not null);
+        if (!_mayAsk(view.Scope))
+        {
+            Withheld.AddRange(able);
+            return;
+        }
+
+        var layers = string.Join(' ', effect.After.Layers.Select(static one => $"{one.Head.Path}#{one.Head.Revision}"));
+        var versions = able.GroupBy(static one => one.Respondent!.Version)
+            .OrderByDescending(static same => same.Count())
+            .ToList();
+        Unable.AddRange(versions.Skip(VersionsMax).SelectMany(static same => same));
+        Cohorts.AddRange(
+            from same in versions.Take(VersionsMax)
+            select new Cohort(Hash($"{DocumentsHash} {view.Text} {layers} {same.Key}"), view, isVisible, InOrder(same))
+        );
+    }
+
+    /// <summary>
+    /// An instance that rejects its present settings comes last, because its first fault may hide a new one. Canaries
+    /// come after it, because they decline. The order is stable, so that equal previews ask the same instance.
+    /// </summary>
+    private static List<CountedInstance> InOrder(IEnumerable<CountedInstance> instances) =>
+        [
+            .. instances
+                .OrderBy(static one => one.View.Staged != 0)
+                .ThenBy(static one => one.Respondent!.Rejection is not null)
+                .ThenBy(static one => one.Respondent!.Id, StringComparer.Ordinal),
+        ];
+
+    private static string Hash(string text) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 16);
+}
