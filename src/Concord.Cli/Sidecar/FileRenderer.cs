@@ -9,7 +9,7 @@ namespace Concord.Cli.Sidecar;
 /// <summary>
 /// Makes the content of a file. Instances and typed documents need a server, so the last good content is saved too.
 /// </summary>
-/// <param name="format">One of <see cref="Formats"/>, if there is no template.</param>
+/// <param name="format">One of <see cref="Formats"/>. Empty if there is a template.</param>
 internal sealed class FileRenderer(
     SidecarContext context,
     ManagedFile file,
@@ -33,17 +33,15 @@ internal sealed class FileRenderer(
             SHA256.HashData(Encoding.UTF8.GetBytes($"{template?.Source ?? format}\0{file.Check}"))
         )[..16];
 
-    private bool IsDocument => template is null && format is not ("env" or "docker-env");
+    /// <summary>The format in which the servers make the content. Unspecified if this process makes it.</summary>
+    public DocumentFormat ServerFormat { get; } =
+        format is "" or "env" or "docker-env"
+            ? DocumentFormat.Unspecified
+            : Enum.Parse<DocumentFormat>(format, ignoreCase: true);
 
     /// <summary>Fails as <see cref="DeliverAsync"/> would, but changes nothing. False if it cannot tell.</summary>
     public async Task<bool> ValidateAsync(SettingsSnapshot proposed, CancellationToken stop)
     {
-        if (IsDocument)
-        {
-            // The servers give documents only for releases.
-            return file.Check is null;
-        }
-
         var bytes = await RenderAsync(proposed, context.Variables with { Warn = static _ => { } }, stop);
         return await file.TryCheckAsync(bytes, isPrivate: proposed.Masks.Count > 0, stop);
     }
@@ -110,7 +108,12 @@ internal sealed class FileRenderer(
     /// <summary>Only the server knows types and lists. A canary asks by its id, and a late caller by release.</summary>
     private async Task<string> DocumentAsync(SettingsSnapshot settings, CancellationToken stop)
     {
-        var (configs, wanted) = (context.Call.Client.Configs, Enum.Parse<DocumentFormat>(format, ignoreCase: true));
+        if (settings.IsProposed)
+        {
+            return settings.Rendered;
+        }
+
+        var (configs, wanted) = (context.Call.Client.Configs, ServerFormat);
         var newest = await configs.GetEffectiveAsync(context.View, wanted, stop);
         if (newest.Version != settings.Version)
         {

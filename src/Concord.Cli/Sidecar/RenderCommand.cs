@@ -77,7 +77,7 @@ internal sealed class RenderCommand : SidecarCommand
         await using var delivery = new SettingsDelivery(
             context,
             renderer.DeliverAsync,
-            new() { Validator = once ? "" : renderer.Validator }
+            new() { Validator = once ? "" : renderer.Validator, QuestionFormat = renderer.ServerFormat }
         );
         var questions = new PendingQuestions(delivery, renderer.ValidateAsync, context.Time);
         try

@@ -1,4 +1,5 @@
 using Concord.Client.Cache;
+using Concord.Client.Configs;
 
 namespace Concord.Client.Subscriptions;
 
@@ -33,6 +34,9 @@ public sealed record ConfigSubscriptionOptions
     /// a judge, the owner answers <see cref="ViewFeed.Asked"/> itself.
     /// </summary>
     internal string? Validator { get; init; }
+
+    /// <summary>If set, the settings of each question have a <see cref="SettingsSnapshot.Rendered"/> document.</summary>
+    internal DocumentFormat QuestionFormat { get; init; }
 
     /// <summary>
     /// Report and save nothing before <see cref="ConfigSubscription.StartReporting"/>. A process that is starting does

@@ -70,6 +70,9 @@ public sealed class SettingsSnapshot
     /// <summary>These are the settings of a <see cref="ConfigQuestion"/>. Nothing of them may be kept.</summary>
     internal bool IsProposed { get; private init; }
 
+    /// <summary>Empty, except in a question: see <see cref="ConfigSubscriptionOptions.QuestionFormat"/>.</summary>
+    internal string Rendered { get; private init; } = "";
+
     /// <param name="before">The last snapshot of the subscription.</param>
     internal static SettingsSnapshot From(
         V1.EffectiveConfiguration full,
@@ -95,6 +98,7 @@ public sealed class SettingsSnapshot
             Masks = MasksOf(full.Settings).ToDictionary(),
             IsStaged = full.Staged,
             IsProposed = isProposed,
+            Rendered = full.Rendered,
             Retry = before?.RetryAfter(full.Version, full.Retry) ?? full.Retry,
         };
     }
@@ -146,6 +150,7 @@ public sealed class SettingsSnapshot
             Masks = Masks.Keys.Union(secrets.Keys).ToDictionary(static key => key, static _ => V1.SecretMask.Hidden),
             IsStaged = IsStaged,
             IsProposed = IsProposed,
+            Rendered = Rendered,
             Retry = Retry,
         };
 

@@ -389,6 +389,7 @@ internal sealed class ViewFeed(
                     Validator = options.Validator ?? "",
                 },
             KnownRevision = options.KnownRevision,
+            QuestionFormat = (V1.Format)options.QuestionFormat,
         };
         if (_received is { } known && !_wantsFullView)
         {

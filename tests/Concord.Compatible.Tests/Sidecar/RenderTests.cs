@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using Concord.Cli;
 using Concord.Cli.Sidecar;
 using Concord.Client.Registry;
+using Concord.Tests.Cli;
 using Concord.Tests.Client;
 using Concord.Tests.Mirrors;
 using Concord.Tests.Redis;
@@ -110,6 +111,25 @@ public sealed class RenderTests : SidecarHost
     }
 
     [Fact]
+    public async Task The_check_of_a_document_stops_a_release_before_it_is_published()
+    {
+        await Host.PublishAsync("orders/prod", """{"port":1}""");
+        var check = "! grep '\"port\": \"' $CONCORD_FILE";
+        _ = RunAsync("render", "--to", PathOf("a.json"), "--check", check);
+        await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
+        var publish = new CliStart { Endpoint = Host.Cluster.ClientUrl(0), Time = TimeProvider.System };
+
+        await Host.CliAsync("config", "put", "orders/prod", "port=any");
+        var refusal = await publish.RunAsync("config", "publish", "orders/prod", "-m", "A text");
+
+        Assert.Equal(1, refusal.ExitCode);
+        Assert.Contains("\"port\": \"any\"", refusal.Error, StringComparison.Ordinal);
+        Assert.Equal("{\n  \"port\": 1\n}\n", Read("a.json"));
+        await Host.PublishAsync("orders/prod", """{"port":2}""");
+        await UntilAsync("a.json", "2");
+    }
+
+    [Fact]
     public async Task A_retry_runs_the_check_once_more_and_only_after_a_rejection()
     {
         await Host.PublishAsync("orders/prod", """{"v":1}""");
@@ -117,7 +137,7 @@ public sealed class RenderTests : SidecarHost
         _ = RunAsync("render", "--to", PathOf("a.env"), "--check", check);
         await Host.UntilPrintsAsync("config instances orders/prod", "applied 1");
         var broken = Write("broken", "");
-        await Host.PublishAsync("orders/prod", """{"v":2}""");
+        await Host.PublishAsync("orders/prod", """{"v":2}""", "--confirm", "rejected");
         await Host.UntilPrintsAsync("config instances orders/prod", "rejected 2");
         File.Delete(broken);
 
@@ -126,7 +146,9 @@ public sealed class RenderTests : SidecarHost
 
         await Host.PublishAsync("orders/prod", """{"v":3}""");
         await UntilAsync("a.env", "3");
-        Assert.Equal("v='1'\nv='2'\nv='2'\nv='3'\n", Read("checked"));
+
+        // Each release after the first is checked for its question too.
+        Assert.Equal("v='1'\nv='2'\nv='2'\nv='2'\nv='3'\nv='3'\n", Read("checked"));
     }
 
     [Theory]

@@ -71,6 +71,9 @@ public abstract class WatchEvent
         public string Id => id;
 
         public ResolvedView View => view;
+
+        /// <summary>The view in the <see cref="ConfigQuery.QuestionFormat"/> of the subscriber, if it has one.</summary>
+        public string Rendered { get; init; } = "";
     }
 
     public sealed class Refusal(ConfigError error) : WatchEvent

@@ -17,12 +17,16 @@ internal static class WatchEventProto
             WatchEvent.Refusal refusal => new() { Refusal = new() { Error = Messages.Error(refusal.Error) } },
             WatchEvent.Restart => new() { Restart = new() },
             WatchEvent.Queued => new() { Queued = new() },
-            WatchEvent.Question question => new()
-            {
-                Question = new() { Id = question.Id, Settings = Messages.Effective(question.View) },
-            },
+            WatchEvent.Question question => new() { Question = Question(question) },
             _ => throw new System.Diagnostics.UnreachableException(),
         };
+
+    private static WatchConfigResponse.Types.Question Question(WatchEvent.Question question)
+    {
+        var settings = Messages.Effective(question.View);
+        settings.Rendered = question.Rendered;
+        return new() { Id = question.Id, Settings = settings };
+    }
 
     private static WatchConfigResponse.Types.Delta Delta(WatchEvent.Delta delta) =>
         new()

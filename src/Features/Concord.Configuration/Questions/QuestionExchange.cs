@@ -194,7 +194,7 @@ public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvi
             foreach (var (subscription, question) in offers)
             {
                 state.Checkpoint();
-                question.Event ??= ViewFor(subscription, after) is { } view ? new(question.Id, view) : null;
+                question.Event ??= QuestionFor(subscription, question.Id, after);
                 if (question.Event is null)
                 {
                     Broadcast(new(null, new(question.Id, null, "")));
@@ -214,7 +214,7 @@ public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvi
     /// What the subscriber would get. Null if it could not read that, or if it is a canary, which would get the change
     /// on top of its rollout.
     /// </summary>
-    private static ResolvedView? ViewFor(ViewSubscription subscription, ConfigState after)
+    private static WatchEvent.Question? QuestionFor(ViewSubscription subscription, string id, ConfigState after)
     {
         try
         {
@@ -222,7 +222,10 @@ public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvi
                 subscription.Key.Staged == 0
                 && ResolvedView.Of(after, subscription.Query.Key).Revealed(after) is var view
                 && subscription.MayRead(view)
-                ? view
+                ? new(id, view)
+                {
+                    Rendered = subscription.Query.QuestionFormat is { } format ? ViewRenderer.Render(view, format) : "",
+                }
                 : null;
         }
         catch (ConfigException)

@@ -1,4 +1,5 @@
 using Concord.Configuration.Model;
+using Concord.Documents.Formats;
 using Concord.Documents.Model;
 using ProgramRestarts = Concord.Protocol.V1.ProgramRestarts;
 
@@ -10,6 +11,9 @@ public sealed record ConfigQuery(ViewKey Key, InstanceIdentity? Instance = null)
 {
     /// <summary>The caller gets the types of values, so a release that turns "1" into 1 is a change for it.</summary>
     public bool IsTyped { get; init; }
+
+    /// <summary>The caller validates a document in this format, which it cannot get for unpublished settings.</summary>
+    public ConfigFormat? QuestionFormat { get; init; }
 
     /// <summary>A client of another system gets these documents instead of the merged view.</summary>
     public NamedParts Parts { get; init; } = NamedParts.None;

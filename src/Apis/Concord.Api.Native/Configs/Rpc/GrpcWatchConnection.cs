@@ -138,7 +138,10 @@ internal sealed class GrpcWatchConnection(
             await reader.SubscribeAsync(
                 this,
                 subscribe.Subscription,
-                new(key, Identity(subscribe.Instance)),
+                new(key, Identity(subscribe.Instance))
+                {
+                    QuestionFormat = Requests.OptionalFormat(subscribe.QuestionFormat, "subscribe.question_format"),
+                },
                 new(subscribe.KnownRevision, Cut(subscribe.KnownVersion, ConfigLimits.LabelCharacters)),
                 cancellation
             );
