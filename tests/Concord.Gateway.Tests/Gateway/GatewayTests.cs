@@ -124,7 +124,8 @@ public sealed class GatewayTests(RestServer server) : IClassFixture<RestServer>
             "the route is there"
         );
 
-        await server.ReleaseAsync("edge/refused", "yaml", "routes: { r: { service: refused, match: { path: x } } }");
+        var invalid = "routes: { r: { service: refused, match: { path: x } } }";
+        await server.ReleaseAsync("edge/refused", "yaml", invalid, confirm: ["rejected"]);
         var broken = await gateway.LastReleaseAsync();
 
         await Wait.UntilAsync(

@@ -44,7 +44,7 @@ public sealed class RestServer : IAsyncLifetime
     }
 
     /// <summary>Puts a document and publishes it as a separate release.</summary>
-    public async Task ReleaseAsync(string path, string format, string document)
+    public async Task ReleaseAsync(string path, string format, string document, string[]? confirm = null)
     {
         var parts = path.Split('/');
         var name = parts.Length > 2 ? parts[2] : "application";
@@ -57,7 +57,10 @@ public sealed class RestServer : IAsyncLifetime
         await OkAsync(
             HttpMethod.Post,
             "/v1/releases",
-            $$"""{"targets": [{"application": "{{parts[0]}}", "environment": "{{parts[1]}}"}], "message": "test"}"""
+            $$"""
+            {"targets": [{"application": "{{parts[0]}}", "environment": "{{parts[1]}}"}], "message": "test",
+             "confirm": {{JsonSerializer.Serialize(confirm ?? [])}} }
+            """
         );
     }
 
