@@ -8,6 +8,7 @@ import (
 	"math"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -128,9 +129,14 @@ func bindList(node any, target reflect.Value, key string) error {
 
 func bindMap(group map[string]any, target reflect.Value, key string) error {
 	target.Set(reflect.MakeMapWithSize(target.Type(), len(group)))
-	for name, child := range group {
+	names := make([]string, 0, len(group))
+	for name := range group {
+		names = append(names, name)
+	}
+	slices.Sort(names) // The same settings must always be rejected for the same reason.
+	for _, name := range names {
 		index, value := reflect.New(target.Type().Key()).Elem(), reflect.New(target.Type().Elem()).Elem()
-		if err := cmp.Or(bind(name, index, key+":"+name), bind(child, value, key+":"+name)); err != nil {
+		if err := cmp.Or(bind(name, index, key+":"+name), bind(group[name], value, key+":"+name)); err != nil {
 			return err
 		}
 		target.SetMapIndex(index, value)

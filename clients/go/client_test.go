@@ -120,6 +120,46 @@ func TestRejectionsKeepTheValueAndStayOutOfTheLog(t *testing.T) {
 	equal(t, strings.Contains(log.String(), "hunter2"), false)
 }
 
+func TestAQuestionIsAnsweredOnceAndChangesNothing(t *testing.T) {
+	const unchanged = `{"id": "1-v1", "version": "v1", "release": 1`
+	ask := func(id string, size int) string {
+		return fmt.Sprintf(`%s, "question": {"id": %q, "settings": {"size": %d}}}`, unchanged, id, size)
+	}
+	var log bytes.Buffer
+	m := newMember(t, release(1), ask("a", 13), ask("b", 2), unchanged+"}")
+	client := connect(t, m.url, WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	settings, err := Subscribe[shop](ctx, client, "shop/prod", OnChange(func(shop) error { panic("called") }))
+	equal(t, err, nil)
+
+	m.await("validator=" + validatorOf[shop]() + "&")
+	<-m.requests
+	for _, answer := range []string{
+		`,"answer":{"id":"a","accepted":false,"reason":"cannot use hunter2"}`,
+		`,"answer":{"id":"b","accepted":true}`,
+		"",
+	} {
+		_, body, _ := strings.Cut(<-m.requests, "wait=10")
+		_, body, _ = strings.Cut(body, " ")
+		equal(t, body, `{"applied":{"version":"v1","release":1}`+answer+"}")
+	}
+	equal(t, settings.Close(), nil)
+	equal(t, settings.Value(), shop{1})
+	equal(t, log.String(), "")
+}
+
+func TestTheValidatorNamesTheProgramAndTheType(t *testing.T) {
+	equal(t, programChecksum() != 0, true)
+	equal(t, validatorOf[shop]() != validatorOf[map[string]int](), true)
+	equal(t, validatorOf[any]()+validatorOf[map[string]any](), "")
+}
+
+func TestTheSameSettingsAreAlwaysRejectedForTheSameReason(t *testing.T) {
+	q := &question{snapshot: snapshot{Settings: map[string]any{"d": "x", "c": "x", "b": "x", "a": "x"}}}
+	for range 20 {
+		equal(t, replyTo[map[string]bool](q).Reason, "a: must be true or false")
+	}
+}
+
 func TestErrorsCanBeTold(t *testing.T) {
 	client := connect(t, newMember(t, release(13), `{"code": "no", "remedy": ""}`, `{}`, `<html>`).url)
 

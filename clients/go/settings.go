@@ -63,6 +63,7 @@ type answer struct {
 	Staged   bool
 	Retry    int64
 	Problems []string
+	Question *question
 }
 
 // UnmarshalJSON fails for JSON that is no answer, so that the next endpoint is tried.
@@ -86,6 +87,7 @@ func (a *answer) UnmarshalJSON(text []byte) error {
 // [encoding.TextUnmarshaler]. In an any, a number is a json.Number.
 //
 // If T has the method SetDefaults(), it runs before the binding. If it has Validate() error, that runs afterwards.
+// Both must have no side effects, because a subscription also calls them for settings that are not published.
 func Get[T any](ctx context.Context, client *Client, scope string, options ...SettingsOption) (T, error) {
 	var zero T
 	v, err := newView(scope, options)

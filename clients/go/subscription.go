@@ -30,6 +30,7 @@ type Subscription[T any] struct {
 	log       *slog.Logger
 	scope     string
 	request   call
+	validator string
 	cache     *cacheFile
 	onChange  func(T) error
 	position  string
@@ -38,6 +39,7 @@ type Subscription[T any] struct {
 	changed   []string
 	rejected  *verdict
 	retry     int64
+	reply     *reply // for the next poll only
 }
 
 type verdict struct {
@@ -50,11 +52,16 @@ type report struct {
 	Applied  *verdict `json:"applied,omitempty"`
 	Rejected *verdict `json:"rejected,omitempty"`
 	Changed  []string `json:"changed,omitempty"`
+	Answer   *reply   `json:"answer,omitempty"`
 }
+
+// reasonOf is the same for a release and for a question, because the server compares them. It keeps no longer text.
+func reasonOf(cause error) string { return fmt.Sprintf("%.2000v", cause) }
 
 // Subscribe returns with the first valid settings of "APPLICATION/ENVIRONMENT", and follows releases until Close.
 // The context limits only the start. Each release is bound and validated as in [Get]. If that fails, the old value
-// stays, the console shows the reason, and a rollout stops.
+// stays, the console shows the reason, and a rollout stops. Before a release, the server may ask whether its settings
+// would pass, and then refuses to publish those that would not.
 func Subscribe[T any](
 	ctx context.Context, client *Client, scope string, options ...SettingsOption,
 ) (*Subscription[T], error) {
@@ -68,6 +75,7 @@ func Subscribe[T any](
 	}
 	log := client.log.With("scope", scope)
 	s := &Subscription[T]{transport: client.transport, log: log, scope: scope, request: v.poll()}
+	s.validator = validatorOf[T]()
 	s.request.query.Set("host", client.host)
 	s.request.query.Set("workload", client.host)
 	s.request.query.Set("pid", strconv.Itoa(os.Getpid()))
@@ -168,13 +176,17 @@ func (s *Subscription[T]) step(ctx context.Context) error {
 func (s *Subscription[T]) poll(ctx context.Context, wait time.Duration) (*answer, error) {
 	s.sending.Lock()
 	defer s.sending.Unlock()
-	body := &report{Rejected: s.rejected, Changed: s.changed}
+	body := &report{Rejected: s.rejected, Changed: s.changed, Answer: s.reply}
+	s.reply = nil
 	if s.applied != nil {
 		body.Applied = &verdict{Version: s.applied.Version, Release: s.applied.Release}
 	}
 	request := s.request.waiting(wait)
 	request.body = body
 	request.query.Set("from", s.position)
+	if s.validator != "" {
+		request.query.Set("validator", s.validator)
+	}
 	if s.rejected != nil { // After a later retry, the answer has the settings again.
 		request.query.Set("retry", strconv.FormatInt(s.retry, 10))
 	}
@@ -190,6 +202,9 @@ func (s *Subscription[T]) follow(ctx context.Context, wait time.Duration) error 
 		return err
 	}
 	s.position = a.ID
+	if a.Question != nil {
+		s.reply = replyTo[T](a.Question)
+	}
 	switch {
 	case s.applied != nil && s.applied.Version == a.Version:
 		s.applied.Release, s.applied.Revision = a.Release, a.Revision
@@ -201,8 +216,7 @@ func (s *Subscription[T]) follow(ctx context.Context, wait time.Duration) error 
 			s.log.Warn("concord: the release has a problem", "problem", problem)
 		}
 		if err := s.apply(&a.snapshot); err != nil {
-			reason := fmt.Sprintf("%.2000v", errors.Unwrap(err)) // The server keeps no more.
-			s.rejected, s.retry = &verdict{a.Version, a.Release, reason}, a.Retry
+			s.rejected, s.retry = &verdict{a.Version, a.Release, reasonOf(errors.Unwrap(err))}, a.Retry
 			return err
 		}
 	}

@@ -36,7 +36,8 @@ export class Client {
 
   /** Follows the feature flags of "APPLICATION/ENVIRONMENT" until they are closed. */
   async flags(scope: string, options: FlagOptions = {}): Promise<Flags> {
-    return new Flags(this.#context, scope, { ...options, names: ["flags"], validate: flagsIn }).start();
+    const view = { ...options, names: ["flags"], validate: flagsIn };
+    return new Flags(this.#context, scope, view, { answersQuestions: false }).start();
   }
 
   /** Registers this process at a URL. If no server answers, it keeps trying in the background. */

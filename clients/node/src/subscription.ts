@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { CacheFile, type Settings, type Snapshot } from "./cache.js";
 import { changedKeys } from "./changes.js";
 import { describe, RejectedError, UnavailableError } from "./errors.js";
+import { fingerprint } from "./fingerprint.js";
 import type { Query } from "./transport.js";
 import { type Context, pollSeconds, Worker } from "./worker.js";
 
@@ -14,7 +15,10 @@ export interface ViewOptions {
 }
 
 export interface SubscribeOptions<T> extends ViewOptions {
-  /** Makes the value, as `schema.parse` of zod does. An error rejects the release. */
+  /**
+   * Makes the value, as `schema.parse` of zod does. An error rejects the release. It must have no side effects, because
+   * it also gets settings that are not published: the server asks before a release, and refuses what would be rejected.
+   */
   validate?: (settings: Settings) => T | Promise<T>;
   /** Gets each later value before it becomes current, and is awaited. An error rejects the release too. */
   onChange?: (value: T) => unknown;
@@ -28,6 +32,19 @@ interface Answer extends Omit<Snapshot, "settings"> {
   retry?: number;
   settings?: Settings;
   problems?: string[];
+  question?: Question;
+}
+
+/** Would the service accept these settings? They are not published. */
+interface Question {
+  id: string;
+  settings: Settings;
+}
+
+interface Reply {
+  id: string;
+  accepted: boolean;
+  reason?: string;
 }
 
 /** The server keeps no more. */
@@ -35,6 +52,11 @@ const reasonMax = 2000;
 
 /** An outage must not delay the end of a service. */
 const goodbyeMs = 500;
+
+/** It is the same for a release and for a question, because the server compares them. */
+function reasonOf(cause: unknown): string {
+  return describe(cause).slice(0, reasonMax).toWellFormed();
+}
 
 export function viewOf(scope: string, { names = [], labels = {} }: ViewOptions) {
   if (!/^[^/]+\/[^/]+$/.test(scope)) {
@@ -53,15 +75,18 @@ export class Subscription<T> extends Worker {
   readonly #options: SubscribeOptions<T>;
   readonly #path: string[];
   readonly #query: Query;
+  readonly #validator?: string;
   readonly #cache?: CacheFile;
   #value!: T;
   #applied?: Snapshot;
   #first?: Snapshot;
   #changed: string[] = [];
   #rejected?: { version: string; release: number; reason: string };
+  /** For the next poll only. */
+  #reply?: Reply;
 
   /** @internal */
-  constructor(context: Context, scope: string, options: SubscribeOptions<T>) {
+  constructor(context: Context, scope: string, options: SubscribeOptions<T>, { answersQuestions = true } = {}) {
     super(context, scope);
     const view = viewOf(scope, options);
     const instance = `${context.host}-${process.pid}-${randomUUID().slice(0, 8)}`;
@@ -69,6 +94,7 @@ export class Subscription<T> extends Worker {
     this.#path = [...view.path, "poll"];
     this.#query = { ...view.query, values: "typed", instance, host: context.host, pid: process.pid };
     this.#query.workload = context.host;
+    if (answersQuestions && options.validate) this.#validator = fingerprint(options.validate);
     if (options.cacheFile) this.#cache = new CacheFile(resolve(options.cacheFile), view.key, (text) => this.warn(text));
   }
 
@@ -126,12 +152,16 @@ export class Subscription<T> extends Worker {
   /** Each poll has the whole report, because it may reach another member. */
   #poll(wait: number): Promise<Answer> {
     const applied = this.#applied && { version: this.#applied.version, release: this.#applied.release };
-    const body = { applied, rejected: this.#rejected, changed: this.#changed.length > 0 ? this.#changed : undefined };
-    return this.context.transport.request("POST", this.#path, { query: this.#query, body, wait, signal: this.signal });
+    const changed = this.#changed.length > 0 ? this.#changed : undefined;
+    const body = { applied, rejected: this.#rejected, changed, answer: this.#reply };
+    const query = { ...this.#query, validator: this.#validator };
+    this.#reply = undefined;
+    return this.context.transport.request("POST", this.#path, { query, body, wait, signal: this.signal });
   }
 
-  async #take({ id, version, release, revision, staged, retry, settings, problems }: Answer): Promise<void> {
+  async #take({ id, version, release, revision, staged, retry, settings, problems, question }: Answer): Promise<void> {
     this.#query.from = id;
+    if (question) this.#reply = await this.#replyTo(question);
     if (this.#applied && this.#applied.version === version) {
       this.#applied = { ...this.#applied, release, revision };
     } else if (!settings) {
@@ -139,7 +169,7 @@ export class Subscription<T> extends Worker {
     } else {
       problems?.forEach((problem) => this.warn(problem));
       await this.#apply({ version, release, revision, settings }).catch((error: RejectedError) => {
-        this.#rejected = { version, release, reason: describe(error.cause).slice(0, reasonMax).toWellFormed() };
+        this.#rejected = { version, release, reason: reasonOf(error.cause) };
         // After a later retry, the answer has the settings again.
         this.#query.retry = retry ?? 0;
         throw error;
@@ -149,6 +179,16 @@ export class Subscription<T> extends Worker {
     this.#query.retry = undefined;
     // A staged release may still be taken back.
     if (this.#applied && !staged) await this.#cache?.save(this.#applied);
+  }
+
+  async #replyTo({ id, settings }: Question): Promise<Reply> {
+    const { validate } = this.#options;
+    try {
+      await validate?.(settings);
+      return { id, accepted: true };
+    } catch (cause) {
+      return { id, accepted: false, reason: reasonOf(cause) };
+    }
   }
 
   async #apply(snapshot: Snapshot): Promise<void> {

@@ -58,7 +58,8 @@ class Client:
 
         Args:
             validate: Makes the value, as `Model.model_validate` of pydantic does. An exception rejects the release.
-                `dict` accepts everything.
+                `dict` accepts everything. It must have no side effects, because it also gets settings that are not
+                published: the server asks before a release, and refuses to publish what would be rejected.
             on_change: Gets each later value before it becomes current. An exception rejects the release too.
             cache_file: The last known good file, for a start without servers or with an invalid release.
             names: The configurations to stack, if not "application".

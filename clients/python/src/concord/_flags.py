@@ -28,6 +28,9 @@ class Flags(Subscription[dict[str, Flag]]):
         except ValueError as error:
             raise ConcordError(f"The flag {name} cannot be evaluated: {error}", "invalid_flag") from error
 
+    def _identify_validator(self) -> None:
+        """Flags reject no release, so there is nothing to ask."""
+
     def _start(self) -> None:
         """Code often ships before its first flag, and then has no last known good file either."""
         self._value = {}

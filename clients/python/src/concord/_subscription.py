@@ -10,6 +10,7 @@ from typing import Any, Generic, TypeVar
 from ._cache import CacheFile, Snapshot
 from ._changes import changed_keys
 from ._errors import ConcordError, RejectedError, UnavailableError
+from ._fingerprint import fingerprint
 from ._transport import Transport
 from ._worker import POLL_SECONDS, Worker, log
 
@@ -17,6 +18,7 @@ Settings = dict[str, Any]
 T = TypeVar("T")
 
 _REASON_MAX = 2000  # The server keeps no more.
+_REFUSALS = (Exception, SystemExit)  # sys.exit() in a hook would end only the thread, and no release would follow.
 _GOODBYE_SECONDS = 0.5  # An outage must not delay the end of a service.
 
 
@@ -41,6 +43,7 @@ class Subscription(Worker, Generic[T]):
     _changed: Sequence[str] = ()
     _rejected: dict[str, object] | None = None
     _retry = 0
+    _reply: dict[str, object] | None = None  # For the next poll only.
     _on_change: Callable[[T], object] | None = None
 
     def __init__(
@@ -55,6 +58,7 @@ class Subscription(Worker, Generic[T]):
     ) -> None:
         super().__init__(view.scope)
         self._transport, self._validate, self._cache = transport, validate, cache
+        self._validator = self._identify_validator()
         self._path = [*view.path, "poll"]
         self._query = {**view.query, "values": "typed", "host": host, "workload": host}
         self._follow_forks = follow_forks
@@ -79,6 +83,11 @@ class Subscription(Worker, Generic[T]):
         """Ends the subscription, and tells the servers, which would otherwise list the instance as lost."""
         super().close()
         self._say_goodbye()
+
+    def _identify_validator(self) -> str | None:
+        """The server asks one instance for each such text, and none without it."""
+        validate: object = self._validate
+        return None if validate is dict else fingerprint(validate)
 
     def _continue_in_child(self) -> None:
         """It keeps the name of its parent. So they are canaries together, and its end aborts no rollout."""
@@ -127,15 +136,19 @@ class Subscription(Worker, Generic[T]):
         """Each poll has the whole report, because it may reach another member."""
         applied = self._applied and {"version": self._applied.version, "release": self._applied.release}
         report: dict[str, Any] = {"applied": applied, "rejected": self._rejected}
-        query = {**self._query, "from": self._position}
+        query = {**self._query, "from": self._position, "validator": self._validator}
         if self._rejected:
             query["retry"] = self._retry  # After a later retry, the answer has the settings again.
         if self._changed:
             report["changed"] = self._changed
+        if self._reply:
+            report["answer"], self._reply = self._reply, None
         return self._transport.request("POST", self._path, query, report, wait=wait, cancellation=self._closed)
 
     def _take(self, answer: Any) -> None:
         self._position = answer["id"]
+        if question := answer.get("question"):
+            self._reply = self._reply_to(question)
         if self._applied and self._applied.version == answer["version"]:
             self._applied = dataclasses.replace(self._applied, release=answer["release"], revision=answer["revision"])
         elif "settings" not in answer:
@@ -146,7 +159,7 @@ class Subscription(Worker, Generic[T]):
             try:
                 self._apply(Snapshot.of(answer))
             except RejectedError as error:
-                reason = _describe(error.__cause__)[:_REASON_MAX]
+                reason = _reason(error.__cause__)
                 self._rejected = {"version": answer["version"], "release": answer["release"], "reason": reason}
                 self._retry = answer.get("retry", 0)
                 raise
@@ -155,18 +168,31 @@ class Subscription(Worker, Generic[T]):
         if self._cache and self._applied and not answer.get("staged"):
             self._cache.save(self._applied)
 
+    def _reply_to(self, question: Any) -> dict[str, object]:
+        """Tells whether the service would accept settings that are not published."""
+        try:
+            self._validate(question["settings"])
+        except _REFUSALS as error:
+            return {"id": question["id"], "accepted": False, "reason": _reason(error)}
+        return {"id": question["id"], "accepted": True}
+
     def _apply(self, snapshot: Snapshot) -> None:
         try:
             value = self._validate(copy.deepcopy(snapshot.settings))
             if self._on_change:
                 self._on_change(value)
-        except Exception as error:
+        except _REFUSALS as error:
             # The message is logged, and the cause may quote a secret.
             raise RejectedError(f"Release {snapshot.release} of {self._name} was rejected.", "rejected") from error
         self._value, self._applied = value, snapshot
         # The schema may say that some of them are read only at start.
         self._first = self._first or snapshot
         self._changed = changed_keys(self._first.settings, snapshot.settings)
+
+
+def _reason(error: BaseException | None) -> str:
+    """It is the same for a release and for a question, because the server compares them."""
+    return _describe(error)[:_REASON_MAX]
 
 
 def _describe(error: Any) -> str:

@@ -6,6 +6,7 @@ package concord;
  */
 public final class RejectedException extends ConcordException {
     private static final long serialVersionUID = 1;
+    private static final int MAX_REASON = 2000; // The server keeps no more.
 
     /** What the server is told. */
     private final String reason;
@@ -21,6 +22,6 @@ public final class RejectedException extends ConcordException {
     }
 
     String reason() {
-        return reason;
+        return reason.substring(0, Math.min(reason.length(), MAX_REASON));
     }
 }

@@ -13,11 +13,13 @@ import java.util.function.Consumer;
  * @param <T> the type of the settings
  */
 public final class SettingsOptions<T> {
+    private static final Consumer<Object> NOTHING = value -> { };
+
     private final String scope;
     private final Map<String, String> labels = new TreeMap<>();
     private List<String> names = List.of();
-    private Consumer<? super T> validator = value -> { };
-    private Consumer<? super T> listener = value -> { };
+    private Consumer<? super T> validator = NOTHING;
+    private Consumer<? super T> listener = NOTHING;
     private Path cacheFile;
 
     SettingsOptions(String scope) {
@@ -51,7 +53,8 @@ public final class SettingsOptions<T> {
     }
 
     /**
-     * Checks each value, also the first.
+     * Checks each value, also the first. It must have no side effects, because it also gets settings that are not
+     * published: the server asks before a release, and refuses to publish what would be rejected.
      *
      * @param validator throws to reject the release
      * @return these options
@@ -100,6 +103,14 @@ public final class SettingsOptions<T> {
     CacheFile cache() {
         String view = scope + "/" + String.join("+", names) + "@" + String.join(",", pairs());
         return cacheFile == null ? null : new CacheFile(cacheFile, view);
+    }
+
+    /** Identifies the code that validates. It is null for a type such as Map without a validator, which accepts all. */
+    String fingerprint(Class<T> type) {
+        if (validator != NOTHING) {
+            return Fingerprint.of(type, validator.getClass());
+        }
+        return type.getClassLoader() == null ? null : Fingerprint.of(type);
     }
 
     /** Binds and validates. */

@@ -15,13 +15,13 @@ import java.util.concurrent.ThreadLocalRandom;
  * @param <T> the type of the settings
  */
 public final class Subscription<T> implements AutoCloseable {
-    private static final int MAX_REASON = 2000; // The server keeps no more.
     private static final Duration GOODBYE_TIME = Duration.ofSeconds(2); // An outage must not hold up a shutdown.
 
     private final ConcordClient client;
     private final Class<T> type;
     private final SettingsOptions<T> options;
     private final Target target;
+    private final String validator;
     private final CacheFile cache;
     private final Worker worker;
     private volatile T value;
@@ -33,6 +33,7 @@ public final class Subscription<T> implements AutoCloseable {
     private String position;
     private ObjectNode rejected;
     private long retry;
+    private ObjectNode reply; // For the next poll only.
 
     Subscription(ConcordClient client, Class<T> type, SettingsOptions<T> options) {
         this.client = client;
@@ -45,6 +46,7 @@ public final class Subscription<T> implements AutoCloseable {
                 .with("host", host)
                 .with("workload", host)
                 .with("pid", pid);
+        validator = options.fingerprint(type);
         cache = options.cache();
         worker = new Worker(options.scope(), this::follow);
         start();
@@ -113,7 +115,7 @@ public final class Subscription<T> implements AutoCloseable {
     /** Each poll has the whole report, because it may reach another member. */
     private JsonNode poll(Duration wait) {
         ObjectNode report = Json.object();
-        Target poll = target.child("poll").with("from", position);
+        Target poll = target.child("poll").with("from", position).with("validator", validator);
         if (applied != null) {
             report.putObject("applied").put("version", applied.version()).put("release", applied.release());
         }
@@ -124,11 +126,18 @@ public final class Subscription<T> implements AutoCloseable {
         if (!changed.isEmpty()) {
             changed.forEach(report.putArray("changed")::add);
         }
+        if (reply != null) {
+            report.set("answer", reply);
+            reply = null;
+        }
         return client.transport().poll("POST", poll, report, wait);
     }
 
     private void take(JsonNode answer) {
         position = answer.required("id").asText();
+        if (answer.hasNonNull("question")) {
+            reply = replyTo(answer.get("question"));
+        }
         var offered = Snapshot.of(answer);
         if (applied != null && applied.version().equals(offered.version())) {
             applied = applied.movedTo(offered);
@@ -144,7 +153,7 @@ public final class Subscription<T> implements AutoCloseable {
                 rejected = Json.object()
                         .put("version", offered.version())
                         .put("release", offered.release())
-                        .put("reason", e.reason().substring(0, Math.min(e.reason().length(), MAX_REASON)));
+                        .put("reason", e.reason());
                 retry = answer.path("retry").asLong();
                 throw e;
             }
@@ -152,6 +161,17 @@ public final class Subscription<T> implements AutoCloseable {
         rejected = null;
         if (cache != null && !answer.path("staged").asBoolean()) { // A staged release may still be taken back.
             cache.save(applied);
+        }
+    }
+
+    /** Tells whether the service would accept settings that are not published. */
+    private ObjectNode replyTo(JsonNode question) {
+        ObjectNode result = Json.object().put("id", question.path("id").asText());
+        try {
+            options.accept(Snapshot.of(question), type, false);
+            return result.put("accepted", true);
+        } catch (RejectedException e) {
+            return result.put("accepted", false).put("reason", e.reason());
         }
     }
 

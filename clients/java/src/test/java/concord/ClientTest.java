@@ -3,6 +3,8 @@ package concord;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -147,6 +149,46 @@ class ClientTest {
             assertEquals(1, pool.value().size());
             assertLoggedWithoutSecret("Release 2 of a/b was rejected");
         }
+    }
+
+    @Test
+    void questionIsAnsweredOnceAndChangesNothing() throws Exception {
+        String unchanged = "{'id': '1-v1', 'version': 'v1', 'release': 1, 'revision': 1%s}";
+        String question = unchanged.formatted(", 'question': {'id': '%s', 'settings': {'size': %d}}");
+        String report = "{'applied': {'version': 'v1', 'release': 1}%s}";
+        var changes = new AtomicInteger();
+        try (var client = builder.build()) {
+            var pool = client.subscribe("a/b", Pool.class, options -> options.validate(next -> {
+                if (next.size() == 13) {
+                    throw new AssertionError("hunter");
+                }
+            }).onChange(next -> changes.incrementAndGet()));
+            HttpExchange poll = polls.take();
+            assertTrue(poll.getRequestURI().getQuery().contains("&validator="));
+
+            for (List<String> round : List.of(
+                    List.of(question.formatted("a", 13),
+                            ", 'answer': {'id': 'a', 'accepted': false, 'reason': 'hunter'}"),
+                    List.of(question.formatted("b", 2), ", 'answer': {'id': 'b', 'accepted': true}"),
+                    List.of(unchanged.formatted(""), ""))) {
+                answer(poll, 200, round.get(0));
+                poll = polls.take();
+                assertEquals(BinderTest.json(report.formatted(round.get(1))), report(poll));
+            }
+
+            assertEquals(List.of(1, 0, 0), List.of(pool.value().size(), changes.get(), log.size()));
+        }
+    }
+
+    @Test
+    void fingerprintNamesTheTypeAndTheValidator() {
+        var options = new SettingsOptions<Pool>("a/b");
+        String ofType = options.fingerprint(Pool.class);
+
+        assertEquals(ofType, options.onChange(next -> { }).fingerprint(Pool.class));
+        assertNotEquals(ofType, options.validate(next -> { }).fingerprint(Pool.class));
+        assertNotEquals(Fingerprint.of(Pool.class), Fingerprint.of(BinderTest.class));
+        assertNull(new SettingsOptions<>("a/b").fingerprint(Object.class));
     }
 
     @Test

@@ -1,0 +1,13 @@
+import hashlib
+import inspect
+
+
+def fingerprint(validate: object) -> str:
+    """Tells the builds of a service apart, by the name of the validator and the source of its module."""
+    # The method `Model.model_validate` is pydantic's, and the same for all models.
+    owner = getattr(validate, "__self__", validate)
+    try:
+        source = inspect.getsource(inspect.getmodule(owner))  # type: ignore[arg-type]
+    except (OSError, TypeError):  # The module is unknown, or has no source file.
+        source = ""
+    return hashlib.sha256(f"{getattr(owner, '__qualname__', '')}\n{source}".encode()).hexdigest()[:16]
