@@ -37,8 +37,11 @@ public final class Driver {
 
     record Shop(int size, String password) {
         Shop {
-            if (size <= 0) {
-                throw new IllegalArgumentException("size: must be positive");
+            if (size < 1 || size > 999) {
+                throw new IllegalArgumentException("size: is out of range");
+            }
+            if (size == 7) {
+                throw new IllegalArgumentException("too small for " + password);
             }
         }
     }

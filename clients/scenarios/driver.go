@@ -24,8 +24,11 @@ type shop struct {
 }
 
 func (s shop) Validate() error {
-	if s.Size < 1 {
-		return errors.New("size: must be positive")
+	if s.Size < 1 || s.Size > 999 {
+		return errors.New("size: is out of range")
+	}
+	if s.Size == 7 {
+		return fmt.Errorf("too small for %s", s.Password)
 	}
 	return nil
 }

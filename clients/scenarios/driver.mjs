@@ -3,7 +3,9 @@ import { createInterface } from "node:readline";
 import { Client, ConcordError } from "concord-client";
 import { z } from "zod";
 
-const Shop = z.looseObject({ size: z.coerce.number().int().positive() });
+const Shop = z
+  .looseObject({ size: z.coerce.number().int().positive().max(999) })
+  .refine(({ size }) => size !== 7, { error: ({ input }) => `too small for ${input.password}` });
 const client = new Client({ host: "node", timeoutMs: 1000 * (process.env.CONCORD_DRIVER_TIMEOUT ?? 60) });
 const options = { validate: Shop.parse, onChange, cacheFile: process.argv[2] };
 const opened = {};

@@ -11,7 +11,13 @@ import pydantic
 
 
 class Shop(pydantic.BaseModel, extra="allow"):
-    size: int = pydantic.Field(gt=0)
+    size: int = pydantic.Field(gt=0, le=999)
+
+    @pydantic.model_validator(mode="after")
+    def check(self):
+        if self.size == 7:
+            sys.exit(f"too small for {self.password}")
+        return self
 
 
 def on_change(shop):

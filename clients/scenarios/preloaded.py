@@ -7,8 +7,8 @@ import os
 import concord
 
 name = os.environ["APPLICATION"]
-client = concord.Client(timeout=60)
-settings = client.subscribe(f"{name}/prod", dict)
+client = concord.Client(host="python", timeout=60)
+settings = client.subscribe(f"{name}/prod", lambda found: {"size": found["size"]})
 atexit.register(client.register(name, "http://127.0.0.1:81", environment="prod", ttl=300).close)
 stock = client.discover(f"{name}-stock", environment="prod")
 

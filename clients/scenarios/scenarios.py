@@ -6,6 +6,7 @@ LANGUAGES="go python" runs only those, and CONCORD_LONG=1 adds the slow scenario
 driver.py shows the commands that the driver of a language must know.
 """
 
+import contextlib
 import json
 import os
 import shutil
@@ -30,6 +31,9 @@ DRIVERS = {
     "node": ("driver.mjs", ["node", "driver.mjs"]),
     "python": ("driver.py", [sys.executable, "driver.py"]),
 }
+# How to compile a driver again in the folder where it is installed.
+COMPILERS = {"go": "go build -o driver-go driver.go", "java": "javac -cp lib/* -d classes Driver.java"}
+RELEASE_0_5 = "f3f2147c"
 TOOLS = {**CLEAN_ENVIRONMENT, "PYTHON": sys.executable}
 LANGUAGES = sorted(subprocess.check_output([REPOSITORY / "clients/languages"], env=TOOLS, text=True).split())
 COUNT = len(LANGUAGES)
@@ -55,6 +59,16 @@ class Clients:
     def until(self, command, expected):
         until(lambda: self.ask(command), each(expected, self._processes))
 
+    @contextlib.contextmanager
+    def frozen(self):
+        for process in self._processes.values():
+            process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for process in self._processes.values():
+                process.send_signal(signal.SIGCONT)
+
     def kill(self):
         while self._processes:
             with self._processes.popitem()[1] as process:
@@ -75,12 +89,21 @@ def each(value, languages=LANGUAGES):
     return dict.fromkeys(languages, value)
 
 
+def install(repository, folder):
+    sources = [Path(__file__).with_name(DRIVERS[name][0]) for name in LANGUAGES]
+    subprocess.run([repository / "clients/install", folder, *sources], env=TOOLS, check=True)
+
+
+def language_of(instance):
+    """The name of an instance begins with its host, and each driver gives its language as the host."""
+    return instance.split("-")[0]
+
+
 class Scenarios(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        sources = [Path(__file__).with_name(DRIVERS[name][0]) for name in LANGUAGES]
-        subprocess.run([REPOSITORY / "clients/install", cls.folder, *sources], env=TOOLS, check=True)
+        install(REPOSITORY, cls.folder)
         cls.cluster = cls.enterClassContext(Cluster())
         cls.cluster.start(cls.folder)
 
@@ -94,8 +117,8 @@ class Scenarios(unittest.TestCase):
         usual = {"ENDPOINTS": self.balancer.url, "CACERT": self.cluster.certificate, "TOKEN": self.cluster.token}
         return CLEAN_ENVIRONMENT | {f"CONCORD_{name}": value for name, value in (usual | variables).items()}
 
-    def start(self, languages=LANGUAGES, **variables):
-        clients = Clients(self.folder, self.caches, self.environment(**variables), languages)
+    def start(self, languages=LANGUAGES, folder=None, **variables):
+        clients = Clients(folder or self.folder, self.caches, self.environment(**variables), languages)
         self.addCleanup(clients.stop)
         return clients
 
@@ -108,9 +131,33 @@ class Scenarios(unittest.TestCase):
         command = f"config put {self.scope}{overlay} --file - --format json --force"
         self.cluster.run(command + (" --secret-key password" if "password" in settings else ""), json.dumps(settings))
 
-    def publish(self, **settings):
+    def publish(self, options="", **settings):
         self.put(settings)
-        self.cluster.run(f"config publish {self.scope} -m test")
+        self.cluster.run(f"config publish {self.scope} -m test {options}")
+
+    def impact(self):
+        return json.loads(self.cluster.run(f"config publish {self.scope} --dry-run -o json"))["impact"]
+
+    def await_answers(self, **expected):
+        """Previews the draft until each tally has these languages. On a busy machine, an answer may come too late."""
+
+        def tallies():
+            impact.update(self.impact())
+            names = {one: impact[one]["names"] for one in ("accepted", "rejected", "alreadyRejecting", "notAsked")}
+            return {one: sorted(map(language_of, found)) for one, found in names.items() if found}
+
+        impact = {}
+        until(tallies, {one: sorted(languages) for one, languages in expected.items()})
+        return impact
+
+    def await_reasons(self):
+        rejections = self.await_answers(rejected=LANGUAGES)["rejections"]
+        return [one["reason"] for one in sorted(rejections, key=lambda one: one["instance"])]
+
+    def assert_refused(self):
+        output = self.cluster.run(f"config publish {self.scope} -m test", exit_code=1)
+        self.assertIn("would reject this change. Nothing was published.", output)
+        return output
 
     def listed(self, field):
         instances = json.loads(self.cluster.run(f"config instances {self.scope} -o json"))["instances"]
@@ -159,7 +206,7 @@ class Scenarios(unittest.TestCase):
         self.publish(size=1)
         clients = self.subscribe()
         for wrong in ("many", 2.5, {"width": 2}):
-            self.publish(size=wrong)
+            self.publish("--confirm rejected", size=wrong)
             until(lambda: self.listed("state"), ["rejected"] * COUNT)
             self.assertEqual([reason[:6] for reason in self.listed("reason")], ["size: "] * COUNT)
             clients.do("size", gives=1)
@@ -173,6 +220,129 @@ class Scenarios(unittest.TestCase):
         until(lambda: self.listed("reason"), ["cannot connect with (secret)"] * COUNT)
         clients.do("size", gives=2)
         clients.do("changes", gives=[2])
+
+    def test_a_publish_that_would_be_rejected_is_refused_until_it_is_confirmed(self):
+        def files():
+            return [(file.read_bytes(), file.stat().st_mtime_ns) for file in self.caches.values()]
+
+        self.publish(size=1)
+        clients = self.subscribe()
+        before = files()
+        self.put({"size": 2})
+        self.await_answers(accepted=LANGUAGES)
+        self.put({"size": 0})
+        reasons = self.await_reasons()
+
+        self.assertIn(": size: ", self.assert_refused())
+
+        clients.do("size", gives=1)
+        clients.do("tries", gives=[])
+        self.assertEqual(files(), before)
+        self.assertEqual(self.listed("state"), ["applied"] * COUNT)
+
+        self.cluster.run(f"config publish {self.scope} -m test --confirm rejected")
+        until(lambda: self.listed("reason"), reasons)
+
+        # Their reason is the same, so they do not block other changes.
+        self.put({"size": 0, "colour": "red"})
+        self.await_answers(alreadyRejecting=LANGUAGES)
+
+    def test_the_removal_of_a_required_key_is_refused(self):
+        self.publish(size=1, colour="red")
+        self.subscribe()
+        self.put({"colour": "red"})
+
+        self.assertEqual([reason[:6].lower() for reason in self.await_reasons()], ["size: "] * COUNT)
+        self.assert_refused()
+
+    def test_an_answer_shows_neither_a_published_nor_a_drafted_secret(self):
+        self.publish(size=1, password="correct-horse")
+        self.subscribe()
+        for draft in ("size=7", "password=battery-staple --secret"):
+            self.cluster.run(f"config put {self.scope} {draft}")
+
+            self.assertEqual(self.await_reasons(), ["too small for (secret)"] * COUNT)
+            self.assertNotRegex(self.assert_refused(), "correct-horse|battery-staple")
+
+    def test_one_of_three_importers_refuses_a_shared_change(self):
+        self.publish(size=1, colour="red")
+        importers = {f"{self.app}-a/prod": "size=2", f"{self.app}-b/prod": "other=1", f"{self.app}-c/prod": "size=3"}
+        for scope, own in importers.items():
+            self.cluster.run(f"config put {scope}/imports --file - --format yaml", f"- {self.app}")
+            self.cluster.run(f"config put {scope} {own}")
+        self.cluster.run(f"config publish {' '.join(importers)} -m test")
+        for scope in importers:
+            self.start().do("subscribe", scope)
+        self.put({"size": 0, "colour": "blue"})
+
+        impact = self.await_answers(accepted=LANGUAGES * 2, rejected=LANGUAGES)
+
+        self.assertEqual({one["scope"] for one in impact["rejections"]}, {f"{self.app}-b/prod"})
+        self.assertIn(f"{self.app}-b/prod would reject", self.assert_refused())
+
+    def test_a_frozen_instance_refuses_nothing(self):
+        self.publish(size=1)
+        clients = self.subscribe()
+        self.put({"size": 0})
+        self.await_answers(rejected=LANGUAGES)
+
+        with clients.frozen():
+            self.await_answers(notAsked=LANGUAGES)
+            self.cluster.run(f"config publish {self.scope} -m test")
+
+        until(lambda: self.listed("state"), ["rejected"] * COUNT)
+
+    def test_instances_at_other_members_than_the_publisher_are_asked(self):
+        self.publish(size=1)
+        for port in self.cluster.ports[1:]:  # At least one of them is not the leader either.
+            clients = self.start(ENDPOINTS=f"127.0.0.1:{port}")
+            clients.do("select", {"version": str(port)}, [])  # Otherwise one would answer for both.
+            clients.do("subscribe", self.scope)
+        self.put({"size": 0})
+
+        self.await_answers(rejected=LANGUAGES * 2)
+        self.assert_refused()
+
+    def test_one_instance_of_each_build_is_asked(self):
+        replica, stricter = (Path(self.enterContext(tempfile.TemporaryDirectory())) / "copy" for _ in range(2))
+        data = shutil.ignore_patterns("n[0-2]", "shop-*", "tmp*")
+        for copy in (replica, stricter):
+            shutil.copytree(self.folder, copy, symlinks=True, ignore=data)
+        for name in LANGUAGES:
+            source = stricter / DRIVERS[name][0]
+            source.write_text(source.read_text().replace("999", "9"))
+            if name in COMPILERS:
+                subprocess.run(COMPILERS[name].split(), cwd=stricter, env=TOOLS, check=True)
+        self.publish(size=1)
+        for folder in (self.folder, replica, stricter):
+            self.subscribe(folder=folder)
+        until(lambda: self.listed("state"), ["applied"] * 3 * COUNT)
+        self.put({"size": 10})
+
+        self.await_answers(accepted=LANGUAGES, rejected=LANGUAGES)
+        self.assert_refused()
+
+    @slow
+    def test_a_client_of_0_5_is_not_asked_and_keeps_working(self):
+        command = ["git", "archive", RELEASE_0_5, "clients", "LICENSE"]
+        archive = subprocess.run(command, cwd=REPOSITORY, capture_output=True)
+        if archive.returncode:
+            self.skipTest(f"needs the commit of 0.5, which a shallow clone lacks: {archive.stderr.decode()}")
+        release = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        subprocess.run(["tar", "-x"], cwd=release, input=archive.stdout, check=True)
+        (release / "clients/node/node_modules").symlink_to(REPOSITORY / "clients/node/node_modules")
+        install(release, release / "installed")
+        self.publish(size=1)
+        clients = self.subscribe(folder=release / "installed")
+        until(lambda: self.listed("state"), ["applied"] * COUNT)
+        self.put({"size": 0})
+
+        self.await_answers(notAsked=LANGUAGES)
+        self.cluster.run(f"config publish {self.scope} -m test")
+
+        until(lambda: self.listed("state"), ["rejected"] * COUNT)
+        self.publish(size=2)
+        clients.until("changes", [2])
 
     def test_a_retry_makes_those_that_have_rejected_try_once_more(self):
         retry = f"config retry {self.scope} --wait"
@@ -318,7 +488,7 @@ class Scenarios(unittest.TestCase):
     def test_a_start_with_an_invalid_release_needs_a_whole_file(self):
         self.publish(size=1)
         self.subscribe().stop()
-        self.publish(size=0)
+        self.publish("--confirm rejected", size=0)
         clients = self.subscribe()
         clients.do("size", gives=1)
         clients.do("close", "shop")
@@ -403,6 +573,9 @@ class Scenarios(unittest.TestCase):
         clients.do("evaluate", "cache", "ann", [], gives=[False, None])
         clients.do("evaluate", "custom", "ann", [], gives={"error": "invalid_flag"})
 
+        self.put(flags, "/flags")
+        self.await_answers(notAsked=WITH_FLAGS)
+
     @unittest.skipUnless(WITH_FLAGS, "needs Node or Python")
     def test_flags_are_off_until_they_are_published_and_outlast_an_outage(self):
         self.start(WITH_FLAGS, TOKEN="wrong").do("flags", self.scope, gives={"error": "invalid_token"})
@@ -450,6 +623,8 @@ class Scenarios(unittest.TestCase):
         os.kill(worker, signal.SIGTERM)
         until(lambda: ask("pid") != worker, True)
         self.assertEqual(registered(), 1)
+        self.put({"colour": "red"})
+        self.await_answers(rejected=["python"])
         self.publish(size=3)
         until(lambda: ask("size"), 3)
 
