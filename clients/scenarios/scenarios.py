@@ -573,8 +573,15 @@ class Scenarios(unittest.TestCase):
         clients.do("evaluate", "cache", "ann", [], gives=[False, None])
         clients.do("evaluate", "custom", "ann", [], gives={"error": "invalid_flag"})
 
-        self.put(flags, "/flags")
-        self.await_answers(notAsked=WITH_FLAGS)
+    @unittest.skipUnless(WITH_FLAGS, "needs Node or Python")
+    def test_flags_send_no_validator(self):
+        member = self.enterContext(Outage())
+        endpoint = f"http://127.0.0.1:{member.server_port}"
+
+        self.start(WITH_FLAGS, ENDPOINTS=endpoint, CACERT="", TOKEN="").do("flags", self.scope)
+
+        validators = {host: query.get("validator") for host, query in member.first_queries.items()}
+        self.assertEqual(validators, each(None, WITH_FLAGS))
 
     @unittest.skipUnless(WITH_FLAGS, "needs Node or Python")
     def test_flags_are_off_until_they_are_published_and_outlast_an_outage(self):
