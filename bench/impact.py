@@ -23,7 +23,7 @@ import sys
 import tempfile
 import time
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from multiprocessing.connection import Connection
 from typing import Any
 
@@ -84,7 +84,6 @@ class Server:
     def __init__(self, port: int) -> None:
         self.port, self.headers = port, {"Content-Type": "application/json"}
         self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=300)
-        self.fleet, self.fleet_end = multiprocessing.Pipe()
 
     def call(self, route: str, body: dict[str, Any]) -> Any:
         self.connection.request("POST", route, json.dumps(body), self.headers)
@@ -128,17 +127,17 @@ class Server:
         answer = self.publish(PLATFORM, dryRun=True, withPreview=True)
         return time.monotonic() - start, answer
 
-    def round(self, number: int) -> dict[str, float]:
+    def round(self, number: int, fleet: Connection) -> dict[str, float]:
         self.connection.close()  # It may have been idle for too long.
         mark = f"mark-{number}-end"
         self.edit(PLATFORM, {"Shared1": mark})
         preview, answer = self.preview()
         assert answer["impact"]["instances"] == INSTANCES, answer["impact"]
-        self.fleet.send(mark.encode())
+        fleet.send(mark.encode())
         start = time.monotonic()
         self.publish(PLATFORM)
         answered = time.monotonic()
-        first, last = self.fleet.recv()
+        first, last = fleet.recv()
 
         self.edit(PLATFORM, {"Token": "secret"}, secret=["Token"])
         lock_out, answer = self.preview()
@@ -154,11 +153,10 @@ class Server:
 
 
 @contextlib.contextmanager
-def started(program: str) -> Iterator[Server]:
+def started(program: str, *options: str) -> Iterator[Server]:
     server = Server(free_port())
-    fleet = multiprocessing.Process(target=follow, args=(server.port, server.fleet_end), daemon=True)
     with tempfile.TemporaryDirectory() as directory:
-        line = [program, "--dev", "--data-dir", directory, "--log-level", "error", "--bcrypt-cost", "4"]
+        line = [program, *options, "--data-dir", directory, "--log-level", "error", "--bcrypt-cost", "4"]
         line += ["--listen-client-urls", f"http://127.0.0.1:{server.port}"]
         process = subprocess.Popen(line, stdout=subprocess.DEVNULL)
         try:
@@ -166,26 +164,40 @@ def started(program: str) -> Iterator[Server]:
                 with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", server.port)):
                     break
                 time.sleep(0.1)
-            server.fill()
-            fleet.start()
-            server.fleet_end.close()
-            server.fleet.recv()
             yield server
         finally:
-            if fleet.is_alive():
-                fleet.terminate()
             process.terminate()
             process.wait()
 
 
-def main() -> None:
+@contextlib.contextmanager
+def connected(instances: Callable[..., None], *arguments: Any) -> Iterator[Connection]:
+    """Runs the instances in a process, with a pipe as their last argument. Their first message means "connected"."""
+    pipe, their_end = multiprocessing.Pipe()
+    process = multiprocessing.Process(target=instances, args=(*arguments, their_end), daemon=True)
+    process.start()
+    try:
+        their_end.close()
+        pipe.recv()
+        yield pipe
+    finally:
+        process.terminate()
+
+
+def allow_many_connections() -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+
+
+def main() -> None:
+    allow_many_connections()
     times: dict[str, list[float]] = defaultdict(list)
-    with started(sys.argv[1]) as server:
-        for number in range(2 * ROUNDS):
-            for name, seconds in server.round(number).items():
-                times[name].append(seconds * 1000)
+    with started(sys.argv[1], "--dev") as server:
+        server.fill()
+        with connected(follow, server.port) as fleet:
+            for number in range(2 * ROUNDS):
+                for name, seconds in server.round(number, fleet).items():
+                    times[name].append(seconds * 1000)
     print(f"| {IMPORTERS} importers, {INSTANCES} instances | Median of {ROUNDS} rounds, ms |\n|---|---:|")
     for name, rounds in times.items():
         # The first half of the rounds warms up.
