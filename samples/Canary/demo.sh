@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Starts a server and ten instances of this sample, and shows four rollouts. It fails if one ends unexpectedly.
+# Starts a server and ten instances of this sample, and shows a refused publish and three rollouts.
+# It fails if one of them ends unexpectedly.
 #   SKIP_BUILD=1   use what is built already
 set -euo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
@@ -52,6 +53,15 @@ roll() {
     [[ $(concord rollout status shop/prod) == *"$3"* ]] || { echo "Expected: $3" >&2; return 1; }
 }
 
+# refuse TITLE KEY=VALUE
+refuse() {
+    printf '\n== %s\n$ concord config put shop/prod %s\n' "$1" "$2"
+    concord config put shop/prod "$2" >/dev/null
+    echo "\$ concord config publish shop/prod -m 'Try $2'"
+    { concord config publish shop/prod -m "Try $2" 2>&1 || echo "(exit code $?)"; } | tee "$work/refusal"
+    grep -q 'would reject this change. Nothing was published' "$work/refusal" || { echo "Expected a refusal" >&2; return 1; }
+}
+
 if [ -z "${SKIP_BUILD:-}" ]; then
     for project in src/Concord.Server src/Concord.Cli samples/Canary; do
         echo "Building $project …"
@@ -78,7 +88,7 @@ for i in {1..10}; do await '[Rr]egistered' "$work/shop-$i"; done
 echo "Watch it live at $CONCORD_ENDPOINTS/console/rollouts"
 
 roll 'A good value reaches all instances' Pool:Size=20 'is completed'
-roll 'An invalid value stops at the first instance' Pool:Size=0 '1 of 1 canary rejected'
+refuse 'An invalid value is not published, because an instance would reject it' Pool:Size=0
 roll 'A valid value makes the first instance unhealthy, and is rolled back' Pool:Size=400 '1 of 1 canary became unhealthy'
 roll 'An unreachable database, read only at start, stops at the first instance' Db:Host=127.0.0.2 'failed to start' --strategy restart
 for _ in {1..120}; do
