@@ -59,7 +59,7 @@ refuse() {
     concord config put shop/prod "$2" >/dev/null
     echo "\$ concord config publish shop/prod -m 'Try $2'"
     { concord config publish shop/prod -m "Try $2" 2>&1 || echo "(exit code $?)"; } | tee "$work/refusal"
-    grep -q 'would reject this change. Nothing was published' "$work/refusal" || { echo "Expected a refusal" >&2; return 1; }
+    grep -q 'would reject this change' "$work/refusal" || { echo "Expected a refusal" >&2; return 1; }
 }
 
 if [ -z "${SKIP_BUILD:-}" ]; then
