@@ -23,7 +23,7 @@ internal sealed class ManagedFile(SidecarContext context, string path, string? c
     /// <summary>Null if the file has no check.</summary>
     public string? Check => check;
 
-    /// <summary>A command such as 'nginx -t' finds the file by itself, so it can check only the installed one.</summary>
+    /// <summary>A command such as 'nginx -t' finds the file by itself, so it checks only the installed one.</summary>
     private bool ChecksCandidate => check?.Contains(ShellCommand.FileVariable, StringComparison.Ordinal) == true;
 
     /// <summary>Calls must not overlap. Returns false if the file has this content already.</summary>

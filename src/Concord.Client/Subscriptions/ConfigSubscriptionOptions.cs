@@ -35,7 +35,7 @@ public sealed record ConfigSubscriptionOptions
     /// </summary>
     internal string? Validator { get; init; }
 
-    /// <summary>If set, the settings of each question have a <see cref="SettingsSnapshot.Rendered"/> document.</summary>
+    /// <summary>If set, each question has a <see cref="SettingsSnapshot.Rendered"/> document.</summary>
     internal DocumentFormat QuestionFormat { get; init; }
 
     /// <summary>

@@ -11,13 +11,9 @@ namespace Concord.Tests.Extensions;
 
 /// <summary>The command line, a real server, and services that have only their validation of options.</summary>
 [SystemTest]
-public sealed class ServiceQuestionTests : TeamTest, IDisposable
+public sealed class ServiceQuestionTests : TeamTest
 {
-    private readonly TestHost _test = new();
-
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
-
-    public void Dispose() => _test.Dispose();
 
     [Theory]
     [InlineData("config put orders/prod Db:Port=77", "Db: The port 77 is too high.")]
@@ -96,9 +92,11 @@ public sealed class ServiceQuestionTests : TeamTest, IDisposable
 
     private async Task<IHost> StartAsync(string application, int portMax = 10, Uri? agent = null)
     {
-        var builder = _test.Builder(agent ?? new(Server.Url), options =>
+        using var test = new TestHost();
+        var builder = test.Builder(agent ?? new(Server.Url), options =>
         {
             (options.Application, options.Environment) = (application, "prod");
+            options.Cache.Enabled = false;
             options.Credentials = agent is null ? new("root", "root") : null;
         });
         builder.Services.AddOptions<Db>().BindConfiguration("Db").ValidateOnStart();

@@ -72,7 +72,7 @@ public abstract class WatchEvent
 
         public ResolvedView View => view;
 
-        /// <summary>The view in the <see cref="ConfigQuery.QuestionFormat"/> of the subscriber, if it has one.</summary>
+        /// <summary>The view in the subscriber's <see cref="ConfigQuery.QuestionFormat"/>, if it has one.</summary>
         public string Rendered { get; init; } = "";
     }
 
