@@ -107,7 +107,7 @@ internal sealed class Team(AuthServer server) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => server.DisposeAsync();
 
-    private Task<CliRun> RunAsync(string user, string command) =>
+    public Task<CliRun> RunAsync(string user, string command) =>
         new CliStart
         {
             Endpoint = server.Url,

@@ -56,7 +56,7 @@ internal sealed class SampleFleet(string application, Func<int, ConcordClientOpt
 
         public string? Mode => Subscription.Current?.Settings["mode"];
 
-        /// <summary>Every mode that it was sent.</summary>
+        /// <summary>Every mode that it was sent in a release.</summary>
         public ConcurrentQueue<string?> Received { get; } = new();
 
         public async Task RegisterAsync(string service, string zone) =>
@@ -76,11 +76,15 @@ internal sealed class SampleFleet(string application, Func<int, ConcordClientOpt
         private ConfigVerdict Judge(SettingsSnapshot snapshot)
         {
             var mode = snapshot.Settings["mode"];
-            Received.Enqueue(mode);
-            _ =
-                mode == "unhealthy"
-                    ? _registration?.SetStateAsync(InstanceState.Critical, "the database refuses", default)
-                    : _registration?.SetStateAsync(InstanceState.Passing, "", default);
+            if (!snapshot.IsProposed)
+            {
+                Received.Enqueue(mode);
+                _ =
+                    mode == "unhealthy"
+                        ? _registration?.SetStateAsync(InstanceState.Critical, "the database refuses", default)
+                        : _registration?.SetStateAsync(InstanceState.Passing, "", default);
+            }
+
             return mode == "invalid" ? ConfigVerdict.Rejected("mode must not be invalid") : ConfigVerdict.Accepted;
         }
     }

@@ -9,7 +9,7 @@ internal sealed record Verdict(CountedInstance Instance, bool Accepts, string Re
 /// <summary>
 /// Asks the instances of each cohort one after the other, until one answers. It is a state machine without a clock.
 /// </summary>
-internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts)
+internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts, TimeSpan timeLimit)
 {
     /// <summary>A cohort with more silent instances is probably silent as a whole.</summary>
     private const int SilentMax = 3;
@@ -18,7 +18,7 @@ internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts)
     private readonly Dictionary<string, (Progress Progress, CountedInstance Instance)> _asked = [];
 
     /// <summary>After this time, another instance is asked too, so that a frozen one hides no rejection.</summary>
-    public static TimeSpan Patience { get; } = TimeSpan.FromMilliseconds(600);
+    private TimeSpan Patience => 0.3 * timeLimit;
 
     /// <summary>By the topics of their cohorts.</summary>
     public Dictionary<string, Verdict> Verdicts { get; } = [];

@@ -22,7 +22,7 @@ public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvi
     private readonly Dictionary<Addressee, QuestionInbox> _inboxes = [];
 
     /// <summary>How long an instance may take to answer.</summary>
-    internal static TimeSpan TimeLimit { get; } = TimeSpan.FromSeconds(2);
+    public TimeSpan TimeLimit { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Sends a notice to the other members, which pass it to <see cref="Receive"/>. It may be lost.</summary>
     public Action<ReadOnlyMemory<byte>>? NotifyOthers { get; set; }

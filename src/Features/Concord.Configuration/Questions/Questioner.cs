@@ -35,7 +35,7 @@ internal sealed class Questioner(QuestionExchange exchange, ConfigStore store)
         if (cohorts.Count > 0 && store.Has(Feature.Questions))
         {
             store.Context?.ReleasePermit();
-            var (inquiry, term) = (new Inquiry(plan, cohorts), store.Term());
+            var (inquiry, term) = (new Inquiry(plan, cohorts, exchange.TimeLimit), store.Term());
             await RunAsync(inquiry, plan, cancellation);
             inquiry.Verdicts.ToList().ForEach(one => _verdicts.Add(one.Key, one.Value));
             _silent.UnionWith(inquiry.Silent);
@@ -57,9 +57,7 @@ internal sealed class Questioner(QuestionExchange exchange, ConfigStore store)
         exchange.Answered += Post;
         try
         {
-            while (
-                !inquiry.IsComplete && store.Time.GetElapsedTime(started) is var now && now < QuestionExchange.TimeLimit
-            )
+            while (!inquiry.IsComplete && store.Time.GetElapsedTime(started) is var now && now < exchange.TimeLimit)
             {
                 if (inquiry.Advance(now) is [_, ..] due)
                 {

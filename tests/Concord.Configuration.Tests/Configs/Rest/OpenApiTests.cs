@@ -166,6 +166,7 @@ public sealed class OpenApiTests(RestServer server) : IClassFixture<RestServer>
             typeof(KilledFlag),
             typeof(LockOut),
             typeof(MissingGrant),
+            typeof(Rejection),
             typeof(RestartKey),
             typeof(RolloutSettings),
             typeof(Tally),
