@@ -107,7 +107,9 @@ internal static class PlanReport
             plan.Drift.Select(Describe),
             NotesCharacters
         );
-        var impact = (plan.Impact?.Lines ?? []).SelectMany(static one => (string[])[one.Text, one.Remedy]);
+        var impact = (plan.Impact?.Lines ?? [])
+            .SelectMany(static one => (string[])[one.Text, one.Remedy])
+            .Append(plan.Impact?.Unconfirmed is [_, ..] words ? ImpactReport.NeedsText(words) : "");
         WriteBlock(
             screen,
             "Impact",

@@ -81,16 +81,16 @@ public sealed class QuestionTests : AskedTeam
     public async Task Only_a_new_reason_refuses()
     {
         await StartAsync("orders/dev", "web", validate: static settings =>
-            settings["fault"] is { } fault ? $"Wrong: {fault}." : null
+            settings["faults"] is { } faults ? $"Wrong: {faults.ToString().Replace("+", "; ")}" : null
         );
-        await Team.OkAsync("pat", "config put orders/dev fault=a", $"{Publish} --confirm rejected");
-        await UntilListedAsync("orders/dev", "Wrong: a.");
+        await Team.OkAsync("pat", "config put orders/dev faults=a+b+c", $"{Publish} --confirm rejected");
+        await UntilListedAsync("orders/dev", "Wrong: a; b; c");
 
-        await Team.OkAsync("pat", "config put orders/dev limit=2");
+        await Team.OkAsync("pat", "config put orders/dev faults=a+d");
+        await Team.RefusedAsync("pat", Publish, "web: Wrong: a; d");
+
+        await Team.OkAsync("pat", "config put orders/dev faults=b");
         Assert.Contains("would go on rejecting the settings: web.", await ImpactAsync("pat", Publish));
-
-        await Team.OkAsync("pat", "config put orders/dev fault=b");
-        await Team.RefusedAsync("pat", Publish, "web: Wrong: b.");
     }
 
     [Fact]
@@ -111,7 +111,10 @@ public sealed class QuestionTests : AskedTeam
         (await StartAsync("orders/dev", "web")).Freeze();
         await Team.OkAsync("pat", "config put orders/dev limit=10");
 
-        Assert.Contains("Not asked: 1 instance that did not answer in time: web.", await ImpactAsync("pat", Publish));
+        Assert.Contains(
+            "Not asked: 1 instance that could not be reached in time: web.",
+            await ImpactAsync("pat", Publish)
+        );
         await Team.ShowsAsync("root", "config get orders/dev limit", "10");
     }
 

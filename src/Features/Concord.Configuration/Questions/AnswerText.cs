@@ -50,7 +50,7 @@ internal static class AnswerText
     {
         if (silent.Count > 0)
         {
-            yield return new(Kind, true, $"{NotAsked(silent)} that did not answer in time{Listed(silent)}.");
+            yield return new(Kind, true, $"{NotAsked(silent)} that could not be reached in time{Listed(silent)}.");
         }
 
         if (unable.Count > 0)
@@ -64,7 +64,7 @@ internal static class AnswerText
                 Kind,
                 false,
                 $"{NotAsked(withheld)}, because you cannot make this change take effect.",
-                "They are asked when an approver or a publisher looks at its review."
+                "Concord asks when an approver looks at the review of the change."
             );
         }
     }

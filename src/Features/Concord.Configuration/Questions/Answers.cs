@@ -76,7 +76,8 @@ internal sealed class Answers
         if (IsUnconfirmed)
         {
             var message = AnswerText.Refusal(_rejections, TallyOf(_rejected).Count);
-            var error = Confirmations.Lacking([Harms.Rejected], message, "Correct the settings.");
+            var remedy = Context.Change.Kind == ChangeKind.Publish ? "Correct the settings." : "";
+            var error = Confirmations.Lacking([Harms.Rejected], message, remedy);
             throw new ConfigException(error with { Plan = Context.Change.Fingerprint() });
         }
 
@@ -93,7 +94,7 @@ internal sealed class Answers
         {
             _accepted.Add(instance);
         }
-        else if (instance.Respondent!.Rejection is { } present && IsPartOf(present))
+        else if (instance.Respondent!.Rejection is { } present && IsPartOf(reason.Value, present))
         {
             _alreadyRejecting.Add(instance);
         }
@@ -107,10 +108,32 @@ internal sealed class Answers
                 _rejections.Add(MayList(instance) ? new(scope, instance.Id, shown) : new("", "", ""));
             }
         }
+    }
 
-        // A change that mends one of several faults must not be refused for the others.
-        bool IsPartOf(string present) =>
-            present != SentSecrets.HiddenReason && present.Contains(reason.Value, StringComparison.Ordinal);
+    /// <summary>
+    /// True if the present reason has all words of the new one, in their order. So a change that mends one of several
+    /// faults is not refused for the others.
+    /// </summary>
+    private static bool IsPartOf(string reason, string present)
+    {
+        using var known = WordsOf(present).GetEnumerator();
+        return present != SentSecrets.HiddenReason && WordsOf(reason).All(Follows);
+
+        bool Follows(string word)
+        {
+            while (known.MoveNext())
+            {
+                if (known.Current == word)
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+
+        static IEnumerable<string> WordsOf(string text) =>
+            text.Split([' ', '\r', '\n', ';', ','], StringSplitOptions.RemoveEmptyEntries);
     }
 
     /// <summary>A validator may quote the new settings, the present ones, and those that it still uses.</summary>

@@ -86,6 +86,7 @@ public sealed partial class ReviewScheduler(
                 { Field: "plan" } => "The change is no longer the one that was scheduled.",
                 { Code: ConfigErrorCode.ReviewRequired } => "Approvals were missing.",
                 { Code: ConfigErrorCode.LocksOut } => "It would have locked services out, which a policy refuses.",
+                { Confirm: [Protocol.V1.Harms.Rejected] } => "A running service would have rejected it.",
                 { Code: ConfigErrorCode.Unconfirmed, Confirm: var words } =>
                     $"It would have done harm that nobody has confirmed: {string.Join(", ", words)}.",
                 { Code: ConfigErrorCode.Frozen } => "Its time was in a freeze window.",
