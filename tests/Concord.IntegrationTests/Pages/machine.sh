@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 cd "$page/checkout" || exit
-export HOME=$page/home XDG_CONFIG_HOME=$page/home/.config AWS_EC2_METADATA_DISABLED=true
+export HOME=$page/home XDG_CONFIG_HOME=$page/home/.config XDG_DATA_HOME=$page/home/.local/share AWS_EC2_METADATA_DISABLED=true
 
 # The programs were built before the tests. This "dotnet run" starts them as the real one does,
 # with the project's folder and launch settings.
