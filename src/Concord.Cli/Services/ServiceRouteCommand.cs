@@ -49,7 +49,7 @@ internal sealed class ServiceRouteCommand : CliCommand
         var snapshot = await call.Client.Configs.GetEffectiveAsync(
             new ConfigurationView(TrafficDocuments.RoutingApplication, call.Get(_environment)!)
             {
-                Names = [TrafficDocuments.AllServices, service],
+                Names = TrafficDocuments.NamesFor(service),
             },
             cancellationToken: stop
         );

@@ -25,7 +25,7 @@ internal sealed class RouteRulesFollower : IAsyncDisposable
         Service = service;
         var view = new ConfigurationView(TrafficDocuments.RoutingApplication, environment)
         {
-            Names = service == TrafficDocuments.AllServices ? [service] : [TrafficDocuments.AllServices, service],
+            Names = TrafficDocuments.NamesFor(service),
             Labels = labels,
         };
         var log = GuardedLogger.Create(client.Options.LoggerFactory, "Concord.Client.Routing");

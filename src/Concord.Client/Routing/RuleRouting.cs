@@ -43,71 +43,11 @@ internal sealed class RuleRouting : IRoutingPolicy, IDisposable
         ArgumentNullException.ThrowIfNull(rules);
         ArgumentNullException.ThrowIfNull(place);
         ArgumentNullException.ThrowIfNull(instances);
-        var open = instances.Where(instance => !rules.Maintenance.ContainsKey(instance.Zone)).ToList();
-        IReadOnlyList<RoutingSplit> splits =
-            rules.Split.Count == 0
-                ? [new RoutingSplit("", 1, Tiers(rules, place, open))]
-                :
-                [
-                    .. Divide(rules, open)
-                        .Select(share => new RoutingSplit(
-                            share.Rule.Name,
-                            share.Rule.BasisPoints,
-                            Tiers(rules, place, share.Instances)
-                        )),
-                ];
-        return new(splits) { Overprovisioning = 100.0 / rules.FailoverBelow };
+        var splits = RuleSplits
+            .Of(rules, place, instances, static one => new(one.Zone, one.Region, one.Version, one.Tags, one.Metadata))
+            .Select(static split => new RoutingSplit(split.Name, split.Share, [.. split.Tiers.Select(RoutingTier.Of)]));
+        return new([.. splits]) { Overprovisioning = RuleSplits.Overprovisioning(rules) };
     }
-
-    private static List<(RouteShare Rule, List<ServiceInstance> Instances)> Divide(
-        RouteRules rules,
-        List<ServiceInstance> instances
-    )
-    {
-        var shares = rules.Split.Select(rule => (Rule: rule, Instances: new List<ServiceInstance>())).ToList();
-        var most = instances.Select(static one => one.Tags.Count + one.Metadata.Count).DefaultIfEmpty().Max();
-        var finder = new ShareFinder(rules.Split, most);
-        foreach (var instance in instances)
-        {
-            if (finder.Find(instance) is >= 0 and var index)
-            {
-                shares[index].Instances.Add(instance);
-            }
-        }
-
-        return shares;
-    }
-
-    /// <summary>An instance belongs to the first step that matches it. If none matches, it is in no tier.</summary>
-    private static List<RoutingTier> Tiers(RouteRules rules, CallerPlace place, List<ServiceInstance> instances)
-    {
-        if (rules.Failover.Count == 0)
-        {
-            return [RoutingTier.Of(instances)];
-        }
-
-        var rest = instances;
-        var tiers = new List<RoutingTier>(rules.Failover.Count);
-        foreach (var step in rules.Failover)
-        {
-            var here = rest.ToLookup(instance => IsIn(instance, step, place));
-            tiers.Add(RoutingTier.Of(here[true]));
-            rest = [.. here[false]];
-        }
-
-        return tiers;
-    }
-
-    private static bool IsIn(ServiceInstance instance, FailoverStep step, CallerPlace place) =>
-        step.Kind switch
-        {
-            FailoverKind.OwnZone => place.Zone.Length > 0 && instance.Zone == place.Zone,
-            FailoverKind.OwnRegion => place.Region.Length > 0 && instance.Region == place.Region,
-            FailoverKind.Zone => instance.Zone == step.Name,
-            FailoverKind.Region => instance.Region == step.Name,
-            FailoverKind.Any => true,
-            _ => throw new System.Diagnostics.UnreachableException(),
-        };
 
     private void OnChanged(RouteRules rules) => Changed?.Invoke();
 }

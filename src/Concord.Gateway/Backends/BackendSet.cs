@@ -2,6 +2,7 @@ using Concord.Client;
 using Concord.Client.Balancing.Following;
 using Concord.Client.Routing;
 using Concord.Gateway.Hosting;
+using Concord.Shared.Routing;
 
 namespace Concord.Gateway.Backends;
 

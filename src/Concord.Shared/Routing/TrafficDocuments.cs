@@ -26,6 +26,10 @@ internal static class TrafficDocuments
     /// <summary>The part of a gateway's configuration that holds its routes.</summary>
     public const string RoutesSection = "routes";
 
+    /// <summary>The configurations of <see cref="RoutingApplication"/> for a service, lowest first.</summary>
+    public static IReadOnlyList<string> NamesFor(string service) =>
+        service == AllServices ? [service] : [AllServices, service];
+
     /// <summary>Whether the configurations of an application are validated by <c>FaultsOf</c>.</summary>
     public static bool IsJudged(string application) => application is RoutingApplication or GatewayApplication;
 

@@ -73,13 +73,15 @@ public sealed class RegistryReader(RegistryStore store)
 
     /// <summary>A long poll. It returns as in <see cref="InstancesSubscription.Present"/>.</summary>
     /// <param name="known">The caller's view, as for <see cref="InstancesSubscription.StartAsync"/>.</param>
+    /// <param name="derived">What the caller makes of the view. The known fingerprint is then that of the result.</param>
     /// <exception cref="StoreException">There is no room.</exception>
     public async Task<(ResolvedInstances View, long Revision)> PollAsync(
         RegistryHub hub,
         InstanceQuery query,
         (long Revision, ulong Fingerprint) known,
         TimeSpan wait,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        IDerivedView? derived = null
     )
     {
         var (since, fingerprint) = known;
@@ -89,11 +91,12 @@ public sealed class RegistryReader(RegistryStore store)
             query,
             since,
             cancellation,
-            fingerprint
+            fingerprint,
+            derived
         );
         try
         {
-            await following.WaitAsync(wait);
+            await (derived is null ? following.WaitAsync(wait) : following.WaitAsync(wait, derived));
         }
         catch (OperationCanceledException)
             when (hub.Stopping.IsCancellationRequested && !cancellation.IsCancellationRequested)

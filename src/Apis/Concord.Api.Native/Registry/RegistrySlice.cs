@@ -44,6 +44,7 @@ public static class RegistrySlice
         });
         services.AddSingleton<RegistryAccess>();
         services.AddSingleton<RegistryHub>();
+        services.AddSingleton<PublishedRouting>();
         services.AddSingleton<RegistryMetrics>();
         services.AddSingleton<RegistrySignals>();
         services.AddHostedService<RegistryFollower>();

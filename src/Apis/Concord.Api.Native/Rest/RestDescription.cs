@@ -76,6 +76,10 @@ internal static class RestDescription
         ["version"] = "Only instances of this version.",
         ["healthy"] =
             "Only instances that are passing or warning. If there are too few, the critical ones are returned too.",
+        ["routed"] =
+            "Only the instances that get this caller's calls under the routing rules, with their shares as weights.",
+        ["callerZone"] = "With routed: the zone of the caller, for the failover step own-zone.",
+        ["callerRegion"] = "With routed: the region of the caller, for the failover step own-region.",
         ["wait"] = "With since: how long to wait for a change, such as 30s; at most 300s.",
         ["since"] =
             "The revision of the last answer: "

@@ -2,6 +2,7 @@ using Concord.Client.Cache;
 using Concord.Client.Connection;
 using Concord.Client.Registry;
 using Concord.Client.Routing;
+using Concord.Shared.Routing;
 using Microsoft.Extensions.Logging;
 
 namespace Concord.Client.Balancing.Following;

@@ -1,4 +1,5 @@
 using Concord.Client.Registry;
+using Concord.Shared.Routing;
 
 namespace Concord.Client.Balancing.Routing;
 
@@ -194,18 +195,13 @@ internal sealed class RouteBuilder(IBalancingPolicy policy, EndpointPoolOptions 
             )
             .Where(one => one.Split is not null)
             .ToList();
-        // The share of a split without healthy endpoints goes to the splits that have some, if there are any.
-        var able = splits.Where(one => one.Share > 0 && one.Healthy > 0).ToList();
-        if (able.Count == 0)
-        {
-            able = [.. splits.Where(one => one.Share > 0)];
-        }
+        var shares = RouteShares.OfSplits([.. splits.Select(one => (one.Share, one.Healthy > 0))]);
+        var able = splits.Select((one, i) => one with { Share = shares[i] }).Where(one => one.Share > 0).ToList();
 
         // A split that gets no share has no callable endpoints, and its panic mode does not affect the other calls.
         var callable = able.SelectMany(one => one.Callable).ToHashSet();
-        var total = able.Sum(one => one.Share);
         var bound = 0.0;
-        RouteTable.Draw[] draws = [.. able.Select(one => new RouteTable.Draw(one.Split!, bound += one.Share / total))];
+        RouteTable.Draw[] draws = [.. able.Select(one => new RouteTable.Draw(one.Split!, bound += one.Share))];
         return new(
             candidates,
             [.. candidates.Where(callable.Contains)],

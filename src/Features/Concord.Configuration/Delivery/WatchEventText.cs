@@ -138,6 +138,7 @@ public static class WatchEventText
 
         json.WriteEndObject();
         Nulls(json, view.Settings);
+        Secrets(json, view.Settings);
         Texts(json, "problems", view.ProblemTexts());
     }
 
@@ -147,6 +148,7 @@ public static class WatchEventText
         ViewRenderer.WriteMembers(json, view);
         json.WriteEndObject();
         Spellings(json, view);
+        Secrets(json, view.Settings);
         Texts(json, "problems", view.ProblemTexts());
     }
 
@@ -185,6 +187,7 @@ public static class WatchEventText
 
         json.WriteEndObject();
         Nulls(json, delta.Changes.Set);
+        Secrets(json, delta.Changes.Set);
         Texts(json, "removed", delta.Changes.Removed);
         Texts(json, "problems", delta.View.ProblemTexts());
     }
@@ -207,6 +210,10 @@ public static class WatchEventText
 
     private static void Nulls(Utf8JsonWriter json, IEnumerable<ResolvedSetting> settings) =>
         Texts(json, "nulls", settings.Where(static setting => setting.IsNull).Select(static setting => setting.Key));
+
+    /// <summary>Clients keep these settings off their disks.</summary>
+    private static void Secrets(Utf8JsonWriter json, IEnumerable<ResolvedSetting> settings) =>
+        Texts(json, "secrets", settings.Where(static one => one.Mask is not null).Select(static one => one.Key));
 
     private static void Texts(Utf8JsonWriter json, string name, IEnumerable<string> texts)
     {

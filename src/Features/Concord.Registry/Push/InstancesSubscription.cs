@@ -34,6 +34,7 @@ public sealed class InstancesSubscription : IDisposable
         InstanceQuery query,
         long revision,
         ulong fingerprint,
+        IDerivedView? derived,
         CancellationToken cancellation
     )
     {
@@ -43,8 +44,9 @@ public sealed class InstancesSubscription : IDisposable
         _entry = hub.Join(query, _signal, store.Context, fingerprint != 0 ? revision : 0);
         _cancellation = cancellation;
         _cancelling = cancellation.UnsafeRegister(static following => ((InstancesSubscription)following!).Wake(), this);
-        Revision =
-            revision > 0 && fingerprint != 0 && !Published.IsOurs(revision, fingerprint, hub.History) ? 0 : revision;
+        var isForeign =
+            revision > 0 && fingerprint != 0 && !Published.IsOurs(revision, fingerprint, hub.History, derived);
+        Revision = isForeign ? 0 : revision;
     }
 
     /// <summary>The revision that the follower has; 0 for none.</summary>
@@ -84,7 +86,8 @@ public sealed class InstancesSubscription : IDisposable
         InstanceQuery query,
         long knownRevision,
         CancellationToken cancellation,
-        ulong fingerprint = 0
+        ulong fingerprint = 0,
+        IDerivedView? derived = null
     )
     {
         var (state, isNewest) = await store.ReadIfKnownAsync(cancellation);
@@ -92,7 +95,7 @@ public sealed class InstancesSubscription : IDisposable
         var isAhead = knownRevision > state.Revision;
         var known = knownRevision > 0 && !isAhead ? knownRevision : 0;
         return (isNewest || !isAhead) && hub.IsReadyFor(query, known)
-                ? new(hub, store, query, known, fingerprint, cancellation)
+                ? new(hub, store, query, known, fingerprint, derived, cancellation)
             : known > 0 ? await store.Lists.RunQueuedAsync(store, state, query, Begin, cancellation)
             : await store.Lists.RunAsync(store, state, query, Begin, cancellation);
 
@@ -101,13 +104,13 @@ public sealed class InstancesSubscription : IDisposable
             if (
                 !isNewest
                 && isAhead
-                && (fingerprint == 0 || ResolvedInstances.Of(present, query).Fingerprint != fingerprint)
+                && (fingerprint == 0 || !ResolvedInstances.Of(present, query).Has(fingerprint, derived))
             )
             {
                 throw StoreFailures.BehindClient();
             }
 
-            var following = new InstancesSubscription(hub, store, query, known, fingerprint, cancellation);
+            var following = new InstancesSubscription(hub, store, query, known, fingerprint, derived, cancellation);
             try
             {
                 // The first message may need the history. It is made in this place, and the view keeps it.
@@ -191,6 +194,24 @@ public sealed class InstancesSubscription : IDisposable
             // Each caller gets its own answer. It is made on another thread, because this one has other followers to
             // wake.
             await Task.Yield();
+        }
+    }
+
+    /// <summary>The same, but the wait also ends when the other data of a derived view changes it.</summary>
+    public async Task WaitAsync(TimeSpan timeLimit, IDerivedView derived)
+    {
+        var view = Published.View;
+        var own = WaitAsync(timeLimit);
+        using var ending = new CancellationTokenSource();
+        var other = own.IsCompleted ? Task.CompletedTask : derived.WaitForChangeAsync(view, ending.Token);
+        await Task.WhenAny(own, other).ConfigureAwait(false);
+        OnWaitExpired();
+        await ending.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(own, other).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await own.ConfigureAwait(false);
+        if (!other.IsCanceled)
+        {
+            await other.ConfigureAwait(false);
         }
     }
 
@@ -420,8 +441,12 @@ public sealed class PublishedInstances
     /// This version must be as new as the revision.
     /// </summary>
     /// <param name="fingerprint">The follower's value of <see cref="ResolvedInstances.Fingerprint"/>.</param>
-    public bool IsOurs(long revision, ulong fingerprint, Func<long, RegistryState?> history) =>
-        (revision >= Revision ? View : KnownAt(revision, history))?.Fingerprint == fingerprint;
+    public bool IsOurs(
+        long revision,
+        ulong fingerprint,
+        Func<long, RegistryState?> history,
+        IDerivedView? derived = null
+    ) => (revision >= Revision ? View : KnownAt(revision, history))?.Has(fingerprint, derived) == true;
 
     /// <summary>True if the view at this revision is known without the history of the store.</summary>
     public bool Remembers(long revision) => revision >= (_recent.Count > 0 ? _recent[0] : View).Revision;

@@ -23,6 +23,10 @@ public sealed record ResolvedInstances(
     /// </summary>
     public ulong Fingerprint => _print.Value;
 
+    /// <summary>True if a caller with this fingerprint has this view, or what it derives from it.</summary>
+    public bool Has(ulong fingerprint, IDerivedView? derived) =>
+        (derived?.FingerprintOf(this) ?? Fingerprint) == fingerprint;
+
     /// <exception cref="RegistryException">There are more instances than one answer may hold.</exception>
     public static ResolvedInstances Of(RegistryState state, InstanceQuery query) => Of(state, query, Page.All).Found;
 

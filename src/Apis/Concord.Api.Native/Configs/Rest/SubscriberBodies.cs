@@ -37,6 +37,7 @@ internal sealed record QuestionBody(
     string Id,
     JsonElement Settings,
     IReadOnlyList<string> Problems,
+    IReadOnlyList<string> Secrets,
     IReadOnlyList<string>? Nulls = null,
     IReadOnlyDictionary<string, string>? Spellings = null
 );
@@ -98,5 +99,7 @@ internal sealed record PollBody(
     [property: Description("If you reject these settings, pass it as 'retry' in your polls. Absent means 0.")]
         long? Retry = null,
     [property: Description("Only for a poll with 'validator'. Answer it in the next poll.")]
-        QuestionBody? Question = null
+        QuestionBody? Question = null,
+    [property: Description("With settings: the keys whose values contain a secret, in ':' form.")]
+        IReadOnlyList<string>? Secrets = null
 );

@@ -5,6 +5,7 @@ using Concord.Registry;
 using Concord.Registry.Model;
 using Concord.Registry.Push;
 using Concord.Registry.Views;
+using Concord.Shared.Routing;
 using Concord.Shared.Text;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
@@ -128,6 +129,9 @@ internal static class RegistryRest
         string? zone,
         string? version,
         bool? healthy,
+        bool? routed,
+        string? callerZone,
+        string? callerRegion,
         string? wait,
         long? since,
         string? view,
@@ -136,6 +140,7 @@ internal static class RegistryRest
         RegistryAccess access,
         RegistryHub hub,
         LeaderMonitor leader,
+        [FromServices] PublishedRouting routing,
         HttpContext http
     )
     {
@@ -149,7 +154,9 @@ internal static class RegistryRest
                 (state ?? [])
                     .SelectMany(static text => text.Split(','))
                     .Select(static word => InstanceStates.Parse(word, "state")),
-                healthy ?? false,
+                // Routing needs the critical instances too, and leaves them out itself.
+                healthy == true
+                    && routed != true,
                 ""
             )
             .In(environment ?? "", "environment");
@@ -165,10 +172,21 @@ internal static class RegistryRest
         }
 
         var page = Page.From(limit ?? 0, after ?? "");
+        if (routed == true && (page != Page.All || query.States.Count > 0))
+        {
+            throw new RegistryException(
+                RegistryErrorCode.InvalidRequest,
+                "A routed list has all instances that get calls, so it has no pages and no filter for states.",
+                "routed",
+                "Leave out 'routed', or 'state', 'limit' and 'after'."
+            );
+        }
+
+        var list = routed == true ? await RoutedAsync() : null;
         if (timeLimit == TimeSpan.Zero || since is null or 0)
         {
             var (found, next) = await access.Reader(http).InstancesAsync(query, page, http.RequestAborted);
-            return Answer(http, found, found.Revision, next);
+            return Answer(http, found, found.Revision, list, next);
         }
 
         if (page != Page.All)
@@ -183,22 +201,31 @@ internal static class RegistryRest
 
         var (reader, fingerprint) = (access.Reader(http), View(view));
         var (present, revision) = await leader.PollAsync(
-            end => reader.PollAsync(hub, query, (since.Value, fingerprint), timeLimit, end),
+            end => reader.PollAsync(hub, query, (since.Value, fingerprint), timeLimit, end, list),
             http.RequestAborted
         );
-        return Answer(http, present, revision);
+        return Answer(http, present, revision, list);
+
+        async Task<RoutedList> RoutedAsync()
+        {
+            // A place that no instance can have matches none. That is no reason to refuse a caller its instances.
+            var place = new CallerPlace(callerZone ?? "", callerRegion ?? "");
+            return new(routing, await routing.ReadAsync(query.Service, query.Environment, http.RequestAborted), place);
+        }
     }
 
     private static Ok<ServiceInstancesBody> Answer(
         HttpContext http,
         ResolvedInstances found,
         long revision,
+        RoutedList? routed,
         string next = ""
     )
     {
         http.Response.Headers["Concord-Revision"] = revision.ToString(CultureInfo.InvariantCulture);
         http.Response.Headers.CacheControl = "no-store";
-        return TypedResults.Ok(ServiceInstancesBody.Of(found, revision, next));
+        var body = ServiceInstancesBody.Of(found, revision, next);
+        return TypedResults.Ok(routed?.Apply(body, found) ?? body);
     }
 
     private static async Task<Ok<ServiceInstanceBody>> InstanceAsync(

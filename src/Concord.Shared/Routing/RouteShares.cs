@@ -1,6 +1,6 @@
-namespace Concord.Client.Balancing.Routing;
+namespace Concord.Shared.Routing;
 
-/// <summary>Spreads calls over tiers, like Envoy's priority levels.</summary>
+/// <summary>Spreads calls over splits, and over tiers like Envoy's priority levels.</summary>
 internal static class RouteShares
 {
     /// <summary>
@@ -37,5 +37,17 @@ internal static class RouteShares
         }
 
         return capacity;
+    }
+
+    /// <summary>
+    /// The share of each split that has a usable instance. The share of a split without healthy instances goes to the
+    /// splits that have some, if there are any. The sum is 1, unless no split has a share.
+    /// </summary>
+    public static double[] OfSplits(IReadOnlyList<(double Share, bool HasHealthy)> splits)
+    {
+        var anyHealthy = splits.Any(static one => one.Share > 0 && one.HasHealthy);
+        var shares = splits.Select(one => one.Share > 0 && (one.HasHealthy || !anyHealthy) ? one.Share : 0).ToList();
+        var total = shares.Sum();
+        return [.. shares.Select(share => share > 0 ? share / total : 0)];
     }
 }

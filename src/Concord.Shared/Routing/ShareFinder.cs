@@ -1,7 +1,4 @@
-using Concord.Client.Registry;
-using Concord.Shared.Routing;
-
-namespace Concord.Client.Routing;
+namespace Concord.Shared.Routing;
 
 /// <summary>
 /// Finds the first share that matches an instance. The work for an instance does not grow with the length of the rules,
@@ -38,7 +35,7 @@ internal sealed class ShareFinder
     }
 
     /// <summary>The number of the share, or -1.</summary>
-    public int Find(ServiceInstance instance)
+    public int Find(RouteCandidate instance)
     {
         Array.Clear(_met);
         if (_asking.Count > 0)
@@ -65,7 +62,7 @@ internal sealed class ShareFinder
         return -1;
     }
 
-    private static bool HasVersion(ServiceInstance instance, string version) =>
+    private static bool HasVersion(RouteCandidate instance, string version) =>
         version.Length == 0
         || instance.Version == version
         || (
