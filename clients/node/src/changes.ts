@@ -1,4 +1,4 @@
-import type { Settings } from "./cache.js";
+import type { Settings } from "./current.js";
 
 /** The server reads no more. */
 const charactersMax = 65536;

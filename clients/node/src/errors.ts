@@ -12,12 +12,12 @@ export class ConcordError extends Error {
   }
 }
 
-/** No endpoint could answer. The same call may succeed later. */
+/** No endpoint could answer, or a service has no instance. The same call may succeed later. */
 export class UnavailableError extends ConcordError {
   override name = "UnavailableError";
 
-  constructor(message: string) {
-    super(message, "unavailable");
+  constructor(message: string, code = "unavailable") {
+    super(message, code);
   }
 }
 

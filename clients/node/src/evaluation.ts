@@ -1,6 +1,6 @@
 // Evaluates flags as Microsoft.FeatureManagement does in .NET, where keys ignore case and all values are texts.
 import { createHash } from "node:crypto";
-import type { Settings } from "./cache.js";
+import type { Settings } from "./current.js";
 
 export interface Variant {
   name: string;

@@ -4,10 +4,8 @@ import { type SubscribeOptions, Subscription } from "./subscription.js";
 
 export type FlagOptions = Pick<SubscribeOptions<unknown>, "cacheFile" | "labels">;
 
-const unpublished = ["unknown_application", "unknown_environment", "unknown_configuration"];
-
 /** Feature flags, evaluated in this process. */
-export class Flags extends Subscription<ReadonlyMap<string, Flag> | undefined> {
+export class Flags extends Subscription<ReadonlyMap<string, Flag>> {
   /** An unknown flag is off. One that cannot be evaluated throws a `ConcordError`. */
   isEnabled(name: string, user = "", groups: readonly string[] = []): boolean {
     return this.#evaluate(name, user, groups)?.isOn ?? false;
@@ -18,23 +16,10 @@ export class Flags extends Subscription<ReadonlyMap<string, Flag> | undefined> {
     return this.#evaluate(name, user, groups)?.variant;
   }
 
-  /** @internal */
-  override async start(): Promise<this> {
-    try {
-      await super.start();
-    } catch (error) {
-      // Code often ships before its first flag, and then has no last known good file either.
-      if (!(error instanceof ConcordError && [...unpublished, "unavailable"].includes(error.code))) throw error;
-      this.warn(`starting with all flags off: ${error.message}`);
-      void this.run();
-    }
-    return this;
-  }
-
   #evaluate(name: string, user: string | number | null, groups: readonly string[]) {
     try {
       // Callers without types pass numbers as ids, or a single group.
-      return this.value?.get(name.toLowerCase())?.evaluate(String(user ?? ""), [groups].flat().map(String));
+      return this.value.get(name.toLowerCase())?.evaluate(String(user ?? ""), [groups].flat().map(String));
     } catch (cause) {
       throw new ConcordError(`The flag ${name} cannot be evaluated: ${describe(cause)}`, "invalid_flag", { cause });
     }

@@ -1,8 +1,12 @@
-export type { Settings } from "./cache.js";
 export { Client, type ClientOptions } from "./client.js";
+export type { Settings } from "./current.js";
+export type { DiscoverOptions, Discovery, Instance } from "./discovery.js";
+export { parseDuration } from "./duration.js";
 export { ConcordError, RejectedError, UnavailableError } from "./errors.js";
 export type { Variant } from "./evaluation.js";
 export type { FlagOptions, Flags } from "./flags.js";
-export type { DiscoverOptions, Discovery, Instance, RegisterOptions, Registration } from "./registry.js";
-export type { SubscribeOptions, Subscription, ViewOptions } from "./subscription.js";
+export type { State } from "./health.js";
+export type { RegisterOptions, Registration } from "./registration.js";
+export type { SubscribeOptions, Subscription } from "./subscription.js";
+export type { ViewOptions } from "./view.js";
 export type { Logger } from "./worker.js";

@@ -32,19 +32,19 @@ interface Call {
 
 /** JSON requests with failover. Each has its own connection, because requests are seconds apart. */
 export class Transport {
-  readonly #endpoints: string[];
+  readonly endpoints: readonly string[];
+  readonly timeoutMs: number;
   readonly #token: TransportOptions["token"];
   readonly #tls: SecureContextOptions | undefined;
-  readonly #timeoutMs: number;
   #preferred: number;
 
   constructor({ endpoints, token, tls = tlsFromEnvironment(), timeoutMs = 10_000 }: TransportOptions) {
     const given = endpoints?.length ? endpoints : env.CONCORD_ENDPOINTS || "localhost:2379";
     const texts = typeof given === "string" ? given.split(",") : given;
-    this.#endpoints = texts.map((text) => parseEndpoint(text.trim(), tls ? "https" : "http"));
+    this.endpoints = texts.map((text) => parseEndpoint(text.trim(), tls ? "https" : "http"));
     this.#token = token;
     this.#tls = tls;
-    this.#timeoutMs = timeoutMs;
+    this.timeoutMs = timeoutMs;
     this.#preferred = randomInt(texts.length); // Spreads a fleet over the members.
   }
 
@@ -54,13 +54,13 @@ export class Transport {
     const headers = { "User-Agent": "concord-node", "Content-Type": "application/json", ...(await this.#signIn()) };
     const failures = new Set<string>();
     const stale: T[] = [];
-    const order = [...this.#endpoints.slice(this.#preferred), ...this.#endpoints.slice(0, this.#preferred)];
+    const order = [...this.endpoints.slice(this.#preferred), ...this.endpoints.slice(0, this.#preferred)];
     for (const endpoint of order.length > 1 ? order : [...order, ...order]) {
       try {
         const response = await this.#send(endpoint + target, { method, headers }, call);
         const answer = (await read(response)) as T;
         if (!response.headers["concord-stale"]) {
-          this.#preferred = this.#endpoints.indexOf(endpoint);
+          this.#preferred = this.endpoints.indexOf(endpoint);
           return answer;
         }
         stale.push(answer);
@@ -75,7 +75,7 @@ export class Transport {
 
   #send(url: string, head: http.RequestOptions, call: Call): Promise<http.IncomingMessage> {
     const { body, wait = 0, signal } = call;
-    const timeout = call.timeoutMs || this.#timeoutMs;
+    const timeout = call.timeoutMs || this.timeoutMs;
     return new Promise((resolve, reject) => {
       const options = { ...this.#tls, ...head, signal, agent: false, timeout };
       const request = (url.startsWith("https:") ? https : http).request(url, options, resolve);

@@ -1,4 +1,5 @@
 import { setTimeout } from "node:timers/promises";
+import type { Cache } from "./cache.js";
 import { describe } from "./errors.js";
 import type { Transport } from "./transport.js";
 
@@ -12,8 +13,13 @@ export interface Logger {
 /** What everything that one client makes has in common. */
 export interface Context {
   transport: Transport;
+  cache: Cache;
   host: string;
+  zone?: string;
+  region?: string;
   logger: Logger;
+  /** Those that run. */
+  workers: Set<Worker>;
 }
 
 /** Repeats a step until it is closed, with a backoff after failures. It keeps the process alive meanwhile. */
@@ -28,6 +34,7 @@ export abstract class Worker {
 
   /** Ends the background work. */
   close(): Promise<void> {
+    this.context.workers.delete(this);
     this.#closing.abort();
     return Promise.resolve();
   }
@@ -42,11 +49,29 @@ export abstract class Worker {
     return setTimeout(ms, undefined, { signal: this.signal });
   }
 
+  /** Waits for `work`, but at most for this time. It leaves no timer that would keep the process alive. */
+  protected async within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
+    this.signal.throwIfAborted();
+    const timer = new AbortController();
+    this.signal.addEventListener("abort", () => timer.abort(), { signal: timer.signal });
+    try {
+      return await Promise.race([work, setTimeout(Math.max(ms, 0), undefined, { signal: timer.signal })]);
+    } finally {
+      timer.abort();
+    }
+  }
+
+  /** The wait after a failure. */
+  protected pause(ms: number): Promise<void> {
+    return this.sleep(ms);
+  }
+
   protected async run(): Promise<void> {
+    this.context.workers.add(this);
     let backoffMs = 0;
     while (!this.signal.aborted) {
       try {
-        await this.sleep((backoffMs * (1 + Math.random())) / 2);
+        await this.pause((backoffMs * (1 + Math.random())) / 2);
         await this.step();
         backoffMs = 0;
       } catch (error) {

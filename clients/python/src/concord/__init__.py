@@ -1,11 +1,15 @@
 """Live settings and service discovery from Concord."""
 
 from ._client import Client
+from ._current import Settings
+from ._discovery import Discovery, Instance
+from ._duration import parse_duration
 from ._errors import ConcordError, RejectedError, UnavailableError
 from ._evaluation import Variant
 from ._flags import Flags
-from ._registry import Discovery, Instance, Registration
-from ._subscription import Settings, Subscription
+from ._health import State
+from ._registration import Registration
+from ._subscription import Subscription
 
 __all__ = [
     "Client",
@@ -16,7 +20,9 @@ __all__ = [
     "Registration",
     "RejectedError",
     "Settings",
+    "State",
     "Subscription",
     "UnavailableError",
     "Variant",
+    "parse_duration",
 ]

@@ -1,3 +1,6 @@
+from typing import Any
+
+
 class ConcordError(Exception):
     """A call has failed. `code` is a stable word, such as "permission_denied"."""
 
@@ -7,8 +10,15 @@ class ConcordError(Exception):
 
 
 class UnavailableError(ConcordError):
-    """No endpoint could answer. The same call may succeed later."""
+    """No endpoint could answer, or a service has no instance. The same call may succeed later."""
 
 
 class RejectedError(ConcordError):
     """The first settings are not valid, and there are no last known good ones."""
+
+
+def describe(error: Any) -> str:
+    """One line for people. The text of a pydantic error has several, and quotes the settings."""
+    if type(error).__module__.startswith("pydantic") and hasattr(error, "errors"):
+        return "; ".join(f"{':'.join(map(str, one['loc'])) or 'settings'}: {one['msg']}" for one in error.errors())
+    return str(error) or repr(error)

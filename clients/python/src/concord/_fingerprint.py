@@ -2,8 +2,10 @@ import hashlib
 import inspect
 
 
-def fingerprint(validate: object) -> str:
+def fingerprint(validate: object) -> str | None:
     """Tells the builds of a service apart, by the name of the validator and the source of its module."""
+    if validate is dict:  # It accepts everything, so there is nothing to ask.
+        return None
     # The method `Model.model_validate` is pydantic's, and the same for all models.
     owner = getattr(validate, "__self__", validate)
     try:

@@ -3,9 +3,6 @@ from collections.abc import Sequence
 from ._errors import ConcordError
 from ._evaluation import Flag, Variant
 from ._subscription import Subscription
-from ._worker import log
-
-_UNPUBLISHED = ("unknown_application", "unknown_environment", "unknown_configuration")
 
 
 class Flags(Subscription[dict[str, Flag]]):
@@ -27,16 +24,3 @@ class Flags(Subscription[dict[str, Flag]]):
             return flag.evaluate("" if user is None else str(user), names) if flag else (False, None)
         except ValueError as error:
             raise ConcordError(f"The flag {name} cannot be evaluated: {error}", "invalid_flag") from error
-
-    def _identify_validator(self) -> None:
-        """Flags reject no release, so there is nothing to ask."""
-
-    def _start(self) -> None:
-        """Code often ships before its first flag, and then has no last known good file either."""
-        self._value = {}
-        try:
-            super()._start()
-        except ConcordError as error:
-            if error.code not in (*_UNPUBLISHED, "unavailable"):
-                raise
-            log.warning("%s: starting with all flags off: %s", self._name, error)

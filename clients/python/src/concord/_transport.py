@@ -57,8 +57,12 @@ class Transport:
         self._tls = tls or _tls_from_environment()
         self._endpoints = [_endpoint(text.strip(), "https" if self._tls else "http") for text in texts]
         self._token = token
-        self._timeout = timeout
+        self.timeout = timeout
         self._preferred = random.randrange(len(self._endpoints))  # Spreads a fleet over the members.
+
+    @property
+    def urls(self) -> list[str]:
+        return [endpoint.geturl().rstrip("/") for endpoint in self._endpoints]
 
     def request(
         self,
@@ -77,7 +81,7 @@ class Transport:
         headers = {"User-Agent": "concord-python", "Content-Type": "application/json", **self._authorization()}
         content = None if body is None else json.dumps(body).encode()
         cancellation = cancellation or Cancellation()
-        timeout = timeout or self._timeout
+        timeout = timeout or self.timeout
         failures, stale = {}, []
         first = self._preferred
         # A single endpoint may be a load balancer, which has other members.

@@ -1,13 +1,12 @@
 import abc
-import logging
 import os
 import random
 import threading
-from typing import TypeVar
 
+from ._closing import Closing
+from ._context import Context
+from ._log import log
 from ._transport import Cancellation
-
-log = logging.getLogger("concord")
 
 # A frozen server is noticed after this many seconds, plus the timeout.
 POLL_SECONDS = 10
@@ -16,34 +15,33 @@ POLL_SECONDS = 10
 _FORK_DELAY_SECONDS = 0.2
 
 _running: set["Worker"] = set()
-_Self = TypeVar("_Self", bound="Worker")
 
 
-class Worker(abc.ABC):
+class Worker(Closing):
     """Repeats a step in a daemon thread until it is closed, with a backoff after failures."""
 
-    def __init__(self, name: str) -> None:
-        self._name = name
+    def __init__(self, context: Context, name: str) -> None:
+        self._context, self._name = context, name
         self._closed = Cancellation()
         self._thread: threading.Thread | None = None
         self._thread_pid = 0
 
     def close(self) -> None:
         """Ends the background work, and waits for a callback that is running."""
-        _running.discard(self)
-        self._closed.set()
+        self._stop()
         # uWSGI forks without the hooks of Python, so its workers have the object of a thread that does not exist.
         if self._thread and threading.current_thread() is not self._thread and self._thread_pid == os.getpid():
             self._thread.join()
 
-    def __enter__(self: _Self) -> _Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
     @abc.abstractmethod
     def _step(self) -> None: ...
+
+    def _stop(self) -> None:
+        _running.discard(self)
+        self._closed.set()
+
+    def _pause(self, seconds: float) -> None:
+        self._closed.wait(seconds)
 
     def _continue_in_child(self) -> None:
         self._begin(_FORK_DELAY_SECONDS)
@@ -67,17 +65,23 @@ class Worker(abc.ABC):
     def _run(self, delay: float) -> None:
         backoff, pid = 0.0, os.getpid()
         self._closed.wait(delay)
-        while not self._closed.wait(backoff * random.uniform(0.5, 1)) and pid == os.getpid():
+        while not self._closed.is_set() and pid == os.getpid():
             try:
                 self._step()
             except Exception as error:
                 if not backoff and not self._closed.is_set():
                     log.warning("%s: retrying in the background: %s", self._name, error)
                 backoff = min(2 * backoff or 0.2, 5)
+                if not self._closed.is_set():
+                    self._pause(backoff * random.uniform(0.5, 1))
             else:
                 if backoff:
                     log.info("%s: connected again", self._name)
                 backoff = 0
+
+
+def workers_of(context: Context) -> list[Worker]:
+    return [worker for worker in list(_running) if worker._context is context]
 
 
 def _after_fork() -> None:

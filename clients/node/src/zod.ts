@@ -1,0 +1,14 @@
+// Types for zod schemas. Only this module needs zod.
+import { z } from "zod";
+import { parseDuration } from "./duration.js";
+import { describe } from "./errors.js";
+
+/** A duration that is written as 1m30s, PT1M30S or 00:01:30. Its value is in milliseconds. */
+export const duration: z.ZodType<number> = z.unknown().transform((value, context) => {
+  try {
+    return parseDuration(value);
+  } catch (error) {
+    context.addIssue({ code: "custom", message: describe(error) });
+    return z.NEVER;
+  }
+});

@@ -1,0 +1,15 @@
+import dataclasses
+
+from ._cache import Cache
+from ._transport import Transport
+
+
+@dataclasses.dataclass(frozen=True, eq=False)
+class Context:
+    """What everything that one client makes has in common."""
+
+    transport: Transport
+    cache: Cache
+    host: str
+    zone: str | None
+    region: str | None
