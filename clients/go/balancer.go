@@ -3,8 +3,6 @@ package concord
 import (
 	"errors"
 	"fmt"
-	"math"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"slices"
@@ -34,53 +32,46 @@ func (b *balancer) RoundTrip(request *http.Request) (*http.Response, error) {
 	if !strings.EqualFold(request.URL.Host, b.discovery.service) {
 		return b.next.RoundTrip(request)
 	}
-	body, hasBody := request.Body, request.Body != nil && request.Body != http.NoBody
-	var tried []endpoint
-	target, found := b.choose(request.URL.Scheme, nil)
-	if !found {
-		if hasBody {
-			body.Close()
+	body := &replayableBody{source: request.Body, reopen: request.GetBody}
+	defer body.release()
+
+	err := fmt.Errorf("%w of %s for %s", ErrNoInstance, b.discovery.service, request.URL.Scheme)
+	for tried := []Endpoint{}; len(tried) < connectAttemptsMax; {
+		target, found := b.choose(request.URL.Scheme, tried)
+		if !found {
+			break
 		}
-		return nil, fmt.Errorf("%w of %s for %s", ErrNoInstance, b.discovery.service, request.URL.Scheme)
-	}
-	for {
 		attempt := request.Clone(request.Context())
-		attempt.URL.Scheme, attempt.URL.Host, attempt.Body = target.Scheme, target.address(), body
+		attempt.URL.Scheme, attempt.URL.Host = target.Scheme, target.Address()
 		if attempt.Host == request.URL.Host {
 			attempt.Host = ""
 		}
-		response, err := b.next.RoundTrip(attempt)
-
-		// Only a request that was never sent is safe to repeat.
-		var failure *net.OpError
-		if !errors.As(err, &failure) || failure.Op != "dial" || request.Context().Err() != nil {
+		var bodyErr error
+		if attempt.Body, bodyErr = body.next(); bodyErr != nil {
+			return nil, errors.Join(err, bodyErr)
+		}
+		var response *http.Response
+		if response, err = b.next.RoundTrip(attempt); !wasNeverSent(err) || request.Context().Err() != nil {
 			return response, err
 		}
 		tried = append(tried, target)
-		target, found = b.choose(request.URL.Scheme, tried)
-		if !found || len(tried) == connectAttemptsMax || hasBody && request.GetBody == nil {
-			return nil, err
-		}
-		if hasBody {
-			if body, err = request.GetBody(); err != nil {
-				return nil, err
-			}
-		}
 	}
+	return nil, err
 }
 
-// choose draws an exponential time for each instance, with its weight as the rate, and takes the earliest.
-func (b *balancer) choose(scheme string, tried []endpoint) (chosen endpoint, found bool) {
-	fits := func(e endpoint) bool {
+// wasNeverSent reports whether a request is safe to repeat.
+func wasNeverSent(err error) bool {
+	var failure *net.OpError
+	return errors.As(err, &failure) && failure.Op == "dial"
+}
+
+func (b *balancer) choose(scheme string, tried []Endpoint) (_ Endpoint, found bool) {
+	fits := func(e Endpoint) bool {
 		return (e.Scheme == scheme || e.Scheme == "https") && !slices.Contains(tried, e)
 	}
-	earliest := math.Inf(1)
-	for _, entry := range *b.discovery.entries.Load() {
-		if i := slices.IndexFunc(entry.Endpoints, fits); i >= 0 && entry.Weight > 0 {
-			if draw := rand.ExpFloat64() / float64(entry.Weight); draw < earliest {
-				chosen, found, earliest = entry.Endpoints[i], true, draw
-			}
-		}
+	chosen := b.discovery.pick(func(one *Instance) bool { return slices.ContainsFunc(one.Endpoints, fits) })
+	if chosen == nil {
+		return Endpoint{}, false
 	}
-	return chosen, found
+	return chosen.Endpoints[slices.IndexFunc(chosen.Endpoints, fits)], true
 }

@@ -2,141 +2,186 @@ package concord
 
 import (
 	"cmp"
-	"encoding"
 	"encoding/json"
-	"fmt"
-	"math"
 	"reflect"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // bindError names a key, and never its value, which may be a secret.
-type bindError struct{ key, problem string }
-
-func (e *bindError) Error() string {
-	return cmp.Or(strings.TrimPrefix(e.key, ":"), "settings") + ": " + e.problem
+type bindError struct {
+	key, problem string
+	cause        error // Its text may quote the value.
 }
 
-// build makes a valid T that shares no memory with the settings, and passes it to accept, which may be nil.
-func build[T any](settings map[string]any, accept func(T) error) (value T, err error) {
-	defer func() {
-		if cause := recover(); cause != nil { // One release must not crash a whole fleet.
-			err = fmt.Errorf("panic: %v", cause)
-		}
-	}()
+func (e *bindError) Error() string { return cmp.Or(e.key, "settings") + ": " + e.problem }
+func (e *bindError) Unwrap() error { return e.cause }
+
+func mustBe(n *node, expected string) error {
+	return &bindError{key: n.key, problem: "must be " + expected}
+}
+
+// build makes a valid T that shares no memory with the settings. T must have passed checkBindable.
+func build[T any](settings *node) (T, *keyUsage, error) {
+	var value T
+	var b binder
 	target := reflect.ValueOf(&value).Elem()
-	if target.Kind() == reflect.Pointer {
-		target.Set(reflect.New(target.Type().Elem()))
-		target = target.Elem()
-	}
-	if defaults, ok := target.Addr().Interface().(interface{ SetDefaults() }); ok {
-		defaults.SetDefaults()
-	}
-	err = bind(settings, target, "")
-	if validator, ok := target.Addr().Interface().(interface{ Validate() error }); ok && err == nil {
-		err = validator.Validate()
-	}
-	if accept != nil && err == nil {
-		err = accept(value)
-	}
-	return value, err
+	err := recovered(func() error {
+		setDefaults(target)
+		if err := b.bind(settings, target); err != nil {
+			return err
+		}
+		return validate(target)
+	})
+	return value, &b.usage, err
 }
 
-func bind(node any, target reflect.Value, key string) error {
-	kind := target.Kind()
-	if node == nil {
-		if kind != reflect.Pointer && kind != reflect.Map && kind != reflect.Slice && kind != reflect.Interface {
-			return &bindError{key, "must not be null"}
-		}
+// binder fills values, and notes which keys they take.
+type binder struct{ usage keyUsage }
+
+// bind fills an addressable target that has its defaults.
+func (b *binder) bind(n *node, target reflect.Value) error {
+	t := target.Type()
+	if n.kind == nullNode || isWhole(t) || isBytes(t) && n.kind == scalarNode {
+		b.usage.read(n)
+		return bindWhole(n, target)
+	}
+	if t.Kind() == reflect.Pointer {
+		return b.bind(n, detach(target))
+	}
+	if len(n.children) == 0 { // An empty list or group is a key of its own.
+		b.usage.read(n)
+	}
+	switch t.Kind() {
+	case reflect.Struct:
+		return b.bindStruct(n, target)
+	case reflect.Map:
+		return b.bindMap(n, target)
+	default:
+		return b.bindList(n, target)
+	}
+}
+
+// isWhole reports whether a value of this type is made in one step, not field by field or item by item.
+func isWhole(t reflect.Type) bool {
+	return parsesText(t) || parsesJSON(t) || t.Kind() == reflect.Interface
+}
+
+func bindWhole(n *node, target reflect.Value) error {
+	switch t := target.Type(); {
+	case n.kind == nullNode:
+		return bindNull(n, target)
+	case parsesText(t) && (n.kind == scalarNode || !parsesJSON(t)):
+		return bindText(n, target)
+	case parsesJSON(t):
+		return bindJSON(n, target)
+	case isBytes(t):
+		return bindBase64(n, target)
+	default:
+		target.Set(reflect.ValueOf(n.plain()))
+		return nil
+	}
+}
+
+func bindNull(n *node, target reflect.Value) error {
+	switch target.Kind() {
+	case reflect.Pointer, reflect.Map, reflect.Slice, reflect.Interface:
 		target.SetZero()
 		return nil
-	}
-	if parser, ok := target.Addr().Interface().(encoding.TextUnmarshaler); ok {
-		if text, ok := textOf(node); !ok || parser.UnmarshalText([]byte(text)) != nil {
-			return &bindError{key, "must be a valid " + target.Type().String()}
-		}
-		return nil
-	}
-	switch kind {
-	case reflect.Pointer:
-		return bind(node, pointee(target), key)
-	case reflect.Interface:
-		return bindAny(node, target, key)
-	case reflect.Slice:
-		return bindList(node, target, key)
-	case reflect.Struct, reflect.Map:
-		group, ok := node.(map[string]any)
-		if !ok {
-			return &bindError{key, "must be a group of settings"}
-		}
-		if kind == reflect.Map {
-			return bindMap(group, target, key)
-		}
-		return bindStruct(group, target, key)
 	default:
-		if expected, ok := bindScalar(node, target); !ok {
-			return &bindError{key, "must be " + expected}
-		}
-		return nil
+		return &bindError{key: n.key, problem: "must not be null"}
 	}
 }
 
-// pointee returns a new copy of what the pointer refers to, because a default may be shared.
-func pointee(pointer reflect.Value) reflect.Value {
+// detach points a pointer at a new value, and returns that. The old value may be a default that others share.
+func detach(pointer reflect.Value) reflect.Value {
 	fresh := reflect.New(pointer.Type().Elem())
-	if !pointer.IsNil() {
+	if pointer.IsNil() {
+		setDefaults(fresh.Elem())
+	} else {
 		fresh.Elem().Set(pointer.Elem())
 	}
 	pointer.Set(fresh)
 	return fresh.Elem()
 }
 
-func bindAny(node any, target reflect.Value, key string) error {
-	if spelled, ok := node.(spelledBool); ok {
-		node = spelled.value()
+func bindJSON(n *node, target reflect.Value) error {
+	text, err := json.Marshal(n.plain())
+	if err == nil {
+		err = json.Unmarshal(text, target.Addr().Interface())
 	}
-	value := reflect.ValueOf(node)
-	if !value.Type().AssignableTo(target.Type()) {
-		return &bindError{key, "cannot be bound to " + target.Type().String()}
-	}
-	if _, isScalar := textOf(node); !isScalar {
-		value = reflect.New(value.Type()).Elem()
-		if err := bind(node, value, key); err != nil {
-			return err
-		}
-	}
-	target.Set(value)
-	return nil
-}
-
-func bindList(node any, target reflect.Value, key string) error {
-	list, ok := node.([]any)
-	if !ok {
-		return &bindError{key, "must be a list"}
-	}
-	target.Set(reflect.MakeSlice(target.Type(), len(list), len(list)))
-	for i, child := range list {
-		if err := bind(child, target.Index(i), key+":"+strconv.Itoa(i)); err != nil {
-			return err
-		}
+	if err != nil {
+		return &bindError{n.key, "must be a valid " + target.Type().String(), err}
 	}
 	return nil
 }
 
-func bindMap(group map[string]any, target reflect.Value, key string) error {
-	target.Set(reflect.MakeMapWithSize(target.Type(), len(group)))
-	names := make([]string, 0, len(group))
-	for name := range group {
-		names = append(names, name)
+func (b *binder) bindList(n *node, target reflect.Value) error {
+	items, err := itemsOf(n)
+	switch {
+	case err != nil:
+		return err
+	case target.Kind() == reflect.Slice:
+		target.Set(reflect.MakeSlice(target.Type(), len(items), len(items)))
+	case len(items) != target.Len():
+		return mustBe(n, "a list of length "+strconv.Itoa(target.Len()))
+	default:
+		target.SetZero()
 	}
-	slices.Sort(names) // The same settings must always be rejected for the same reason.
-	for _, name := range names {
-		index, value := reflect.New(target.Type().Key()).Elem(), reflect.New(target.Type().Elem()).Elem()
-		if err := cmp.Or(bind(name, index, key+":"+name), bind(group[name], value, key+":"+name)); err != nil {
+	for i, item := range items {
+		setDefaults(target.Index(i))
+		if err := b.bind(item, target.Index(i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// itemsOf also takes a group whose names are the indexes from 0, as hosts.0 and hosts.1 make one.
+func itemsOf(n *node) ([]*node, error) {
+	var items []*node
+	if n.kind == listNode {
+		for _, child := range n.children {
+			items = append(items, child.node)
+		}
+		return items, nil
+	}
+	for remaining := len(n.children); remaining > 0 || items == nil; {
+		matches := n.find(strconv.Itoa(len(items)))
+		if len(matches) == 0 {
+			return nil, mustBe(n, "a list")
+		}
+		item, err := merge(matches, false)
+		if err != nil {
+			return nil, err
+		}
+		items, remaining = append(items, item), remaining-len(matches)
+	}
+	return items, nil
+}
+
+func (b *binder) bindMap(n *node, target reflect.Value) error {
+	if n.kind != groupNode {
+		return mustBe(n, "a group of settings")
+	}
+	t, entries := target.Type(), n.children
+	if takesSingle(t.Elem()) && !parsesJSON(indirect(t.Elem())) {
+		entries = withDottedNames("", entries)
+	}
+	target.Set(reflect.MakeMapWithSize(t, len(entries)))
+	taken := make(map[any]*node, len(entries))
+	for _, one := range entries {
+		index, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
+		name := &node{kind: scalarNode, key: one.key, value: one.name, text: one.name}
+		if err := new(binder).bind(name, index); err != nil {
+			return err
+		}
+		if other, ok := taken[index.Interface()]; ok {
+			return conflict(other, one.node)
+		}
+		taken[index.Interface()] = one.node
+		setDefaults(value)
+		if err := b.bind(one.node, value); err != nil {
 			return err
 		}
 		target.SetMapIndex(index, value)
@@ -144,129 +189,70 @@ func bindMap(group map[string]any, target reflect.Value, key string) error {
 	return nil
 }
 
-func bindStruct(group map[string]any, target reflect.Value, key string) error {
-	for i := range target.NumField() {
-		field, value := target.Type().Field(i), target.Field(i)
-		name, option, _ := strings.Cut(field.Tag.Get("concord"), ",")
-		if name == "" {
-			name, _, _ = strings.Cut(field.Tag.Get("json"), ",")
+// withDottedNames restores names such as org.example, which a .properties file turns into nested groups.
+func withDottedNames(prefix string, entries []entry) []entry {
+	var flat []entry
+	for _, one := range entries {
+		if one.kind == groupNode && len(one.children) > 0 {
+			flat = append(flat, withDottedNames(prefix+one.name+".", one.children)...)
+		} else {
+			flat = append(flat, entry{prefix + one.name, one.node})
 		}
-		isInline := field.Anonymous && name == ""
-		if isInline && value.Kind() == reflect.Pointer && value.CanSet() {
-			value = pointee(value)
-		}
-		written, child, found := lookUp(group, cmp.Or(name, field.Name))
-		var err error
-		switch {
-		case isInline && value.Kind() == reflect.Struct:
-			err = bindStruct(group, value, key)
-		case name == "-" || !field.IsExported():
-		case found:
-			err = bind(child, value, key+":"+written)
-		case option == "required":
-			err = &bindError{key + ":" + written, "is required"}
-		case value.Kind() == reflect.Struct: // It may have required fields.
-			err = bindStruct(nil, value, key+":"+written)
-		}
-		if err != nil {
+	}
+	return flat
+}
+
+func (b *binder) bindStruct(n *node, target reflect.Value) error {
+	if n.kind != groupNode {
+		return mustBe(n, "a group of settings")
+	}
+	for _, f := range fieldsOf(target.Type()) {
+		if err := b.bindField(n, f, f.in(target)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// lookUp ignores letter case, as the server does. It returns the name as the group has it.
-func lookUp(group map[string]any, name string) (string, any, bool) {
-	if child, ok := group[name]; ok {
-		return name, child, true
-	}
-	for written, child := range group {
-		if strings.EqualFold(written, name) {
-			return written, child, true
+func (b *binder) bindField(group *node, f field, target reflect.Value) error {
+	if f.isInline {
+		for target.Kind() == reflect.Pointer {
+			target = detach(target)
 		}
+		return b.bindStruct(group, target)
 	}
-	return name, nil, false
-}
-
-func textOf(node any) (string, bool) {
-	switch node := node.(type) {
-	case string:
-		return node, true
-	case spelledBool:
-		return string(node), true
-	case json.Number:
-		return node.String(), true
-	case bool:
-		return strconv.FormatBool(node), true
-	default:
-		return "", false
+	matches := group.find(f.path)
+	if f.alias != "" {
+		matches = append(matches, group.find(f.alias)...)
 	}
-}
-
-// bindScalar parses the text of a value, because formats such as .properties have only strings.
-func bindScalar(node any, target reflect.Value) (expected string, ok bool) {
-	raw, isScalar := textOf(node)
-	text := strings.TrimSpace(raw)
-	switch {
-	case target.Type() == reflect.TypeFor[time.Duration]():
-		duration, err := parseDuration(text)
-		target.SetInt(int64(duration))
-		return "a duration, such as 1m30s", err == nil
-	case target.Kind() == reflect.String:
-		target.SetString(raw)
-		return "a string", isScalar
-	case target.Kind() == reflect.Bool:
-		target.SetBool(strings.EqualFold(text, "true"))
-		return "true or false", target.Bool() || strings.EqualFold(text, "false")
-	case target.CanInt():
-		number, err := strconv.ParseInt(withoutZeroFraction(text), 10, target.Type().Bits())
-		target.SetInt(number)
-		return "an integer that fits into " + target.Kind().String(), err == nil
-	case target.CanUint():
-		number, err := strconv.ParseUint(withoutZeroFraction(text), 10, target.Type().Bits())
-		target.SetUint(number)
-		return "an integer that fits into " + target.Kind().String(), err == nil
-	case target.CanFloat():
-		number, err := strconv.ParseFloat(text, target.Type().Bits())
-		target.SetFloat(number)
-		return "a number", err == nil && !math.IsNaN(number) && !math.IsInf(number, 0)
-	default:
-		return "absent, because nothing can be bound to " + target.Type().String(), false
-	}
-}
-
-func withoutZeroFraction(text string) string {
-	if whole, fraction, _ := strings.Cut(text, "."); strings.Trim(fraction, "0") == "" {
-		return whole
-	}
-	return text
-}
-
-// Services in .NET and Java may share the settings. Both patterns capture days, hours, minutes and seconds.
-var otherDurations = []*regexp.Regexp{
-	regexp.MustCompile(`^(?:(\d{1,6})\.)?([01]?\d|2[0-3]):([0-5]\d):([0-5]\d(?:\.\d+)?)$`),
-	regexp.MustCompile(`^(?i)P(?:(\d{1,6})D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$`),
-}
-
-// Go has no unit for days.
-var leadingDays = regexp.MustCompile(`^(-?)(\d+(?:\.\d+)?)d(.*)$`)
-
-func parseDuration(text string) (time.Duration, error) {
-	for _, pattern := range otherDurations {
-		if parts := pattern.FindStringSubmatch(text); parts != nil && strings.Join(parts[1:], "") != "" {
-			days, err := strconv.Atoi("0" + parts[1])
-			if err != nil {
-				return 0, err
-			}
-			return time.ParseDuration(fmt.Sprintf("%dh0%sh0%sm0%ss", 24*days, parts[2], parts[3], parts[4]))
-		}
-	}
-	if parts := leadingDays.FindStringSubmatch(text); parts != nil {
-		days, err := strconv.ParseFloat(parts[2], 64)
+	if len(matches) > 0 {
+		n, err := merge(matches, takesSingle(f.Type))
 		if err != nil {
-			return 0, err
+			return err
 		}
-		text = fmt.Sprintf("%s%.12fh%s", parts[1], 24*days, parts[3])
+		return b.bind(n, target)
 	}
-	return time.ParseDuration(text)
+
+	key := joinKey(group.key, strings.ReplaceAll(f.path, ".", ":"))
+	switch {
+	case f.isRequired:
+		return &bindError{key: key, problem: "is required"}
+	case f.Type.Kind() == reflect.Struct && !isWhole(f.Type): // It may have required fields.
+		return b.bindStruct(&node{kind: groupNode, key: key}, target)
+	default:
+		b.usage.Missing = append(b.usage.Missing, key)
+		return nil
+	}
+}
+
+// takesSingle reports whether a value of this type is written as a single setting, not as a group or a list.
+func takesSingle(t reflect.Type) bool {
+	if parsesText(t) || isBytes(t) && !parsesJSON(t) {
+		return true
+	}
+	return t.Kind() == reflect.Pointer && takesSingle(t.Elem())
+}
+
+func parsesJSON(t reflect.Type) bool {
+	return reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -31,26 +30,11 @@ type everything struct {
 
 func (e *everything) SetDefaults() { e.Count = 7 }
 
-func parse(t testing.TB, text string) (settings map[string]any) {
-	t.Helper()
-	if err := decode([]byte(text), &settings); err != nil {
-		t.Fatal(text, err)
-	}
-	return settings
-}
-
-func equal[T any](t testing.TB, got, want T) {
-	t.Helper()
-	if !reflect.DeepEqual(got, want) {
-		t.Fatalf("got %+v, want %+v", got, want)
-	}
-}
-
 func TestBindMatchesKeysInAnyCaseAndKeepsDefaults(t *testing.T) {
-	got, err := build[*everything](parse(t, `{
+	got, err := bound[*everything](t, `{
 		"REGION": "eu", "size": 18446744073709551615, "rate": " 0.5", "on": "True",
 		"Display-Name": 1.50, "address": "::1", "ports": ["80", 443.0], "limits": {"A": null}, "skipped": "x",
-		"extra": {"a": [1]}, "unknown": 1}`), nil)
+		"extra": {"a": [1]}, "unknown": 1}`)
 	equal(t, err, nil)
 	equal(t, *got, everything{
 		common: common{"eu"}, Count: 7, Size: 1<<64 - 1, Rate: 0.5, On: true, Name: "1.50",
@@ -73,32 +57,23 @@ func TestBindRejectsWrongValuesByKeyWithoutQuotingThem(t *testing.T) {
 	}
 	for key, values := range wrong {
 		for _, value := range values {
-			_, err := build[everything](parse(t, fmt.Sprintf(`{%q: %s}`, key, value)), nil)
+			_, err := bound[everything](t, fmt.Sprintf(`{%q: %s}`, key, value))
 			if text := fmt.Sprint(err); !strings.HasPrefix(text, key+": must ") || strings.Contains(text, "hunter2") {
 				t.Errorf("%s = %s: %v", key, value, err)
 			}
 		}
 	}
-	_, err := build[everything](parse(t, `{"ports": [1, "x"]}`), nil)
+	_, err := bound[everything](t, `{"ports": [1, "x"]}`)
 	equal(t, fmt.Sprint(err), "ports:1: must be an integer that fits into int")
 }
 
 func TestBindFindsRequiredKeysOfAnAbsentGroup(t *testing.T) {
-	_, err := build[struct {
+	_, err := bound[struct {
 		DB struct {
 			Host string `concord:"host,required"`
 		}
-	}](nil, nil)
+	}](t, `{}`)
 	equal(t, fmt.Sprint(err), "DB:host: is required")
-}
-
-func TestDurationsOfGoDotnetAndJava(t *testing.T) {
-	texts := []string{"26h3m4.5s", "1.02:03:04.5", "P1DT2H3M4.5S", "pt1563m4.5s", "1d2h3m4.5s", "0.5d843m4.5s"}
-	for _, text := range texts {
-		got, err := parseDuration(text)
-		equal(t, err, nil)
-		equal(t, got, 26*time.Hour+3*time.Minute+4500*time.Millisecond)
-	}
 }
 
 func TestBindGivesTheSameForTypedValuesAndTheirStrings(t *testing.T) {
@@ -113,7 +88,7 @@ func TestBindGivesTheSameForTypedValuesAndTheirStrings(t *testing.T) {
 			`{"COUNT": "%v", "SIZE": "%v", "RATE": "%v", "ON": "%v", "WAIT": "%v"}`,
 		} {
 			text := fmt.Sprintf(format, want.Count, want.Size, want.Rate, want.On, want.Wait)
-			got, err := build[everything](parse(t, text), nil)
+			got, err := bound[everything](t, text)
 			equal(t, err, nil)
 			equal(t, got, want)
 		}
@@ -122,6 +97,7 @@ func TestBindGivesTheSameForTypedValuesAndTheirStrings(t *testing.T) {
 
 func randomGroup(random *rand.Rand, depth int) map[string]any {
 	names := []string{"count", "size", "rate", "on", "wait", "address", "ports", "limits", "extra", "", "é😀\"<"}
+	names = append(names, "ports.0", "Limits:a", "co_unt", "0", ".", "limits.")
 	group := map[string]any{}
 	for range random.IntN(4) {
 		values := []any{nil, true, "", "1s", "\n\x00", json.Number("1.50"), json.Number(fmt.Sprint(random.Uint64()))}
@@ -138,17 +114,11 @@ func TestBindOfAnySettingsSucceedsOrNamesAKey(t *testing.T) {
 	for range 2000 {
 		settings := randomGroup(random, 2)
 		var mismatch *bindError
-		if _, err := build[everything](settings, nil); err != nil && !errors.As(err, &mismatch) {
+		if _, _, err := build[everything](newNode("", settings, nil)); err != nil && !errors.As(err, &mismatch) {
 			t.Fatal(settings, err)
 		}
-		copied, err := build[map[string]any](settings, nil)
+		copied, _, err := build[map[string]any](newNode("", settings, nil))
 		equal(t, err, nil)
 		equal(t, copied, settings)
 	}
-}
-
-func TestChangedKeys(t *testing.T) {
-	before := parse(t, `{"same": 1, "type": 1, "gone": null, "db": {"hosts": ["a"]}}`)
-	after := parse(t, `{"same": 1, "type": "1", "new": null, "db": {"hosts": ["a", "b"]}}`)
-	equal(t, changedKeys(before, after), []string{"db:hosts:1", "gone", "new", "type"})
 }

@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -19,89 +18,10 @@ import (
 	"time"
 )
 
-// The scenarios in clients/scenarios test the protocol with real servers. These tests cover what is special to Go.
-
-var ctx = context.Background()
-
-type shop struct{ Size int }
-
-func (s shop) Validate() error {
-	if s.Size == 13 {
-		return errUnlucky
-	}
-	return nil
-}
-
-var errUnlucky = errors.New("cannot use hunter2")
-
-func release(size int) string {
-	return fmt.Sprintf(`{"id": "%d-v%[1]d", "version": "v%[1]d", "release": %[1]d, "settings": {"size": %[1]d}}`, size)
-}
-
-// member records requests, and holds each until the test has given it an answer.
-type member struct {
-	url               string
-	requests, answers chan string
-}
-
-func newMember(t testing.TB, answers ...string) *member {
-	m := &member{requests: make(chan string, 100), answers: make(chan string, 100)}
-	for _, answer := range answers {
-		m.answers <- answer
-	}
-	m.url = serve(t, func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		m.requests <- fmt.Sprint(r.Method, " ", r.URL, " ", string(body))
-		if r.Method == http.MethodDelete || strings.HasSuffix(r.URL.Path, "/goodbye") {
-			return
-		}
-		select {
-		case answer := <-m.answers:
-			if strings.Contains(answer, "remedy") {
-				w.WriteHeader(http.StatusBadRequest)
-			}
-			fmt.Fprint(w, answer)
-		case <-r.Context().Done():
-		}
-	})
-	return m
-}
-
-// await skips requests until one has the text.
-func (m *member) await(text string) {
-	for request := range m.requests {
-		if strings.Contains(request, text) {
-			return
-		}
-	}
-}
-
-func serve(t testing.TB, handler http.HandlerFunc) string {
-	server := httptest.NewServer(handler)
-	t.Cleanup(server.Close)
-	return server.URL
-}
-
-func connect(t testing.TB, endpoint string, options ...Option) *Client {
-	client, err := NewClient(append([]Option{WithEndpoints(endpoint), WithToken("test")}, options...)...)
-	equal(t, err, nil)
-	t.Cleanup(func() { equal(t, client.Close(), nil) })
-	return client
-}
-
-func is(t *testing.T, err error, targets ...error) {
-	t.Helper()
-	for _, target := range targets {
-		if !errors.Is(err, target) {
-			t.Fatalf("%v is not %v", err, target)
-		}
-	}
-}
-
 func TestRejectionsKeepTheValueAndStayOutOfTheLog(t *testing.T) {
 	var log bytes.Buffer
 	m := newMember(t, release(1), release(13), release(2), release(3))
-	client := connect(t, m.url, WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	client := connect(t, m.url, logTo(&log))
 	settings, err := Subscribe[shop](ctx, client, "shop/prod", OnChange(func(s shop) error {
 		if s.Size == 2 {
 			panic("hunter2")
@@ -112,7 +32,7 @@ func TestRejectionsKeepTheValueAndStayOutOfTheLog(t *testing.T) {
 
 	m.await(`"release":1},"rejected":{"version":"v13","release":13,"reason":"cannot use hunter2"}`)
 	m.await(`"release":1},"rejected":{"version":"v2","release":2,"reason":"panic: hunter2"}`)
-	m.await(`{"applied":{"version":"v3","release":3},"changed":["size"]}`)
+	m.await(`{"applied":{"version":"v3","release":3},"changed":["size"],"usage":{"live":["size"]}}`)
 	equal(t, settings.Close(), nil)
 	equal(t, settings.Value(), shop{3})
 	equal(t, settings.Release(), 3)
@@ -123,11 +43,11 @@ func TestRejectionsKeepTheValueAndStayOutOfTheLog(t *testing.T) {
 func TestAQuestionIsAnsweredOnceAndChangesNothing(t *testing.T) {
 	const unchanged = `{"id": "1-v1", "version": "v1", "release": 1`
 	ask := func(id string, size int) string {
-		return fmt.Sprintf(`%s, "question": {"id": %q, "settings": {"size": %d}}}`, unchanged, id, size)
+		return fmt.Sprintf(`%s, "question": {"id": %q, "settings": {"SIZE": %d}}}`, unchanged, id, size)
 	}
 	var log bytes.Buffer
 	m := newMember(t, release(1), ask("a", 13), ask("b", 2), unchanged+"}")
-	client := connect(t, m.url, WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	client := connect(t, m.url, logTo(&log))
 	settings, err := Subscribe[shop](ctx, client, "shop/prod", OnChange(func(shop) error { panic("called") }))
 	equal(t, err, nil)
 
@@ -140,7 +60,7 @@ func TestAQuestionIsAnsweredOnceAndChangesNothing(t *testing.T) {
 	} {
 		_, body, _ := strings.Cut(<-m.requests, "wait=10")
 		_, body, _ = strings.Cut(body, " ")
-		equal(t, body, `{"applied":{"version":"v1","release":1}`+answer+"}")
+		equal(t, body, `{"applied":{"version":"v1","release":1},"usage":{"live":["size"]}`+answer+"}")
 	}
 	equal(t, settings.Close(), nil)
 	equal(t, settings.Value(), shop{1})
@@ -150,13 +70,15 @@ func TestAQuestionIsAnsweredOnceAndChangesNothing(t *testing.T) {
 func TestTheValidatorNamesTheProgramAndTheType(t *testing.T) {
 	equal(t, programChecksum() != 0, true)
 	equal(t, validatorOf[shop]() != validatorOf[map[string]int](), true)
-	equal(t, validatorOf[any]()+validatorOf[map[string]any](), "")
+	equal(t, isUntyped[any]() && isUntyped[map[string]any]() && !isUntyped[shop](), true)
 }
 
 func TestTheSameSettingsAreAlwaysRejectedForTheSameReason(t *testing.T) {
-	q := &question{snapshot: snapshot{Settings: map[string]any{"d": "x", "c": "x", "b": "x", "a": "x"}}}
 	for range 20 {
-		equal(t, replyTo[map[string]bool](q).Reason, "a: must be true or false")
+		_, err := bound[map[string]bool](t, `{"d": "x", "c": "x", "b": "x", "a": "x"}`)
+		equal(t, fmt.Sprint(err), "a: must be true or false")
+		_, err = bound[map[string]shop](t, `{"c": {"size": 13}, "b": {"size": 13}, "a": {"size": 13}}`)
+		equal(t, fmt.Sprint(err), "a: cannot use hunter2")
 	}
 }
 
@@ -212,22 +134,11 @@ func TestEndpoints(t *testing.T) {
 	}
 }
 
-func TestARegistrationThatHasExpiredIsMadeAgain(t *testing.T) {
-	m := newMember(t, `{"generation": 1, "ttlSeconds": 1}`, `{"code": "expired", "remedy": ""}`)
-	registration, err := connect(t, m.url, WithHost("a")).Register(ctx, "stock", Instance{URL: "https://a"})
-	equal(t, err, nil)
-	m.await("POST /v1/services/stock/instances/a-443/renew?generation=1")
-	m.await("PUT ")
-	m.answers <- `{"generation": 2, "ttlSeconds": 1}`
-	m.await("renew?generation=2")
-	equal(t, registration.Close(), nil)
-	m.await("DELETE /v1/services/stock/instances/a-443?generation=2")
-}
-
-func TestNoGoroutineOutlivesClose(t *testing.T) {
-	m := newMember(t, `{"generation": 1, "ttlSeconds": 900}`, `{"instances": []}`)
+func TestCloseEndsAllGoroutines(t *testing.T) {
+	m := newMember(t, granted, `{"instances": []}`)
 	client := connect(t, m.url)
-	_, err := client.Register(ctx, "stock", Instance{URL: "http://a"})
+	_, err := client.Register(ctx, "stock", Instance{URL: "http://a"}, noDrain,
+		WithHealthCheck(func(context.Context) error { return nil }))
 	equal(t, err, nil)
 	_, err = client.Discover(ctx, "stock", Filter{})
 	equal(t, err, nil)
@@ -237,21 +148,14 @@ func TestNoGoroutineOutlivesClose(t *testing.T) {
 	equal(t, err, nil)
 	m.await("wait=10")
 	subscriber.await("wait=10")
-	has := func(function string) bool {
-		stacks := make([]byte, 1<<20)
-		return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte(function))
-	}
-	equal(t, has("concord.repeat(") && has("persistConn"), true)
+	equal(t, hasGoroutine("created by concord.(*Client)") && hasGoroutine("persistConn"), true)
 
 	equal(t, errors.Join(client.Close(), other.Close()), nil)
 
-	equal(t, has("concord.repeat("), false)
 	m.await("DELETE ")
 	subscriber.await("/goodbye")
 	// The goroutines of net/http end when they see the closed connection, or else when it has been idle for 30 s.
-	for start := time.Now(); has("persistConn") || has("created by concord.(*Client)"); runtime.Gosched() {
-		equal(t, time.Since(start) < 25*time.Second, true)
-	}
+	eventually(t, func() bool { return !hasGoroutine("persistConn") && !hasGoroutine("created by concord.(*Client)") })
 }
 
 func TestACallbackMayCloseItsSubscription(t *testing.T) {
@@ -269,14 +173,12 @@ func TestACallbackMayCloseItsSubscription(t *testing.T) {
 
 	equal(t, <-closed, nil)
 	m.await("/goodbye")
-	equal(t, client.Close(), nil)
-	equal(t, settings.Value(), shop{2}) // The second Close has waited for the goroutine.
 }
 
 func TestTwoCallbacksMayCloseTheClientAtOnce(t *testing.T) {
-	m := newMember(t, `{"generation": 1, "ttlSeconds": 900}`)
+	m := newMember(t, granted)
 	client := connect(t, m.url)
-	_, err := client.Register(ctx, "stock", Instance{URL: "http://a"})
+	_, err := client.Register(ctx, "stock", Instance{URL: "http://a"}, noDrain)
 	equal(t, err, nil)
 	var entered sync.WaitGroup
 	entered.Add(2)
@@ -298,25 +200,6 @@ func TestTwoCallbacksMayCloseTheClientAtOnce(t *testing.T) {
 
 	equal(t, errors.Join(<-closed, <-closed), nil)
 	m.await("DELETE ")
-}
-
-func TestCloseGivesUpOnACallbackThatWaitsForItsCaller(t *testing.T) {
-	client := connect(t, newMember(t, release(1), release(2)).url)
-	client.callbackLimit = time.Millisecond
-	turn := make(chan struct{})
-	settings, err := Subscribe[shop](ctx, client, "shop/prod", OnChange(func(shop) error {
-		turn <- struct{}{}
-		<-turn
-		return nil
-	}))
-	equal(t, err, nil)
-	<-turn
-
-	err = settings.Close()
-
-	close(turn)
-	<-settings.worker.done
-	equal(t, fmt.Sprint(err), "concord: closed, but a callback is still running")
 }
 
 func TestATokenSourceThatHangsStallsNeitherPollsNorClose(t *testing.T) {
@@ -377,7 +260,7 @@ func TestAStringKeepsTheSpellingOfABoolean(t *testing.T) {
 	}
 	want := settings{Text: "True", Plain: "true", On: true, Any: false}
 	want.Group.List = []string{"FALSE"}
-	const answer = `{"id": "1-v", "version": "v",
+	const answer = `{"id": "1-v", "version": "v", "secrets": [],
 		"settings": {"TEXT": true, "plain": true, "on": true, "group": {"list": [false]}, "any": false},
 		"spellings": {"TEXT": "True", "on": "True", "group:list:0": "FALSE", "any": "False"}}`
 	client := connect(t, newMember(t, answer, answer).url)
@@ -387,10 +270,64 @@ func TestAStringKeepsTheSpellingOfABoolean(t *testing.T) {
 	equal(t, err, nil)
 	equal(t, got, want)
 
-	broken := serve(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
-	for _, from := range []*Client{client, connect(t, broken)} {
+	for _, from := range []*Client{client, connect(t, outage(t))} {
 		subscription, err := Subscribe[settings](ctx, from, "shop/prod", file)
 		equal(t, err, nil)
 		equal(t, subscription.Value(), want)
 	}
+}
+
+func TestCloseDoesNotWaitForACallbackAndNothingIsSavedAfterIt(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "shop.json")
+	client := connect(t, newMember(t, release(1), release(2)).url)
+	turn := make(chan struct{})
+	settings, err := Subscribe[shop](ctx, client, "shop/prod", WithCacheFile(path), OnChange(func(shop) error {
+		turn <- struct{}{}
+		<-turn
+		return nil
+	}))
+	equal(t, err, nil)
+	<-turn
+
+	equal(t, settings.Close(), nil)
+
+	close(turn)
+	eventually(t, func() bool { return !hasGoroutine("(*worker).repeat") })
+	saved, err := os.ReadFile(path)
+	equal(t, err, nil)
+	contains(t, string(saved), `"size":1`)
+}
+
+func TestWarningsGoToADefaultLoggerThatIsSetLater(t *testing.T) {
+	m := newMember(t, release(1))
+	settings, err := Subscribe[shop](ctx, connect(t, m.url), "shop/prod")
+	equal(t, err, nil)
+	var log bytes.Buffer
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(&log, nil)))
+
+	m.answers <- release(13)
+
+	m.await("rejected")
+	equal(t, settings.Close(), nil)
+	contains(t, log.String(), "level=WARN")
+}
+
+func TestTheProxyVariablesAreHonoured(t *testing.T) {
+	// net/http reads the variables once for each process, so the client runs in a new one.
+	if endpoint := os.Getenv("TEST_ENDPOINT"); endpoint != "" {
+		got, err := Get[shop](ctx, connect(t, endpoint), "shop/prod")
+		equal(t, err, nil)
+		equal(t, got, shop{5})
+		return
+	}
+	proxy := newMember(t, release(5))
+	endpoint := strings.Replace(outage(t), "127.0.0.1", "0.0.0.0", 1) // Go exempts loopback addresses from proxies.
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	child.Env = []string{"TEST_ENDPOINT=" + endpoint, "HTTP_PROXY=" + proxy.url, "GORACE=atexit_sleep_ms=0"}
+
+	if output, err := child.CombinedOutput(); err != nil {
+		t.Fatal(err, string(output))
+	}
+	proxy.await("POST " + endpoint + "/v1/apps/shop/prod/")
 }

@@ -13,12 +13,15 @@ var (
 	// ErrUnavailable means that no endpoint could answer. The same call may succeed later.
 	ErrUnavailable = errors.New("concord: no server answers")
 
-	// ErrRejected means that the settings are not valid, and that there are no last known good ones. The error wraps
-	// that of Validate, but leaves out its text, which may quote a secret.
+	// ErrRejected means that the settings are not valid, and that there are no last known good ones; or that no
+	// settings can fill their type. The error wraps that of Validate, but leaves out its text, which may quote a secret.
 	ErrRejected = errors.New("concord: the settings were rejected")
 
 	// ErrNoInstance means that a service has no healthy instance for a request.
 	ErrNoInstance = errors.New("concord: no healthy instance")
+
+	// ErrInvalidFlag means that a feature flag has invalid rules, or a filter that this client does not have.
+	ErrInvalidFlag = errors.New("concord: the flag cannot be evaluated")
 
 	// ErrClosed means that the client was closed.
 	ErrClosed = errors.New("concord: the client is closed")

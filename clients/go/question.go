@@ -22,20 +22,8 @@ type reply struct {
 	Reason   string `json:"reason,omitempty"`
 }
 
-func replyTo[T any](q *question) *reply {
-	if _, err := build[T](q.spelled(), nil); err != nil {
-		return &reply{ID: q.ID, Reason: reasonOf(err)}
-	}
-	return &reply{ID: q.ID, Accepted: true}
-}
-
-// validatorOf identifies the code that validates a T. The server asks one instance for each such text. It is empty
-// if a T accepts all settings.
+// validatorOf identifies the code that validates a T. The server asks one instance for each such text.
 func validatorOf[T any]() string {
-	switch any(new(T)).(type) {
-	case *any, *map[string]any:
-		return ""
-	}
 	return fmt.Sprintf("%08x%08x", programChecksum(), crc32.ChecksumIEEE([]byte(reflect.TypeFor[T]().String())))
 }
 

@@ -3,148 +3,205 @@ package concord
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
-	"net/http"
 	"net/url"
-	"os"
-	"strconv"
+	"slices"
 	"sync"
 	"time"
 )
 
-// Instance is an instance of a service. Only URL is needed to register one.
-type Instance struct {
-	URL         string            `json:"-"`            // SCHEME://HOST:PORT of its first endpoint
-	ID          string            `json:"id,omitempty"` // by default HOST-PORT
-	Environment string            `json:"environment,omitempty"`
-	Zone        string            `json:"zone,omitempty"` // by default CONCORD_ZONE
-	Version     string            `json:"version,omitempty"`
-	Weight      int               `json:"weight,omitempty"` // its share of the calls; 0 registers the server's default
-	Tags        []string          `json:"tags,omitempty"`
-	Metadata    map[string]string `json:"metadata,omitempty"`
-	TTL         time.Duration     `json:"-"` // for Register: how long it outlives a crash; by default 15 s
+// A RegisterOption configures [Client.Register].
+type RegisterOption func(*registerOptions)
+
+type registerOptions struct {
+	health    healthCheck
+	drainTime time.Duration
 }
 
-type endpoint struct {
-	Scheme string `json:"scheme"`
-	Host   string `json:"host"`
-	Port   int    `json:"port"`
+// WithHealthCheck makes the state of the instance follow a function, which runs before the registration and then
+// after each interval. If it returns an error, panics or takes more than 5 s, the instance is critical. The registry
+// shows the text of the error, so that must not have a secret.
+func WithHealthCheck(check func(context.Context) error) RegisterOption {
+	return func(o *registerOptions) { o.health.call = check }
 }
 
-type instanceEntry struct {
-	Instance
-	Endpoints  []endpoint `json:"endpoints"`
-	TTLSeconds int        `json:"ttlSeconds"`
+// WithHealthInterval sets the time between two health checks. The default is 5 s.
+func WithHealthInterval(interval time.Duration) RegisterOption {
+	return func(o *registerOptions) { o.health.interval = interval }
+}
+
+// WithDrainTime sets how long a drain gives callers to learn about it. The default is 5 s.
+func WithDrainTime(drainTime time.Duration) RegisterOption {
+	return func(o *registerOptions) { o.drainTime = drainTime }
 }
 
 // Registration keeps an instance registered. [Client.Register] makes one.
 type Registration struct {
-	worker *worker
+	lease      *lease
+	worker     *worker
+	log        logger
+	drainTime  time.Duration
+	stopChecks context.CancelFunc
+	changed    chan struct{} // wakes the worker
 
-	mu         sync.Mutex // lets deregister wait for the last step
-	transport  *transport
-	path       string
-	body       json.RawMessage
-	generation int64 // 0 while it is not registered
-	interval   time.Duration
-	due        time.Time
+	mu     sync.Mutex
+	status status
+
+	drainOnce sync.Once
+	drained   chan struct{}
+	drainErr  error // is set before drained is closed
 }
 
 // Register registers an instance, and renews it until Close. The context limits only the start. While no server
 // answers, it returns without an error, and registers the instance later.
-func (c *Client) Register(ctx context.Context, service string, instance Instance) (*Registration, error) {
-	address, err := endpointOf(instance.URL)
-	if err = errors.Join(err, c.checkOpen()); err != nil {
+func (c *Client) Register(
+	ctx context.Context, service string, instance Instance, options ...RegisterOption,
+) (*Registration, error) {
+	o := registerOptions{healthCheck{interval: 5 * time.Second, timeout: 5 * time.Second}, 5 * time.Second}
+	for _, option := range options {
+		option(&o)
+	}
+	if o.health.interval <= 0 {
+		return nil, errors.New("concord: the health interval must be positive")
+	}
+	first := status{state: cmp.Or(instance.State, StatePassing)}
+	id, body, err := c.describe(instance)
+	if err = errors.Join(err, first.state.check(), c.checkOpen()); err != nil {
 		return nil, err
 	}
-	id := cmp.Or(instance.ID, fmt.Sprintf("%s-%d", c.host, address.Port))
-	instance.ID, instance.Zone = "", cmp.Or(instance.Zone, os.Getenv("CONCORD_ZONE"))
-	seconds := int(math.Ceil(cmp.Or(instance.TTL, 15*time.Second).Seconds()))
-	r := &Registration{transport: c.transport, path: instancesPath(service) + "/" + url.PathEscape(id)}
-	if r.body, err = json.Marshal(instanceEntry{instance, []endpoint{address}, seconds}); err != nil {
+	if o.health.call != nil { // A sick instance must not get calls until its first check.
+		first = o.health.run(ctx)
+	}
+
+	checks, stopChecks := context.WithCancel(context.Background())
+	r := &Registration{
+		log:        c.log.with("service", service, "instance", id),
+		drainTime:  o.drainTime,
+		stopChecks: stopChecks,
+		changed:    make(chan struct{}, 1),
+		status:     first,
+		drained:    make(chan struct{}),
+	}
+	path := instancesPath(service) + "/" + url.PathEscape(id)
+	r.lease = &lease{transport: c.transport, path: path, body: body, status: r.currentStatus}
+	if err := r.start(ctx, c); err != nil {
+		stopChecks()
 		return nil, err
 	}
-	log := c.log.With("service", service, "instance", id)
-	if err := r.send(ctx); errors.Is(err, ErrUnavailable) {
-		log.Warn("concord: starting without the registration", "error", err)
-	} else if err != nil {
-		return nil, err
-	}
-	if r.worker, err = c.start(log, r.step, r.deregister); err != nil {
-		return nil, err
+	if o.health.call != nil {
+		go o.health.watch(checks, r.setStatus)
 	}
 	return r, nil
 }
 
-// Close deregisters the instance. If that fails, it expires.
-func (r *Registration) Close() error { return r.worker.close() }
-
-func (r *Registration) step(ctx context.Context) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !sleep(ctx, time.Until(r.due)) {
-		return ctx.Err()
+// describe fills in the defaults of an instance. The body shares no memory with the caller.
+func (c *Client) describe(instance Instance) (id string, _ registrationBody, _ error) {
+	endpoints, err := instance.allEndpoints()
+	if err != nil {
+		return "", registrationBody{}, err
 	}
-	if r.generation == 0 { // Close needs the answer, or the instance would stay until it expires.
-		ctx = context.WithoutCancel(ctx)
-	}
-	return r.send(ctx)
+	id = cmp.Or(instance.ID, fmt.Sprintf("%s-%d", c.host, endpoints[0].Port))
+	instance.ID, instance.Endpoints = "", slices.Clone(endpoints)
+	instance.Tags, instance.Metadata = slices.Clone(instance.Tags), maps.Clone(instance.Metadata)
+	instance.Zone, instance.Region = cmp.Or(instance.Zone, c.zone), cmp.Or(instance.Region, c.region)
+	seconds := int(math.Ceil(cmp.Or(instance.TTL, 15*time.Second).Seconds()))
+	return id, registrationBody{Instance: instance, TTLSeconds: seconds}, nil
 }
 
-// send registers the instance, or renews it.
-func (r *Registration) send(ctx context.Context) error {
-	request := call{method: http.MethodPut, path: r.path, body: r.body}
-	if r.generation != 0 {
-		// After a frozen member, there must be time left for another one.
-		timeout := min(r.interval, r.transport.timeout)
-		request = call{method: http.MethodPost, path: r.path + "/renew", query: r.query(), timeout: timeout}
-	}
-	var lease struct{ Generation, TTLSeconds int64 }
-	err := r.transport.do(ctx, request, &lease)
-	// A superseded instance does not take its id back while the newer process has it.
-	if r.generation != 0 && hasCode(err, "expired", "unknown_instance", "unknown_service") {
-		r.generation = 0
-		return nil
-	}
-	if err != nil {
+func (r *Registration) start(ctx context.Context, c *Client) error {
+	if err := r.lease.sync(ctx); errors.Is(err, ErrUnavailable) {
+		r.log().Warn("concord: starting without the registration", "error", err)
+	} else if err != nil {
 		return err
 	}
-	r.generation = cmp.Or(r.generation, lease.Generation)
-	r.interval = time.Duration(max(lease.TTLSeconds, 1)) * time.Second / 3
-	r.due = time.Now().Add(r.interval)
+	r.worker = &worker{log: r.log, step: r.step, drain: func() { <-r.beginDrain() }, finish: r.lease.deregister}
+	return c.start(r.worker)
+}
+
+// SetState reports the state of an instance that has no health check, with a note for people. It does not wait for
+// the server, and fails only for an unknown state. During a drain, it has no effect.
+func (r *Registration) SetState(state State, note string) error {
+	if err := state.check(); err != nil {
+		return err
+	}
+	r.setStatus(newStatus(state, note))
 	return nil
 }
 
-func (r *Registration) deregister() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.generation == 0 {
+// Drain tells callers to send no new calls, and waits for the drain time. Keep serving until it returns. The context
+// limits only the wait: a drain cannot be undone, and a later Drain or Close waits for the rest of its time.
+//
+// An error other than that of the context means that no server has confirmed the drain.
+func (r *Registration) Drain(ctx context.Context) error {
+	select {
+	case <-r.beginDrain():
+		return r.drainErr
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Close drains the instance, and then deregisters it. If that fails, it expires.
+func (r *Registration) Close() error { return r.worker.close() }
+
+// beginDrain returns a channel that is closed when the drain time is over.
+func (r *Registration) beginDrain() <-chan struct{} {
+	r.drainOnce.Do(func() {
+		r.stopChecks()
+		r.setStatus(status{state: stateDraining})
+		go func() {
+			defer close(r.drained)
+			r.drainErr = r.drain()
+		}()
+	})
+	return r.drained
+}
+
+func (r *Registration) drain() error {
+	if !r.lease.isRegistered() { // No caller knows it.
 		return nil
 	}
-	err := r.transport.do(context.Background(), call{method: http.MethodDelete, path: r.path, query: r.query()}, nil)
-	if hasCode(err, "expired", "unknown_instance", "unknown_service", "superseded") {
+	err := r.lease.sync(context.Background())
+	time.Sleep(r.drainTime)
+	if err != nil && r.lease.idleTime() > 0 { // The worker has got through meanwhile.
 		return nil
 	}
 	return err
 }
 
-func (r *Registration) query() url.Values {
-	return url.Values{"generation": {strconv.FormatInt(r.generation, 10)}}
+func (r *Registration) currentStatus() status {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.status
 }
 
-func instancesPath(service string) string {
-	return "services/" + url.PathEscape(service) + "/instances"
-}
-
-func endpointOf(text string) (endpoint, error) {
-	if u, err := url.Parse(text); err == nil && u.Scheme != "" && u.Hostname() != "" {
-		usual := map[string]string{"http": "80", "https": "443"}[u.Scheme]
-		if port, err := strconv.Atoi(cmp.Or(u.Port(), usual)); err == nil {
-			return endpoint{u.Scheme, u.Hostname(), port}, nil
-		}
+func (r *Registration) setStatus(next status) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.status == next || r.status.state == stateDraining {
+		return
 	}
-	return endpoint{}, errors.New("concord: write the URL of the instance as SCHEME://HOST:PORT")
+	r.status = next
+	select {
+	case r.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (r *Registration) step(ctx context.Context) error {
+	idle := time.NewTimer(r.lease.idleTime())
+	defer idle.Stop()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-r.changed:
+	case <-idle.C:
+	}
+	if !r.lease.isRegistered() { // Close needs the answer, or the instance would stay until it expires.
+		ctx = context.WithoutCancel(ctx)
+	}
+	return r.lease.sync(ctx)
 }

@@ -72,6 +72,7 @@ func newTransport(c config) (*transport, error) {
 		settings.NextProtos = nil // One frozen HTTP/2 connection would hold up all later requests.
 	}
 	t.http = &http.Transport{
+		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         (&net.Dialer{Timeout: t.timeout}).DialContext,
 		TLSClientConfig:     settings,
 		TLSHandshakeTimeout: t.timeout,

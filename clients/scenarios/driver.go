@@ -37,12 +37,17 @@ type driver struct {
 	client        *concord.Client
 	selection     []concord.SettingsOption
 	shop          *concord.Subscription[shop]
+	fakeShop      *concord.FakeSubscription[shop]
+	flags         *concord.Flags
+	fakeFlags     *concord.FakeFlags
+	served        *concord.Registration
 	found, called *concord.Discovery
 	opened        map[string]io.Closer
 
 	mu             sync.Mutex
 	changes, tries []int
 	isRepaired     bool
+	sickness       string
 }
 
 func (d *driver) onChange(s shop) error {
@@ -56,40 +61,126 @@ func (d *driver) onChange(s shop) error {
 	return nil
 }
 
-func labels(argument any) (options []concord.SettingsOption) {
-	for name, value := range argument.(map[string]any) {
-		options = append(options, concord.WithLabel(name, value.(string)))
+func (d *driver) checkHealth(context.Context) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.sickness != "" {
+		return errors.New(d.sickness)
+	}
+	return nil
+}
+
+// command has a name, and then its arguments.
+type command []json.RawMessage
+
+func argument[T any](c command, i int) (value T) {
+	if err := json.Unmarshal(c[i], &value); err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+func (c command) text(i int) string { return fmt.Sprint(argument[any](c, i)) }
+
+func (c command) labels(i int) (options []concord.SettingsOption) {
+	for name, value := range argument[map[string]string](c, i) {
+		options = append(options, concord.WithLabel(name, value))
 	}
 	return options
 }
 
-func (d *driver) run(ctx context.Context, command []any) (result any, err error) {
-	text := func(i int) string { return command[i].(string) }
-	switch text(0) {
+func (d *driver) run(ctx context.Context, c command) (any, error) {
+	switch c.text(0) {
+	case "get", "select", "subscribe", "plain", "change", "duration", "size", "changes", "tries", "repair":
+		return d.runSettings(ctx, c)
+	case "flags", "plain-flags", "switch", "evaluate":
+		return d.runFlags(ctx, c)
+	case "close":
+		return nil, d.opened[c.text(1)].Close()
+	default:
+		return d.runRegistry(ctx, c)
+	}
+}
+
+func (d *driver) runSettings(ctx context.Context, c command) (_ any, err error) {
+	switch c.text(0) {
 	case "get":
-		return concord.Get[map[string]any](ctx, d.client, text(1), labels(command[2])...)
+		return concord.Get[map[string]any](ctx, d.client, c.text(1), c.labels(2)...)
 	case "select":
-		var names []string
-		for _, name := range command[2].([]any) {
-			names = append(names, name.(string))
-		}
-		d.selection = append(labels(command[1]), concord.WithNames(names...))
+		d.selection = append(c.labels(1), concord.WithNames(argument[[]string](c, 2)...))
 	case "subscribe":
-		options := append(slices.Clone(d.selection), concord.OnChange(d.onChange), concord.WithCacheFile(os.Args[1]))
-		d.shop, err = concord.Subscribe[shop](ctx, d.client, text(1), options...)
+		options := append(slices.Clone(d.selection), concord.OnChange(d.onChange))
+		if len(os.Args) > 1 {
+			options = append(options, concord.WithCacheFile(os.Args[1]))
+		}
+		d.shop, err = concord.Subscribe[shop](ctx, d.client, c.text(1), options...)
 		d.opened["shop"] = d.shop
+	case "plain":
+		d.fakeShop, err = concord.NewFakeSubscription[shop](argument[map[string]any](c, 1), concord.OnChange(d.onChange))
+		if err == nil {
+			d.shop, d.opened["shop"] = d.fakeShop.Subscription, d.fakeShop
+		}
+	case "change":
+		err = d.fakeShop.Set(argument[map[string]any](c, 1))
+	case "duration":
+		fake, err := concord.NewFakeSubscription[struct{ Wait time.Duration }](map[string]any{"wait": c[1]})
+		if err != nil {
+			return nil, err
+		}
+		return fake.Value().Wait.Milliseconds(), nil
 	case "size":
 		return d.shop.Value().Size, nil
-	case "changes", "tries", "repair":
+	default:
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.isRepaired = d.isRepaired || text(0) == "repair"
-		return map[string]any{"changes": slices.Clone(d.changes), "tries": slices.Clone(d.tries)}[text(0)], nil
+		d.isRepaired = d.isRepaired || c.text(0) == "repair"
+		return map[string]any{"changes": slices.Clone(d.changes), "tries": slices.Clone(d.tries)}[c.text(0)], nil
+	}
+	return nil, err
+}
+
+func (d *driver) runFlags(ctx context.Context, c command) (_ any, err error) {
+	switch c.text(0) {
+	case "flags":
+		d.flags, err = d.client.Flags(ctx, c.text(1))
+	case "plain-flags":
+		d.fakeFlags = concord.NewFakeFlags(argument[map[string]bool](c, 1))
+		d.flags = d.fakeFlags.Flags
+	case "switch":
+		d.fakeFlags.Set(c.text(1), argument[bool](c, 2))
+	case "evaluate":
+		result, err := d.flags.Evaluate(c.text(1), concord.User{ID: c.text(2), Groups: argument[[]string](c, 3)})
+		if result.Variant == "" {
+			return []any{result.Enabled, nil}, err
+		}
+		return []any{result.Enabled, map[string]any{"name": result.Variant, "value": result.Value}}, err
+	}
+	return nil, err
+}
+
+func (d *driver) runRegistry(ctx context.Context, c command) (_ any, err error) {
+	switch c.text(0) {
 	case "register":
-		instance := concord.Instance{URL: "http://[::1]:81", Environment: text(2), TTL: 6 * time.Second}
-		d.opened[text(2)], err = d.client.Register(ctx, text(1), instance)
+		instance := concord.Instance{URL: "http://[::1]:81", Environment: c.text(2), TTL: 6 * time.Second}
+		d.opened[c.text(2)], err = d.client.Register(ctx, c.text(1), instance, concord.WithDrainTime(0))
+	case "serve":
+		instance := concord.Instance{URL: "http://127.0.0.1:" + c.text(3), Environment: c.text(2), TTL: 6 * time.Second}
+		options := []concord.RegisterOption{concord.WithDrainTime(argument[time.Duration](c, 4) * time.Second)}
+		if argument[bool](c, 5) {
+			options = append(options, concord.WithHealthCheck(d.checkHealth), concord.WithHealthInterval(time.Second/5))
+		}
+		d.served, err = d.client.Register(ctx, c.text(1), instance, options...)
+		d.opened["served"] = d.served
+	case "sick":
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.sickness = c.text(1)
+	case "state":
+		err = d.served.SetState(concord.State(c.text(1)), c.text(2))
+	case "drain":
+		err = d.served.Drain(ctx)
 	case "discover":
-		d.found, err = d.client.Discover(ctx, text(1), concord.Filter{Environment: text(2)})
+		d.found, err = d.client.Discover(ctx, c.text(1), concord.Filter{Environment: c.text(2)})
 	case "instances":
 		lines := []string{}
 		for _, one := range d.found.Instances() {
@@ -97,14 +188,26 @@ func (d *driver) run(ctx context.Context, command []any) (result any, err error)
 		}
 		slices.Sort(lines)
 		return lines, nil
+	case "pick":
+		return d.pick(argument[int](c, 1))
 	case "call":
-		return d.call(ctx, text(1), text(2), text(3))
-	case "close":
-		err = d.opened[text(1)].Close()
+		return d.call(ctx, c.text(1), c.text(2), c.text(3))
 	default:
-		err = fmt.Errorf("unknown command %s", text(0))
+		err = fmt.Errorf("unknown command %s", c.text(0))
 	}
 	return nil, err
+}
+
+func (d *driver) pick(count int) (map[string]int, error) {
+	times := map[string]int{}
+	for range count {
+		instance, err := d.found.Pick()
+		if err != nil {
+			return nil, err
+		}
+		times[instance.ID]++
+	}
+	return times, nil
 }
 
 func (d *driver) call(ctx context.Context, service, environment, path string) (answer string, err error) {
@@ -129,6 +232,8 @@ func code(err error) string {
 		return "unavailable"
 	case errors.Is(err, concord.ErrRejected):
 		return "rejected"
+	case errors.Is(err, concord.ErrInvalidFlag):
+		return "invalid_flag"
 	case errors.As(err, &refusal):
 		return refusal.Code
 	default:
@@ -149,11 +254,11 @@ func main() {
 	defer client.Close()
 	d := &driver{client: client, opened: map[string]io.Closer{}, changes: []int{}, tries: []int{}}
 	for input := json.NewDecoder(os.Stdin); input.More(); {
-		var command []any
-		if err := input.Decode(&command); err != nil {
+		var next command
+		if err := input.Decode(&next); err != nil {
 			log.Panic(err)
 		}
-		result, err := d.run(context.Background(), command)
+		result, err := d.run(context.Background(), next)
 		if err != nil {
 			log.Print(err)
 			result = map[string]string{"error": code(err)}
