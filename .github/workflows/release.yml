@@ -66,3 +66,18 @@ jobs:
         run: |
           gh release create "$GITHUB_REF_NAME" ./* --verify-tag --draft --title "Concord ${GITHUB_REF_NAME#v}" \
             --notes "[What is new]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)"
+
+  # `go get` finds the Go client by this tag. Go's proxies never forget a version, so it comes after a whole build.
+  tag-go:
+    needs: attach
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: |
+          git config user.name 'github-actions[bot]'
+          git config user.email '41898282+github-actions[bot]@users.noreply.github.com'
+          tag=$(eng/go-tag.sh "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "$GITHUB_REF_NAME")
+          git push origin "refs/tags/$tag"
