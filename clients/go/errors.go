@@ -14,7 +14,8 @@ var (
 	ErrUnavailable = errors.New("concord: no server answers")
 
 	// ErrRejected means that the settings are not valid, and that there are no last known good ones; or that no
-	// settings can fill their type. The error wraps that of Validate, but leaves out its text, which may quote a secret.
+	// settings can fill their type. The error wraps that of Validate, but leaves out its text, which may quote a
+	// secret.
 	ErrRejected = errors.New("concord: the settings were rejected")
 
 	// ErrNoInstance means that a service has no healthy instance for a request.

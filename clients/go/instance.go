@@ -24,7 +24,7 @@ type Instance struct {
 	Tags        []string          `json:"tags,omitempty"`
 	Metadata    map[string]string `json:"metadata,omitempty"`
 	State       State             `json:"state,omitempty"` // for Register: its first state; by default passing
-	TTL         time.Duration     `json:"-"`               // for Register: how long it outlives a crash; by default 15 s
+	TTL         time.Duration     `json:"-"`               // how long it outlives a crash; by default 15 s
 }
 
 // Endpoint returns the first endpoint that has this name, or else the first that has it as its scheme.

@@ -60,7 +60,8 @@ func TestTheseTypesRejectWrongValuesWithoutQuotingThem(t *testing.T) {
 	for _, key := range strings.Fields("url mode zone network ip mac sender pattern since level key corner climate") {
 		for _, value := range []string{`"(hunter2%:"`, `{"hunter2": 1}`} {
 			_, err := bound[standard](t, fmt.Sprintf(`{%q: %s}`, key, value))
-			if text := fmt.Sprint(err); !strings.HasPrefix(text, key+": must be ") || strings.Contains(text, "hunter2") {
+			text := fmt.Sprint(err)
+			if !strings.HasPrefix(text, key+": must be ") || strings.Contains(text, "hunter2") {
 				t.Errorf("%s = %s: %v", key, value, err)
 			}
 		}

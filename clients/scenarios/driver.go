@@ -116,7 +116,8 @@ func (d *driver) runSettings(ctx context.Context, c command) (_ any, err error) 
 		d.shop, err = concord.Subscribe[shop](ctx, d.client, c.text(1), options...)
 		d.opened["shop"] = d.shop
 	case "plain":
-		d.fakeShop, err = concord.NewFakeSubscription[shop](argument[map[string]any](c, 1), concord.OnChange(d.onChange))
+		values := argument[map[string]any](c, 1)
+		d.fakeShop, err = concord.NewFakeSubscription[shop](values, concord.OnChange(d.onChange))
 		if err == nil {
 			d.shop, d.opened["shop"] = d.fakeShop.Subscription, d.fakeShop
 		}
