@@ -78,6 +78,12 @@ public abstract class AskedTeam : IAsyncLifetime
 
     internal async Task ImportAsync(string scope, string applications)
     {
+        await DraftImportsAsync(scope, applications);
+        await Team.OkAsync("root", $"config publish {scope} -m m --emergency setup");
+    }
+
+    internal async Task DraftImportsAsync(string scope, string applications)
+    {
         var parts = scope.Split('/');
         var (status, body) = await Team.RestAsync(
             "root",
@@ -91,7 +97,6 @@ public abstract class AskedTeam : IAsyncLifetime
             """
         );
         Assert.True(status == System.Net.HttpStatusCode.OK, body);
-        await Team.OkAsync("root", $"config publish {scope} -m m --emergency setup");
     }
 
     /// <summary>What a command that succeeds says about the impact.</summary>

@@ -1,5 +1,11 @@
 using System.Text.Json.Nodes;
+using Concord.Configuration.Releases;
+using Concord.Configuration.Reviews;
+using Concord.Configuration.Storage;
+using Concord.Store;
 using Concord.Tests.Client;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Concord.Tests.Questions;
 
@@ -35,6 +41,42 @@ public sealed class QuestionRightsTests : AskedTeam
         await Team.OkAsync("max", "config rollback orders/prod --to 1 --dry-run");
 
         Assert.Empty(web.Questions);
+    }
+
+    [Fact]
+    public async Task An_approver_cannot_ask_about_their_own_files()
+    {
+        var directory = Directory.CreateTempSubdirectory("concord-questions-");
+        try
+        {
+            await Team.OkAsync("root", $"config export orders --to {directory}");
+            var file = Assert.Single(Directory.GetFiles(Path.Combine(directory.FullName, "orders", "prod")));
+            await File.WriteAllTextAsync(file, (await File.ReadAllTextAsync(file)).Replace("3", "10"));
+            var web = await StartAsync("orders/prod", "web");
+
+            var plan = await Team.RunAsync("max", $"plan {directory}");
+
+            Assert.Contains("because you cannot make this change take effect", plan.Out + plan.Error);
+            Assert.Empty(web.Questions);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public async Task A_publisher_can_ask_only_when_the_review_has_all_its_approvals()
+    {
+        await Team.OkAsync("root", "policy set */prod --approvals 2");
+        await StartAsync("orders/prod", "web");
+        await Team.OkAsync("pat", "config put orders/prod limit=10", "review request orders/prod -m m");
+
+        await Team.OkAsync("amy", "review approve 1");
+        Assert.Contains("you cannot make this change take effect", await ImpactAsync("pat", "review show 1"));
+
+        await Team.OkAsync("abe", "review approve 1");
+        Assert.Contains($"web: {Rejection}", await ImpactAsync("pat", "review show 1"));
     }
 
     [Fact]
@@ -76,6 +118,36 @@ public sealed class QuestionRightsTests : AskedTeam
         await Team.OkAsync("pat", "review publish 1");
 
         Assert.Equal("10", await Team.LimitAsync());
+    }
+
+    [Fact]
+    public async Task A_rejection_stops_a_scheduled_release_and_the_review_does_not_store_its_reason()
+    {
+        var tomorrow = DateTimeOffset.UtcNow.AddDays(1);
+        await StartAsync("orders/dev", "web");
+        await Team.OkAsync(
+            "pat",
+            "config put orders/dev limit=10",
+            $"config publish orders/dev -m m --at {tomorrow:O}"
+        );
+        using var scheduler = new ReviewScheduler(
+            Team.Service<IStore>(),
+            Team.Service<ConfigStore>(),
+            static _ => false,
+            new FakeTimeProvider(tomorrow.AddMinutes(1)),
+            NullLogger<ConfigReleases>.Instance
+        )
+        {
+            Pipeline = Team.Service<ChangePipeline>(),
+        };
+
+        await scheduler.PublishDueAsync(TestContext.Current.CancellationToken);
+
+        // Nobody is asked for an editor, so a reason could come only from the stored review.
+        var shown = await ImpactAsync("eve", "review show 1");
+        Assert.DoesNotContain(Rejection, shown);
+        Assert.Contains("It was not published. A running service would have rejected it.", shown);
+        await Team.ShowsAsync("root", "config get orders/dev limit", "1\n");
     }
 
     [Fact]
@@ -150,6 +222,23 @@ public sealed class QuestionRightsTests : AskedTeam
         Assert.Contains($"web: Not {Hidden} after {Hidden}, {Hidden}.", refused.Error);
 
         static string Password(JsonNode settings) => settings["password"]!.ToString();
+    }
+
+    [Fact]
+    public async Task A_reason_shows_no_secret_of_an_import_that_the_change_removes()
+    {
+        await Team.OkAsync(
+            "root",
+            "config put shared/dev password=swordfish --secret",
+            "config publish shared/dev -m m"
+        );
+        await ImportAsync("orders/dev", "shared");
+        await StartAsync("orders/dev", "web", validate: static settings =>
+            settings["password"] is null ? "The pool still uses swordfish." : null
+        );
+        await DraftImportsAsync("orders/dev", "");
+
+        await Team.RefusedAsync("root", "config publish orders/dev -m m", $"web: The pool still uses {Hidden}.");
     }
 
     private static string Hidden => Protocol.V1.SecretMask.Hidden;

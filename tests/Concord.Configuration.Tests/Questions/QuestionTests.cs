@@ -38,6 +38,15 @@ public sealed class QuestionTests : AskedTeam
     }
 
     [Fact]
+    public async Task The_confirmation_of_another_harm_does_not_cover_a_rejection()
+    {
+        await StartAsync("orders/dev", "web");
+        await Team.OkAsync("eve", "config put orders/dev limit=10");
+
+        await Team.RefusedAsync("pat", $"{Publish} --confirm others", "web: The limit is too high.");
+    }
+
+    [Fact]
     public async Task A_dry_run_has_the_answers_of_one_instance_of_each_version()
     {
         AskedPoller[] old = [await StartAsync("orders/dev", "old-1"), await StartAsync("orders/dev", "old-2")];
@@ -94,6 +103,16 @@ public sealed class QuestionTests : AskedTeam
     }
 
     [Fact]
+    public async Task An_instance_that_rejects_everything_hides_no_rejection_of_another()
+    {
+        await StartAsync("orders/dev", "a", validate: static _ => "This host has no certificate.");
+        await StartAsync("orders/dev", "b");
+        await Team.OkAsync("pat", "config put orders/dev limit=10");
+
+        await Team.RefusedAsync("pat", Publish, "b: The limit is too high.");
+    }
+
+    [Fact]
     public async Task A_frozen_instance_hides_no_rejection_of_another()
     {
         TimeLimit = TimeSpan.FromSeconds(6);
@@ -144,6 +163,19 @@ public sealed class QuestionTests : AskedTeam
     }
 
     [Fact]
+    public async Task A_rollback_asks_if_only_some_of_its_environments_get_their_previous_settings()
+    {
+        await Team.OkAsync("root", "config put stock/dev size=1", "config publish stock/dev -m m");
+        await Team.OkAsync("root", "config put orders/dev pool=1", Publish, "config put orders/dev pool=2", Publish);
+        await Team.OkAsync("root", "config put stock/dev size=2", "config publish stock/dev -m m");
+        await StartAsync("orders/dev", "web", validate: static settings =>
+            settings["pool"] is null ? "No pool." : null
+        );
+
+        await Team.RefusedAsync("pat", "config rollback orders/dev stock/dev --to 5 -m m", "web: No pool.");
+    }
+
+    [Fact]
     public async Task A_rollout_shows_a_rejection_and_starts()
     {
         await StartAsync("orders/dev", "web");
@@ -186,6 +218,24 @@ public sealed class QuestionTests : AskedTeam
         await Team.RefusedAsync("pat", Publish, "The limit is too high.");
 
         Assert.Equal(["2", "10"], web.Questions.Select(static one => one["settings"]!["limit"]!.ToString()));
+    }
+
+    [Fact]
+    public async Task An_import_that_changes_during_a_question_is_asked_about_again()
+    {
+        await Team.OkAsync("root", "config put shared/dev pool=9", "config publish shared/dev -m m");
+        await ImportAsync("orders/dev", "shared");
+        var web = await StartAsync("orders/dev", "web", validate: static settings =>
+            $"{settings["limit"]} of {settings["pool"]}" == "5 of 2" ? "The limit exceeds the pool." : null
+        );
+        await Team.OkAsync("pat", "config put orders/dev limit=5", "config put shared/dev pool=2");
+        web.BeforeAnswer = () =>
+        {
+            web.BeforeAnswer = static () => Task.CompletedTask;
+            return Team.OkAsync("sam", "config publish shared/dev -m m --confirm others --emergency now");
+        };
+
+        await Team.RefusedAsync("pat", Publish, "web: The limit exceeds the pool.");
     }
 
     [Fact]
