@@ -9,7 +9,7 @@
   <version>0.6.0</version>
 
   <name>Concord client</name>
-  <description>Live settings and service discovery from Concord</description>
+  <description>Live settings, feature flags and service discovery from Concord</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -25,7 +25,8 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <jackson.version>2.14.0</jackson.version>
+    <!-- Jackson 3 shares the annotations of Jackson 2, and fails with old ones. -->
+    <jackson.version>2.23.0</jackson.version>
     <junit.version>5.9.2</junit.version>
   </properties>
 

@@ -1,57 +1,34 @@
 package concord;
 
-import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.MapperFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.cfg.CoercionAction;
-import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
-import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
-import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
-import com.fasterxml.jackson.databind.introspect.VisibilityChecker;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Properties;
 import java.util.stream.Collectors;
 
 /** Makes an object of settings. No exception of Jackson leaves this class, because their messages quote values. */
-final class Binder {
-    private static final ObjectMapper MAPPER = JsonMapper.builder()
-            .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES, MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
-            .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-            .enable(DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, DeserializationFeature.ACCEPT_FLOAT_AS_INT)
-            .withCoercionConfigDefaults(all -> all.setCoercion(CoercionInputShape.EmptyString, CoercionAction.Fail))
-            .annotationIntrospector(new AllFields())
-            .addModule(Scalars.module())
-            .build();
+final class Binder<T> implements Decoder<T> {
+    private final Class<T> type;
+    private final Shape shape;
 
-    private Binder() {
+    /** Throws IllegalArgumentException if the type cannot be bound. */
+    Binder(Class<T> type) {
+        this.type = type;
+        shape = Shapes.of(type);
     }
 
-    /** Jackson would skip fields that are not public, and leave zeros. Those of records and of the JDK are closed. */
-    private static final class AllFields extends JacksonAnnotationIntrospector {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        public VisibilityChecker<?> findAutoDetectVisibility(AnnotatedClass type, VisibilityChecker<?> usual) {
-            boolean isClosed = type.getRawType().isRecord() || type.getRawType().getClassLoader() == null;
-            return super.findAutoDetectVisibility(type, isClosed ? usual : usual.withFieldVisibility(Visibility.ANY));
-        }
-    }
-
-    /** The subject names the release in a {@link RejectedException}. */
-    static <T> T bind(JsonNode settings, Class<T> type, String subject) {
+    @Override
+    public Decoded<T> decode(JsonNode settings, String subject) {
         if (type == Properties.class) {
-            return type.cast(Keys.properties(settings));
+            return new Decoded<>(type.cast(Keys.properties(settings)), null);
         }
+        var arrangement = new Arrangement(subject);
         try {
-            return MAPPER.readValue(Spellings.parser(settings, MAPPER), type);
+            T value = Mapper.read(arrangement.arrange(settings, shape), type);
+            return new Decoded<>(value, shape instanceof Shape.Group ? arrangement.usage() : null);
         } catch (JsonMappingException e) {
             throw rejection(e, subject);
         } catch (IOException e) {

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,22 +26,25 @@ import javax.net.ssl.SSLContext;
  * }</pre>
  *
  * <p>Settings bind to a record, a class, a {@link Map}, or flat {@link java.util.Properties} with Spring's keys. Keys
- * match in any letter case. Strings also bind to numbers, booleans and durations. A value of another type rejects the
- * release, and so does an exception from a constructor or a setter.
+ * match in any usual spelling. Strings also bind to numbers, booleans and times. A value of another type rejects the
+ * release, and so does an exception from a constructor or a setter. A type that cannot be bound at all is an
+ * {@link IllegalArgumentException}.
  *
  * <p>Calls that a server refuses throw {@link ConcordException}. The logger is named {@code concord}.
  */
 public final class ConcordClient implements AutoCloseable {
     private final Transport transport;
     private final String host;
-    private final String zone;
-    private final Map<AutoCloseable, Runnable> opened = new ConcurrentHashMap<>();
+    private final Location location;
+    private final Cache cache;
+    private final Map<Object, Runnable> opened = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    private ConcordClient(Transport transport, String host, String zone) {
+    private ConcordClient(Transport transport, String host, Location location, Cache cache) {
         this.transport = transport;
         this.host = host;
-        this.zone = zone;
+        this.location = location;
+        this.cache = cache;
     }
 
     /** {@return a client that the {@code CONCORD_} variables configure} It does not connect yet. */
@@ -77,9 +82,10 @@ public final class ConcordClient implements AutoCloseable {
      */
     public <T> T get(String scope, Class<T> type, Consumer<SettingsOptions<T>> configure) {
         SettingsOptions<T> options = configured(new SettingsOptions<>(scope), configure);
+        var binder = new Binder<>(type);
         JsonNode answer = transport.poll("POST", options.target().child("poll"), null, Duration.ZERO);
         answer.required("settings");
-        return options.accept(Snapshot.of(answer), type, false);
+        return options.check(Snapshot.of(answer), binder).value();
     }
 
     /**
@@ -107,8 +113,30 @@ public final class ConcordClient implements AutoCloseable {
      * @throws UnavailableException if no server answers, and there are no last known good settings
      */
     public <T> Subscription<T> subscribe(String scope, Class<T> type, Consumer<SettingsOptions<T>> configure) {
-        var subscription = new Subscription<>(this, type, configured(new SettingsOptions<>(scope), configure));
-        return own(subscription, subscription::close);
+        SettingsOptions<T> options = configured(new SettingsOptions<>(scope), configure);
+        return subscribe(options, new Binder<>(type), options.fingerprint(type));
+    }
+
+    /**
+     * Follows feature flags in a daemon thread.
+     *
+     * @param scope APPLICATION/ENVIRONMENT
+     * @return the flags
+     */
+    public Flags flags(String scope) {
+        return flags(scope, options -> { });
+    }
+
+    /**
+     * Follows feature flags in a daemon thread. While none are published, or if no server answers and none are saved,
+     * all flags are off.
+     *
+     * @param scope APPLICATION/ENVIRONMENT
+     * @param configure sets labels
+     * @return the flags
+     */
+    public Flags flags(String scope, Consumer<FlagsOptions> configure) {
+        return new Flags(subscribe(configured(new FlagsOptions(scope), configure).settings(), Flag::decode, null));
     }
 
     /**
@@ -120,7 +148,7 @@ public final class ConcordClient implements AutoCloseable {
      * @return the registration
      */
     public Registration register(String service, URI uri, Consumer<RegistrationOptions> configure) {
-        RegistrationOptions options = configured(new RegistrationOptions(uri, host, zone), configure);
+        RegistrationOptions options = configured(new RegistrationOptions(uri, host, location), configure);
         var registration = new Registration(this, service, options);
         return own(registration, registration::close);
     }
@@ -131,7 +159,7 @@ public final class ConcordClient implements AutoCloseable {
      * @param service the name of the service
      * @param configure sets the environment and other filters
      * @return the instances
-     * @throws UnavailableException if no server answers
+     * @throws UnavailableException if no server answers, and no list is saved
      */
     public Discovery discover(String service, Consumer<DiscoveryOptions> configure) {
         return discover(service, configured(new DiscoveryOptions(), configure));
@@ -152,11 +180,45 @@ public final class ConcordClient implements AutoCloseable {
         return new ServiceResolver(this, configured(new DiscoveryOptions(), configure));
     }
 
-    /** Closes all subscriptions, registrations and discoveries of this client. */
+    /**
+     * Lists the registered services.
+     *
+     * @param environment such as {@code prod}, or null for all
+     * @return their names
+     * @throws UnavailableException if no server answers
+     */
+    public List<String> services(String environment) {
+        requireOpen();
+        var names = new ArrayList<String>();
+        String after = null;
+        do {
+            Target list = Target.of("services").with("environment", environment).with("after", after);
+            JsonNode page = transport.send("GET", list, null);
+            page.required("services").forEach(service -> names.add(service.path("name").asText()));
+            after = page.path("next").textValue();
+        } while (after != null);
+        return List.copyOf(names);
+    }
+
+    /**
+     * Drains all registrations at once, and closes them. Then it closes everything else that this client has opened,
+     * with its threads and connections.
+     */
     @Override
-    public void close() {
+    public synchronized void close() {
+        boolean interrupted = Thread.interrupted(); // A shutdown often begins with an interrupt.
+        List<Registration> registrations = opened.keySet().stream()
+                .filter(Registration.class::isInstance)
+                .map(Registration.class::cast)
+                .toList();
+        registrations.forEach(Registration::beginDrain);
+        registrations.forEach(Registration::close); // Meanwhile, calls that arrive still need the rest.
         closed = true;
         opened.values().forEach(Runnable::run);
+        transport.close();
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     Transport transport() {
@@ -167,8 +229,24 @@ public final class ConcordClient implements AutoCloseable {
         return host;
     }
 
-    void forget(AutoCloseable resource) {
+    Location location() {
+        return location;
+    }
+
+    Cache cache() {
+        return cache;
+    }
+
+    void forget(Object resource) {
         opened.remove(resource);
+    }
+
+    private <T> Subscription<T> subscribe(SettingsOptions<T> options, Decoder<T> decoder, String validator) {
+        LastKnownGood file = options.lastKnownGood(cache);
+        var state = new SettingsState<>(options, decoder, file);
+        var poller = new Poller<>(this, options, state, validator);
+        poller.start(file.load());
+        return new Subscription<>(state, own(poller, poller::close));
     }
 
     private <O> O configured(O options, Consumer<O> configure) {
@@ -177,7 +255,7 @@ public final class ConcordClient implements AutoCloseable {
         return options;
     }
 
-    private <R extends AutoCloseable> R own(R resource, Runnable close) {
+    private <R> R own(R resource, Runnable close) {
         opened.put(resource, close);
         if (closed) { // While the resource was starting.
             close.run();
@@ -245,6 +323,48 @@ public final class ConcordClient implements AutoCloseable {
         }
 
         /**
+         * Reads the token from a file, again for each request.
+         *
+         * @param file takes the place of the credentials in the variables
+         * @return this builder
+         */
+        public Builder tokenFile(Path file) {
+            return withoutCredentials().set("CONCORD_TOKEN_FILE", file);
+        }
+
+        /**
+         * Signs in with a password.
+         *
+         * @param name takes the place of the credentials in the variables
+         * @param password the user's password
+         * @return this builder
+         */
+        public Builder user(String name, String password) {
+            return withoutCredentials().set("CONCORD_USER", name).set("CONCORD_PASSWORD", password);
+        }
+
+        /**
+         * Trusts only the authorities in a PEM file.
+         *
+         * @param file by default {@code CONCORD_CACERT}
+         * @return this builder
+         */
+        public Builder caCertificate(Path file) {
+            return set("CONCORD_CACERT", file);
+        }
+
+        /**
+         * Shows the servers a certificate.
+         *
+         * @param certificate a PEM file, by default {@code CONCORD_CERT}
+         * @param key an unencrypted PEM file, by default {@code CONCORD_KEY}
+         * @return this builder
+         */
+        public Builder clientCertificate(Path certificate, Path key) {
+            return set("CONCORD_CERT", certificate).set("CONCORD_KEY", key);
+        }
+
+        /**
          * Sets TLS. The default is made from {@code CONCORD_CACERT}, {@code CONCORD_CERT} and {@code CONCORD_KEY}.
          *
          * @param sslContext has the trusted authorities and the client's certificate
@@ -277,12 +397,75 @@ public final class ConcordClient implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Says where this process runs, for routing rules and its registrations.
+         *
+         * @param zone by default {@code CONCORD_ZONE}
+         * @return this builder
+         */
+        public Builder zone(String zone) {
+            return set("CONCORD_ZONE", zone);
+        }
+
+        /**
+         * Says where this process runs, for routing rules and its registrations.
+         *
+         * @param region by default {@code CONCORD_REGION}
+         * @return this builder
+         */
+        public Builder region(String region) {
+            return set("CONCORD_REGION", region);
+        }
+
+        /**
+         * Sets where settings, flags and instances are saved for a start during an outage.
+         *
+         * @param directory by default {@code CONCORD_CACHE_DIR}, or one in {@code ~/.local/share/concord}
+         * @return this builder
+         */
+        public Builder cacheDirectory(Path directory) {
+            return set("CONCORD_CACHE_DIR", directory.toAbsolutePath());
+        }
+
+        /**
+         * Switches the cache directory off, as {@code CONCORD_CACHE_DIR=off} does.
+         *
+         * @return this builder
+         */
+        public Builder withoutCache() {
+            return set("CONCORD_CACHE_DIR", Cache.OFF);
+        }
+
+        /**
+         * Says whether settings with secrets are saved too, unencrypted.
+         *
+         * @param saves by default {@code CONCORD_CACHE_SECRETS}, or false
+         * @return this builder
+         */
+        public Builder cacheSecrets(boolean saves) {
+            return set("CONCORD_CACHE_SECRETS", saves);
+        }
+
         /** {@return the client} It does not connect yet. */
         public ConcordClient build() {
             Supplier<String> tokens = token;
-            SSLContext tls = sslContext == null ? Credentials.tls(variables) : sslContext;
-            var transport = new Transport(endpoints, () -> Credentials.authorization(tokens, variables), tls, timeout);
-            return new ConcordClient(transport, host == null ? machine() : host, variables.get("CONCORD_ZONE"));
+            Map<String, String> chosen = Map.copyOf(variables);
+            SSLContext tls = sslContext == null ? Credentials.tls(chosen) : sslContext;
+            var transport = new Transport(endpoints, () -> Credentials.authorization(tokens, chosen), tls, timeout);
+            var location = new Location(chosen.get("CONCORD_ZONE"), chosen.get("CONCORD_REGION"));
+            var cache = new Cache(chosen, transport.endpoints());
+            return new ConcordClient(transport, host == null ? machine() : host, location, cache);
+        }
+
+        private Builder set(String variable, Object value) {
+            variables.put(variable, value.toString());
+            return this;
+        }
+
+        private Builder withoutCredentials() {
+            token = null;
+            variables.keySet().removeAll(List.of("CONCORD_TOKEN", "CONCORD_TOKEN_FILE", "CONCORD_USER"));
+            return this;
         }
 
         private String machine() {

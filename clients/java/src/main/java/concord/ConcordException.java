@@ -12,6 +12,12 @@ public class ConcordException extends RuntimeException {
         this.code = code;
     }
 
+    /** Also keeps the thread's flag set. */
+    static ConcordException interrupted(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new ConcordException("interrupted", "The thread was interrupted.", cause);
+    }
+
     /** {@return a stable word for the failure, such as {@code permission_denied}} */
     public String code() {
         return code;

@@ -40,7 +40,7 @@ final class Credentials {
             try {
                 token = Files.readString(Path.of(variables.get("CONCORD_TOKEN_FILE"))).replace("\uFEFF", "");
             } catch (IOException e) {
-                throw new ConcordException("no_token", "Cannot read the file in CONCORD_TOKEN_FILE: " + e, e);
+                throw new ConcordException("no_token", "Cannot read the token file (CONCORD_TOKEN_FILE): " + e, e);
             }
         }
         if (token != null && !token.isBlank()) {
@@ -72,7 +72,8 @@ final class Credentials {
                     null);
             return context;
         } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalArgumentException("Check CONCORD_CACERT, CONCORD_CERT and CONCORD_KEY: " + e, e);
+            throw new IllegalArgumentException(
+                    "Check the PEM files (CONCORD_CACERT, CONCORD_CERT and CONCORD_KEY): " + e, e);
         }
     }
 

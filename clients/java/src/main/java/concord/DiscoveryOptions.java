@@ -44,9 +44,13 @@ public final class DiscoveryOptions {
         return this;
     }
 
-    Target target(String service) {
+    /** The server applies the routing rules for the caller, and returns the result as weights. */
+    Target target(String service, Location caller) {
         return Target.of("services", service, "instances")
                 .with("healthy", true)
+                .with("routed", true)
+                .with("callerZone", caller.zone())
+                .with("callerRegion", caller.region())
                 .with("environment", environment)
                 .with("zone", zone)
                 .withEach("tag", tags);

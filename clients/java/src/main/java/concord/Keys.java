@@ -1,7 +1,6 @@
 package concord;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,65 +8,65 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.TreeSet;
 
-/** Flat forms of nested settings. */
+/** The spellings of keys, and flat forms of nested settings. The server writes a key as {@code db:hosts:0}. */
 final class Keys {
-    private static final int MAX_CHANGED_CHARACTERS = 65_536; // The server reads no more.
-
     private Keys() {
     }
 
-    /** The keys whose values differ, in the server's spelling: {@code db:hosts:0}. */
+    /** Whether two names are equal without their letter case, hyphens and underscores. */
+    static boolean match(String one, String other) {
+        return one.replace("-", "").replace("_", "").equalsIgnoreCase(other.replace("-", "").replace("_", ""));
+    }
+
+    static String join(String parent, String name) {
+        return parent.isEmpty() ? name : parent + ":" + name;
+    }
+
+    /** The keys whose values differ. */
     static List<String> changed(JsonNode before, JsonNode after) {
-        var old = new HashMap<String, JsonNode>();
-        var current = new HashMap<String, JsonNode>();
-        flatten(before, "", old);
-        flatten(after, "", current);
+        Map<String, JsonNode> old = leaves("", before);
+        Map<String, JsonNode> current = leaves("", after);
         var keys = new TreeSet<>(old.keySet());
         keys.addAll(current.keySet());
-        var changed = new ArrayList<String>();
-        int characters = 0;
-        for (String key : keys) {
-            if (!Objects.equals(old.get(key), current.get(key))) {
-                characters += key.length() + 1;
-                if (characters <= MAX_CHANGED_CHARACTERS) {
-                    changed.add(key);
-                }
-            }
-        }
-        return changed;
+        return keys.stream().filter(key -> !Objects.equals(old.get(key), current.get(key))).toList();
+    }
+
+    /** The plain values and the empty containers at or below a key. */
+    static Map<String, JsonNode> leaves(String key, JsonNode node) {
+        var leaves = new HashMap<String, JsonNode>();
+        visit(node, key, "", (leaf, property, value) -> leaves.put(leaf, value));
+        return leaves;
     }
 
     /** Spring's spelling: {@code db.hosts[0]}. As in Spring, null and an empty list are the empty string. */
     static Properties properties(JsonNode settings) {
         var properties = new Properties();
-        settings.fields().forEachRemaining(one -> put(one.getValue(), one.getKey().replace(':', '.'), properties));
+        visit(settings, "", "", (key, name, value) -> properties.put(name, value.isNull() ? "" : value.asText()));
         return properties;
     }
 
-    private static void put(JsonNode node, String key, Properties properties) {
-        if (node.isEmpty()) {
-            properties.setProperty(key, node.isNull() ? "" : node.asText());
-        } else if (node.isArray()) {
-            for (int i = 0; i < node.size(); i++) {
-                put(node.get(i), key + "[" + i + "]", properties);
-            }
-        } else {
-            node.fields().forEachRemaining(field -> {
-                String name = field.getKey();
-                put(field.getValue(), key + (name.startsWith("[") ? name : "." + name.replace(':', '.')), properties);
-            });
+    /** The server's key for each name in {@link #properties}. */
+    static Map<String, String> byProperty(JsonNode settings) {
+        var keys = new HashMap<String, String>();
+        visit(settings, "", "", (key, name, value) -> keys.put(name, key));
+        return Map.copyOf(keys);
+    }
+
+    private static void visit(JsonNode node, String key, String property, Visitor visitor) {
+        if (node.isEmpty() && !key.isEmpty()) {
+            visitor.leaf(key, property, node);
+        }
+        for (int i = 0; node.isArray() && i < node.size(); i++) {
+            visit(node.get(i), key + ":" + i, property + "[" + i + "]", visitor);
+        }
+        for (var field : Json.fields(node)) {
+            String name = field.getKey();
+            String suffix = name.startsWith("[") ? name : (key.isEmpty() ? "" : ".") + name.replace(':', '.');
+            visit(field.getValue(), join(key, name), property + suffix, visitor);
         }
     }
 
-    private static void flatten(JsonNode node, String prefix, Map<String, JsonNode> values) {
-        if (node.isArray()) {
-            for (int i = 0; i < node.size(); i++) {
-                flatten(node.get(i), prefix + i + ":", values);
-            }
-        } else if (node.isObject()) {
-            node.fields().forEachRemaining(field -> flatten(field.getValue(), prefix + field.getKey() + ":", values));
-        } else {
-            values.put(prefix.substring(0, prefix.length() - 1), node);
-        }
+    private interface Visitor {
+        void leaf(String key, String property, JsonNode value);
     }
 }

@@ -1,79 +1,86 @@
 package concord;
 
-import static java.lang.System.Logger.Level.WARNING;
-
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
-import java.util.Set;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
-/** Keeps an instance registered until it is closed. {@link ConcordClient#register} makes one. */
+/** Keeps an instance registered until it is closed. It is thread-safe. {@link ConcordClient#register} makes one. */
 public final class Registration implements AutoCloseable {
-    /** A superseded instance is not among them: it does not take its id back while the newer process has it. */
-    private static final Set<String> GONE = Set.of("expired", "unknown_instance", "unknown_service");
-
     private final ConcordClient client;
-    private final String name;
-    private final Target target;
-    private final JsonNode body;
-    private final Worker worker;
-    private volatile long generation;
-    private Duration interval;
-    private boolean isFresh;
+    private final Duration drainTime;
+    private final Lease lease;
+    private final Optional<Worker> checker;
+    private boolean isDraining;
+    private long drainEnd;
 
     Registration(ConcordClient client, String service, RegistrationOptions options) {
         this.client = client;
-        name = "registration in " + service;
-        target = options.target(service);
-        body = options.body();
-        worker = new Worker(name, this::keep);
-        try {
-            register();
-        } catch (UnavailableException e) {
-            Worker.LOG.log(WARNING, "{0}: starting without it: {1}", name, e.getMessage());
-        }
-        worker.start();
+        drainTime = options.drainTime();
+        Optional<HealthCheck> check = options.healthCheck();
+        Health health = check.map(Registration::first).orElse(options.health());
+        lease = new Lease(client.transport(), service, options, health);
+        Duration interval = options.healthInterval();
+        checker = check.map(one -> new Worker("health of " + service, () -> {
+            TimeUnit.NANOSECONDS.sleep(interval.toNanos());
+            lease.report(one.run());
+        }));
+        checker.ifPresent(Worker::start);
     }
 
-    /** Deregisters the instance. If that fails, it expires. */
+    /**
+     * Sets the state, which is sent in the background. It lasts until the next report or health check, also through an
+     * outage. It does not end a drain.
+     *
+     * @param health the new state
+     */
+    public void report(Health health) {
+        lease.report(health);
+    }
+
+    /**
+     * Tells callers to send no more calls, and returns after the {@linkplain RegistrationOptions#drainTime drain time}.
+     * Call it while your server still answers. A later drain or {@link #close} does not wait again.
+     */
+    public void drain() {
+        boolean interrupted = Thread.interrupted(); // A shutdown often begins with an interrupt.
+        try {
+            TimeUnit.NANOSECONDS.sleep(beginDrain() - System.nanoTime());
+        } catch (InterruptedException e) {
+            interrupted = true;
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Drains the instance, and then deregisters it. If no server answers, it expires. */
     @Override
     public void close() {
+        drain();
+        synchronized (this) { // A second caller waits too, or else it might end the process too early.
+            checker.ifPresent(worker -> worker.stop(() -> { }));
+            lease.end();
+        }
         client.forget(this);
-        worker.stop(() -> {
-            if (generation != 0) {
-                client.transport().send("DELETE", target.with("generation", generation), null);
-            }
-        });
     }
 
-    private void register() {
-        JsonNode answer = client.transport().send("PUT", target, body);
-        generation = answer.required("generation").asLong();
-        renewed(answer);
-    }
-
-    private void renewed(JsonNode answer) {
-        interval = Duration.ofSeconds(answer.required("ttlSeconds").asLong()).dividedBy(3);
-        isFresh = true;
-    }
-
-    private void keep() throws InterruptedException {
-        if (isFresh) {
-            isFresh = false;
-            Thread.sleep(interval.toMillis());
+    /** Returns the {@link System#nanoTime} at which the drain is over. */
+    synchronized long beginDrain() {
+        if (!isDraining) {
+            isDraining = true;
+            boolean hasCallers = lease.drain();
+            drainEnd = System.nanoTime() + (hasCallers ? drainTime.toNanos() : 0);
         }
-        if (generation == 0) {
-            worker.shielded(this::register); // Otherwise close() could miss the generation that it must end.
-            return;
-        }
+        return drainEnd;
+    }
+
+    /** A sick instance must get no calls before its first check. */
+    private static Health first(HealthCheck check) {
         try {
-            // After a frozen member, there must be time left for another one.
-            Target renewal = target.child("renew").with("generation", generation);
-            renewed(client.transport().send("POST", renewal, null, interval));
-        } catch (ConcordException e) {
-            if (!GONE.contains(e.code())) {
-                throw e;
-            }
-            generation = 0;
+            return check.run();
+        } catch (InterruptedException e) {
+            throw ConcordException.interrupted(e);
         }
     }
 }

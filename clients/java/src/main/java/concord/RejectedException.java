@@ -22,6 +22,10 @@ public final class RejectedException extends ConcordException {
     }
 
     String reason() {
+        return cut(reason);
+    }
+
+    static String cut(String reason) {
         return reason.substring(0, Math.min(reason.length(), MAX_REASON));
     }
 }

@@ -27,7 +27,7 @@ public final class ServiceResolver {
      *
      * @param uri has a service as its host. {@code http} also takes an https endpoint, but not the other way round.
      * @return the same path and query at the instance
-     * @throws UnavailableException if the service has no such instance, or no server answers its first call
+     * @throws UnavailableException if the service has no such instance, or none are saved and no server answers
      */
     public URI resolve(URI uri) {
         String service = uri.getRawAuthority();
@@ -47,21 +47,15 @@ public final class ServiceResolver {
     }
 
     static URI choose(List<Instance> instances, URI uri, RandomGenerator random) {
-        URI chosen = null;
-        long total = 0;
-        for (Instance instance : instances) {
-            URI endpoint = endpoint(instance, uri.getScheme());
-            if (endpoint != null && instance.weight() > 0) {
-                total += instance.weight();
-                if (random.nextLong(total) < instance.weight()) {
-                    chosen = endpoint;
-                }
-            }
-        }
-        if (chosen == null) {
-            throw new UnavailableException(
-                    uri.getAuthority() + " has no healthy instance with an endpoint for " + uri.getScheme() + ".");
-        }
+        String scheme = uri.getScheme();
+        List<Instance> offering = instances.stream().filter(one -> endpoint(one, scheme) != null).toList();
+        // java.net.http refuses a host with an underscore, but other HTTP clients can call it.
+        List<Instance> callable = offering.stream().filter(one -> endpoint(one, scheme).getHost() != null).toList();
+        URI chosen = Instance.pick(callable, random)
+                .or(() -> Instance.pick(offering, random))
+                .map(instance -> endpoint(instance, scheme))
+                .orElseThrow(() -> new UnavailableException(
+                        uri.getAuthority() + " has no healthy instance with an endpoint for " + scheme + "."));
         return URI.create(chosen + uri.getRawPath() + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery()));
     }
 

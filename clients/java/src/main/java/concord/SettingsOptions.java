@@ -1,11 +1,15 @@
 package concord;
 
+import concord.Decoder.Decoded;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Which settings to read, and what to do with them.
@@ -19,8 +23,10 @@ public final class SettingsOptions<T> {
     private final Map<String, String> labels = new TreeMap<>();
     private List<String> names = List.of();
     private Consumer<? super T> validator = NOTHING;
-    private Consumer<? super T> listener = NOTHING;
+    private BiConsumer<Release, ? super T> listener = (release, value) -> { };
     private Path cacheFile;
+    private T fallback;
+    private boolean isProvisional;
 
     SettingsOptions(String scope) {
         if (!scope.matches("[^/]+/[^/]+")) {
@@ -72,19 +78,61 @@ public final class SettingsOptions<T> {
      * @return these options
      */
     public SettingsOptions<T> onChange(Consumer<? super T> listener) {
+        Objects.requireNonNull(listener);
+        return onRelease((release, value) -> listener.accept(value));
+    }
+
+    /**
+     * Takes the place of {@link #onChange}, for a listener that also needs the release.
+     *
+     * @param listener throws to reject the release
+     * @return these options
+     */
+    public SettingsOptions<T> onRelease(BiConsumer<Release, ? super T> listener) {
         this.listener = Objects.requireNonNull(listener);
         return this;
     }
 
     /**
-     * Keeps the last known good settings of a subscription, for a start without servers or with an invalid release.
+     * Keeps the last known good settings in this file, instead of the client's cache directory.
      *
-     * @param file holds secrets unencrypted, with mode 0600
+     * @param file gets the mode 0600
      * @return these options
      */
     public SettingsOptions<T> cacheFile(Path file) {
         cacheFile = Objects.requireNonNull(file);
         return this;
+    }
+
+    /**
+     * Lets a subscription start with this value if nothing is published yet, or if no server answers and no settings
+     * are saved. The first release then arrives as a change.
+     *
+     * @param value is not validated
+     * @return these options
+     */
+    public SettingsOptions<T> orElse(T value) {
+        fallback = Objects.requireNonNull(value);
+        return this;
+    }
+
+    /**
+     * Neither saves settings nor reports them as applied until {@link Subscription#confirm}. It is for a framework that
+     * knows only at the end of its start whether they work.
+     *
+     * @return these options
+     */
+    public SettingsOptions<T> provisional() {
+        isProvisional = true;
+        return this;
+    }
+
+    Optional<T> fallback() {
+        return Optional.ofNullable(fallback);
+    }
+
+    boolean isProvisional() {
+        return isProvisional;
     }
 
     String scope() {
@@ -99,10 +147,10 @@ public final class SettingsOptions<T> {
                 .with("values", "typed");
     }
 
-    /** Returns null without a file. */
-    CacheFile cache() {
+    LastKnownGood lastKnownGood(Cache cache) {
         String view = scope + "/" + String.join("+", names) + "@" + String.join(",", pairs());
-        return cacheFile == null ? null : new CacheFile(cacheFile, view);
+        var file = cacheFile == null ? cache.file(view, view) : Optional.of(cache.file(cacheFile, view));
+        return new LastKnownGood(scope, file, cache.savesSecrets());
     }
 
     /** Identifies the code that validates. It is null for a type such as Map without a validator, which accepts all. */
@@ -114,15 +162,27 @@ public final class SettingsOptions<T> {
     }
 
     /** Binds and validates. */
-    T accept(Snapshot snapshot, Class<T> type, boolean isChange) {
+    Decoded<T> check(Snapshot snapshot, Decoder<T> decoder) {
+        return rejecting(snapshot, subject -> {
+            Decoded<T> decoded = decoder.decode(snapshot.spelled(), subject);
+            validator.accept(decoded.value());
+            return decoded;
+        });
+    }
+
+    /** Calls the listener. */
+    void announce(Release release, T value) {
+        rejecting(release.snapshot(), subject -> {
+            listener.accept(release, value);
+            return null;
+        });
+    }
+
+    /** Turns whatever the application's code throws into a {@link RejectedException}. */
+    private <R> R rejecting(Snapshot snapshot, Function<String, R> work) {
         String subject = "Release " + snapshot.release() + " of " + scope;
         try {
-            T value = Binder.bind(snapshot.spelled(), type, subject);
-            validator.accept(value);
-            if (isChange) {
-                listener.accept(value);
-            }
-            return value;
+            return work.apply(subject);
         } catch (RejectedException e) {
             throw e;
         } catch (Exception | Error e) { // An Error would otherwise end the thread, and no release would follow.

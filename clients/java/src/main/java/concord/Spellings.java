@@ -4,11 +4,13 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.ObjectCodec;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.databind.node.TreeTraversingParser;
+import java.math.BigDecimal;
 
-/** Values such as {@code True} in a format without types. A String gets this text, and an Object gets a Boolean. */
+/** Values such as {@code True} and {@code 1234e56}. A String gets this text, and an Object the boolean or number. */
 final class Spellings {
     private Spellings() {
     }
@@ -18,14 +20,25 @@ final class Spellings {
         return spellings.isEmpty() ? settings : group(settings, "", spellings);
     }
 
-    /** Jackson's own parser gives each boolean the text of its token. */
+    /** Jackson's own parser gives booleans and numbers their canonical text. */
     static JsonParser parser(JsonNode settings, ObjectCodec codec) {
         return new TreeTraversingParser(settings, codec) {
             @Override
             public String getText() {
-                return currentToken() != null && currentToken().isBoolean() ? currentNode().asText() : super.getText();
+                JsonToken token = currentToken();
+                boolean isSpelled = token != null && (token.isBoolean() || token.isNumeric());
+                return isSpelled ? currentNode().asText() : super.getText();
             }
         };
+    }
+
+    /** A number of JSON that keeps its text. */
+    static JsonNode number(String text) {
+        try {
+            return new SpelledNumber(text);
+        } catch (NumberFormatException e) { // The exponent is too large, as in the commit 12e345678901.
+            return new TextNode(text);
+        }
     }
 
     private static JsonNode group(JsonNode node, String prefix, JsonNode spellings) {
@@ -44,19 +57,35 @@ final class Spellings {
             node.forEach(element -> copy.add(spell(element, key + ":" + copy.size(), spellings)));
             return copy;
         }
-        return node.isBoolean() && spellings.has(key) ? new Spelled(spellings.get(key).asText()) : node;
+        return node.isBoolean() && spellings.has(key) ? new SpelledBoolean(spellings.get(key).asText()) : node;
     }
 
-    private static final class Spelled extends TextNode {
+    private static final class SpelledBoolean extends TextNode {
         private static final long serialVersionUID = 1;
 
-        Spelled(String text) {
+        SpelledBoolean(String text) {
             super(text);
         }
 
         @Override
         public JsonToken asToken() {
             return Boolean.parseBoolean(asText().strip()) ? JsonToken.VALUE_TRUE : JsonToken.VALUE_FALSE;
+        }
+    }
+
+    private static final class SpelledNumber extends DecimalNode {
+        private static final long serialVersionUID = 1;
+
+        private final String text;
+
+        SpelledNumber(String text) {
+            super(new BigDecimal(text));
+            this.text = text;
+        }
+
+        @Override
+        public String asText() {
+            return text;
         }
     }
 }

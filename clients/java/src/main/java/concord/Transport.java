@@ -4,17 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodySubscriber;
-import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
@@ -23,17 +19,23 @@ final class Transport {
     private final List<String> endpoints;
     private final Supplier<String> authorization;
     private final Duration timeout;
-    private final HttpClient http;
+    private final Connections connections;
     private volatile int preferred;
 
     Transport(List<String> endpoints, Supplier<String> authorization, SSLContext tls, Duration timeout) {
         this.endpoints = endpoints.stream().map(text -> endpoint(text.strip(), tls != null)).toList();
         this.authorization = authorization;
         this.timeout = timeout;
-        // With HTTP/2, requests would keep going to a dead connection after one of them has timed out.
-        var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(timeout);
-        http = (tls == null ? builder : builder.sslContext(tls)).build();
+        connections = new Connections(tls, timeout);
         preferred = ThreadLocalRandom.current().nextInt(endpoints.size()); // Spreads a fleet over the members.
+    }
+
+    List<String> endpoints() {
+        return endpoints;
+    }
+
+    void close() {
+        connections.close();
     }
 
     /** The server may hold the request for the given time. */
@@ -49,8 +51,7 @@ final class Transport {
     JsonNode send(String method, Target target, JsonNode body, Duration limit) {
         var request = HttpRequest.newBuilder()
                 .method(method, body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body.toString()))
-                .headers("User-Agent", "concord-java", "Content-Type", "application/json")
-                .timeout(limit);
+                .headers("User-Agent", "concord-java", "Content-Type", "application/json");
         String credentials = authorization.get();
         if (credentials != null) {
             request.header("Authorization", credentials);
@@ -63,7 +64,7 @@ final class Transport {
             int index = (first + offset) % endpoints.size();
             request.uri(URI.create(endpoints.get(index) + target.path() + target.query()));
             try {
-                HttpResponse<byte[]> response = http.send(request.build(), head -> bodyWithin(timeout));
+                HttpResponse<byte[]> response = connections.send(request.build(), limit);
                 JsonNode answer = read(response);
                 if (response.headers().firstValue("Concord-Stale").isEmpty()) {
                     preferred = index;
@@ -73,21 +74,13 @@ final class Transport {
             } catch (IOException e) {
                 failures.add(endpoints.get(index) + ": " + (e.getMessage() == null ? e : e.getMessage()));
             } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new ConcordException("interrupted", "The thread was interrupted.", e);
+                throw ConcordException.interrupted(e);
             }
         }
         if (stale != null) {
             return stale; // The answer of a member without a leader is better than none.
         }
         throw new UnavailableException("No Concord server answers. " + String.join("; ", failures));
-    }
-
-    /** The timeout of a request ends with the headers of the response, but a member can also hang after them. */
-    private static BodySubscriber<byte[]> bodyWithin(Duration limit) {
-        BodySubscriber<byte[]> body = BodySubscribers.ofByteArray();
-        body.getBody().toCompletableFuture().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
-        return body;
     }
 
     /** Anything but JSON from Concord, such as the error page of a proxy, counts as an outage. */
@@ -116,11 +109,19 @@ final class Transport {
         } catch (URISyntaxException e) {
             throw invalid;
         }
-        if (uri.getHost() == null || uri.getUserInfo() != null || uri.getPort() == 0 || uri.getPort() > 65_535
-                || !"http".equals(uri.getScheme()) && !"https".equals(uri.getScheme())) {
+        if (uri.getHost() == null && String.valueOf(uri.getAuthority()).matches("[^@]*_[^@]*")) {
+            throw new IllegalArgumentException(
+                    "Java's HttpClient cannot call a host with an underscore. Give the server another name.");
+        }
+        if (!isPlain(uri)) {
             throw invalid;
         }
         int port = uri.getPort() < 0 ? 2379 : uri.getPort();
         return uri.getScheme() + "://" + uri.getHost() + ":" + port + uri.getRawPath().replaceAll("/+$", "");
+    }
+
+    private static boolean isPlain(URI uri) {
+        return uri.getHost() != null && uri.getUserInfo() == null && uri.getPort() != 0 && uri.getPort() <= 65_535
+                && ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()));
     }
 }

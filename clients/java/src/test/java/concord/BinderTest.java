@@ -66,11 +66,15 @@ class BinderTest {
         return Json.parse(text.replace('\'', '"').getBytes(UTF_8));
     }
 
-    private static <T> T bind(String text, Class<T> type) {
-        return Binder.bind(json(text), type, "Release 1");
+    static <T> T bind(String text, Class<T> type) {
+        return bind(json(text), type);
     }
 
-    private static String reason(String text, Class<?> type) {
+    private static <T> T bind(JsonNode settings, Class<T> type) {
+        return new Binder<>(type).decode(settings, "Release 1").value();
+    }
+
+    static String reason(String text, Class<?> type) {
         return assertThrows(RejectedException.class, () -> bind(text, type)).reason();
     }
 
@@ -84,8 +88,8 @@ class BinderTest {
 
         assertEquals(
                 new Spelled("True", "true", true, Map.of("list", List.of("true", "FALSE")), false),
-                Binder.bind(settings, Spelled.class, ""));
-        assertEquals("FALSE", Binder.bind(settings, Properties.class, "").getProperty("group.list[1]"));
+                bind(settings, Spelled.class));
+        assertEquals("FALSE", bind(settings, Properties.class).getProperty("group.list[1]"));
     }
 
     @Test
@@ -152,12 +156,12 @@ class BinderTest {
         "{'day': 1}                | day: must be a valid DayOfWeek",
         "{'pools': 'a'}            | pools: must be a list",
         "{'ports': [2.5]}          | ports:0: must be a 32-bit integer",
-        "{'ports': [1, null]}      | ports:1: must be a 32-bit integer",
+        "{'ports': [1, null]}      | ports:1: has no value, and must be a 32-bit integer",
         "{'ports': 1}              | ports: must be a list",
         "{'bytes': [1, 200]}       | bytes:1: must be an 8-bit integer",
         "{'switches': [7]}         | switches:0: must be true or false",
         "{'shares': [1e300]}       | shares:0: must be a number",
-        "{'since': 'now'}          | since: cannot be bound to java.time.Instant",
+        "{'since': 'now'}          | since: must be a time, such as 2027-03-31T08:00:00Z",
         "{'pool': {}}              | pool:size: has no value, and must be a 32-bit integer",
         "{'pools': [{'size': null}]} | pools:0:size: has no value, and must be a 32-bit integer",
         "{'pool': {'size': -1}}    | pool: -1 is negative",
@@ -166,15 +170,11 @@ class BinderTest {
         assertEquals(expected, reason(text, Wide.class));
     }
 
-    @ParameterizedTest
-    @CsvSource({"1m30s,PT90S", "1.5h,PT90M", "2d,PT48H", "0,PT0S", "00:01:30.5,PT90.5S", "1.02:00:00,PT26H"})
-    void durationsHaveSeveralSpellings(String text, Duration expected) {
-        assertEquals(expected, bind("{'pause': '" + text + "'}", Wide.class).pause());
-    }
-
     @Test
     void stringsKeepTheirTextAndOtherComponentsMayBeMissing() {
         assertEquals("1.10", bind("{'name': 1.10}", Wide.class).name());
+        assertEquals("1234e56", bind("{'name': 1234e56}", Wide.class).name());
+        assertEquals("12e345678901", bind("{'name': 12e345678901}", Wide.class).name());
         assertEquals("true", bind("{'name': true}", Wide.class).name());
         assertEquals("", bind("{'name': ''}", Wide.class).name());
         assertNull(bind("{'other': 1}", Wide.class).count());

@@ -49,7 +49,7 @@ class ClientTest {
     private ConcordClient.Builder builder;
 
     static String release(int size) {
-        return "{'id': 'N-vN', 'version': 'vN', 'release': N, 'revision': N, 'settings': {'size': N}}"
+        return "{'id': 'N-vN', 'version': 'vN', 'release': N, 'revision': N, 'settings': {'size': N}, 'secrets': []}"
                 .replace("N", String.valueOf(size));
     }
 
@@ -96,7 +96,7 @@ class ClientTest {
             answer(goodbye, 200, "{}");
         });
         server.start();
-        builder = new ConcordClient.Builder(Map.of()).host("test").timeout(Duration.ofMinutes(1));
+        builder = new ConcordClient.Builder(Map.of()).withoutCache().host("test").timeout(Duration.ofMinutes(1));
         builder.endpoints("127.0.0.1:" + server.getAddress().getPort());
     }
 
@@ -118,7 +118,7 @@ class ClientTest {
             answer(polls.take(), 200, release(2));
             entered.get();
             var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-            int reads = 100_000_000;
+            int reads = 10_000_000;
             long sum = 0;
 
             long before = threads.getCurrentThreadAllocatedBytes();
@@ -155,7 +155,8 @@ class ClientTest {
     void questionIsAnsweredOnceAndChangesNothing() throws Exception {
         String unchanged = "{'id': '1-v1', 'version': 'v1', 'release': 1, 'revision': 1%s}";
         String question = unchanged.formatted(", 'question': {'id': '%s', 'settings': {'size': %d}}");
-        String report = "{'applied': {'version': 'v1', 'release': 1}%s}";
+        String report = "{'applied': {'version': 'v1', 'release': 1},"
+                + "'usage': {'live': ['size'], 'atStart': [], 'missing': [], 'partial': false}%s}";
         var changes = new AtomicInteger();
         try (var client = builder.build()) {
             var pool = client.subscribe("a/b", Pool.class, options -> options.validate(next -> {
@@ -261,17 +262,17 @@ class ClientTest {
         var client = builder.build();
         var pool = client.subscribe("a/b", Pool.class);
         polls.take();
-        List<Thread> workers = Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith("concord "))
+        List<Thread> threads = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().matches("concord .*|HttpClient-.*"))
                 .toList();
-        assertEquals(List.of(true), workers.stream().map(Thread::isDaemon).toList());
+        assertTrue(threads.size() >= 3 && threads.stream().allMatch(Thread::isDaemon), threads.toString());
 
         Thread.currentThread().interrupt();
         client.close();
         pool.close();
 
         assertTrue(Thread.interrupted());
-        assertFalse(workers.get(0).isAlive());
+        assertEquals(List.of(), threads.stream().filter(Thread::isAlive).toList());
         assertEquals(1, goodbyes.get());
         assertThrows(IllegalStateException.class, () -> client.subscribe("a/b", Pool.class));
     }

@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +40,9 @@ class CredentialsTest {
         });
         server.createContext("/", exchange -> ClientTest.answer(exchange, 200, ClientTest.release(1)));
         server.start();
-        var builder = new ConcordClient.Builder(variables).host("test");
+        var builder = new ConcordClient.Builder(Map.of()).host("test").timeout(Duration.ofMinutes(1))
+                .caCertificate(Path.of(certificate))
+                .clientCertificate(Path.of(certificate), folder.resolve("key"));
         try (var client = builder.endpoints("127.0.0.1:" + server.getAddress().getPort()).build()) {
             assertEquals(Map.of("size", 1), client.get("a/b", Map.class));
         } finally {

@@ -33,6 +33,15 @@ class ServiceResolverTest {
     }
 
     @Test
+    void hostWithAnUnderscoreIsTheLastResort() {
+        var refused = instance(1000, "http://shop_stock:1");
+        var call = URI.create("http://stock/");
+
+        assertEquals("a", ServiceResolver.choose(List.of(refused, instance(1, "http://a:1")), call, random).getHost());
+        assertEquals("shop_stock:1", ServiceResolver.choose(List.of(refused), call, random).getAuthority());
+    }
+
+    @Test
     void httpsIsNeverDowngraded() {
         var all = List.of(instance(1, "http://a:1"));
 

@@ -1,0 +1,4 @@
+package concord;
+
+/** Where this process runs. Both parts may be null. */
+record Location(String zone, String region) { }
