@@ -5,7 +5,6 @@ using Concord.Configuration.Model;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
-using Concord.Documents.Model;
 using Concord.Shared.Conventions;
 
 namespace Concord.Configuration.Questions;
