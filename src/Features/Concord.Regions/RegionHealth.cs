@@ -10,7 +10,16 @@ public sealed record RegionFailure(string Name, string Problem, long HeardUnixMs
 /// <summary>A release of all regions that this one cannot publish.</summary>
 /// <param name="Version">That of the shared value. 0 from a leader older than 0.6.</param>
 /// <param name="IsTemporary">It only waits for a rollout or another write, and is tried again soon.</param>
-public sealed record RefusedRelease(string Target, string Reason, long Version = 0, bool IsTemporary = false);
+/// <param name="IsFinal">
+/// A running service would reject it. It is not tried again, because some later try would meet only silence.
+/// </param>
+public sealed record RefusedRelease(
+    string Target,
+    string Reason,
+    long Version = 0,
+    bool IsTemporary = false,
+    bool IsFinal = false
+);
 
 /// <summary>
 /// What is failing between the regions. Only the leader can know it, and stores each change for the other members.

@@ -144,7 +144,7 @@ public sealed class SharedReleases(
             {
                 _refused.Remove(target);
             }
-            else if (!IsRefused(target, value.Version))
+            else if (!IsRefused(target, value.Version) && !Refused().Any(one => one.IsFinal && one.Target == target))
             {
                 var noted = ReleaseNote.Read(view, target);
                 if (await TryPublishAsync(target, value, noted, cancellation).ConfigureAwait(false) is { } refused)
@@ -159,11 +159,16 @@ public sealed class SharedReleases(
         }
     }
 
-    /// <summary>What <see cref="FollowAsync"/> could not publish. The two must not run at the same time.</summary>
+    /// <summary>
+    /// What <see cref="FollowAsync"/> could not publish, with the final refusals that earlier leaders have stored. The
+    /// two methods must not run at the same time.
+    /// </summary>
     internal IEnumerable<RefusedRelease> Refused() =>
         _refused
             .Values.Select(static one => one.Release)
-            .Where(one => one.Version == values.Known.Get(RegionKeys.Releases + one.Target).Version);
+            .Concat(RegionHealth.Read(store.View).Refused.Where(static one => one.IsFinal))
+            .Where(one => one.Version == values.Known.Get(RegionKeys.Releases + one.Target).Version)
+            .DistinctBy(static one => one.Target);
 
     private void Refuse(RefusedRelease refused)
     {
@@ -385,9 +390,10 @@ public sealed class SharedReleases(
             return error is ConfigException refusal
                 ? new(
                     target,
-                    $"{refusal.Message} {Remedy(refusal)}",
+                    $"{refusal.Message.ReplaceLineEndings(" ")} {Remedy(refusal)}",
                     value.Version,
-                    AdoptedRollouts.IsTemporary(refusal) && refusal.Error.Code != ConfigErrorCode.Frozen
+                    AdoptedRollouts.IsTemporary(refusal) && refusal.Error.Code != ConfigErrorCode.Frozen,
+                    IsFinal: refusal.Error.Confirm is [Harms.Rejected]
                 )
                 : new(target, error.Message, value.Version, IsTemporary: error is StoreException);
         }
@@ -426,6 +432,8 @@ public sealed class SharedReleases(
             ConfigErrorCode.ReviewRequired =>
                 "Have it approved in the first region, or publish the same documents here after a review.",
             ConfigErrorCode.Frozen => "It is published when the freeze ends.",
+            _ when refusal.Error.Confirm is [Harms.Rejected] =>
+                "Correct the settings or update the service, and publish for all regions again.",
             ConfigErrorCode.Unconfirmed =>
                 "A confirmation counts only in its own region. Remove the cause, or publish the same documents here.",
             _ => refusal.Error.Remedy,

@@ -175,7 +175,7 @@ public sealed class OverviewTests
 
         await cluster.RunAsync(0, "Drafted again: shop/prod", "rollout redraft 2");
 
-        await cluster.RunAsync(0, "", "config publish shop/prod -m retry");
+        await cluster.RunAsync(0, "", "config publish shop/prod -m retry --confirm rejected");
         await cluster.RunAsync(0, "invalid", "config get shop/prod mode");
         await cluster.RunAsync(0, "1", "config get shop/prod size");
         await cluster.RunAsync(0, "", "config put shop/prod mode=other");

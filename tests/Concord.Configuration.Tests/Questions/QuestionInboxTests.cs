@@ -1,5 +1,4 @@
 using Concord.Configuration.Delivery;
-using Concord.Configuration.Questions;
 using Concord.Tests.Client;
 using Concord.Tests.Configs;
 

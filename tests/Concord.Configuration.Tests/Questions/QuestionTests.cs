@@ -124,6 +124,22 @@ public sealed class QuestionTests : AskedTeam
     }
 
     [Fact]
+    public async Task Only_a_few_instances_are_asked_if_they_cannot_tell()
+    {
+        List<AskedPoller> fleet = [];
+        foreach (var number in Enumerable.Range(0, 10))
+        {
+            fleet.Add(await StartAsync("orders/dev", $"web-{number}"));
+            fleet[^1].CanTell = false;
+        }
+
+        await Team.OkAsync("pat", "config put orders/dev limit=10");
+
+        Assert.Contains("Not asked: 10 instances that cannot", await ImpactAsync("pat", Publish));
+        Assert.Equal(8, fleet.Sum(static one => one.Questions.Count));
+    }
+
+    [Fact]
     public async Task Silence_is_no_refusal()
     {
         TimeLimit = TimeSpan.FromMilliseconds(300);

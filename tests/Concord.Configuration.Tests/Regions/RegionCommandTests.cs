@@ -89,6 +89,31 @@ public sealed class RegionCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_release_that_a_service_has_rejected_is_not_published_once_the_service_is_away()
+    {
+        await PublishAsync("1");
+        await using (
+            var web = new AskedPoller("orders/prod", "web", _world.Region(1).Urls[0])
+            {
+                Validate = static settings => settings["limit"]!.ToString() == "v2" ? "Not that one." : null,
+            }
+        )
+        {
+            await web.StartAsync();
+            Assert.Matches("region1 has refused .* web: Not that one", (await PublishAsync("2", exitCode: 1)).Error);
+        }
+
+        await _world.StopAsync(1);
+        await _world.RestartAsync(1);
+        await RunAsync(0, "config put stock/prod limit=v1");
+        await RunAsync(0, "config publish stock/prod -m m --all-regions");
+
+        Assert.Contains("v1", (await RunAsync(1, "config get orders/prod")).Out, StringComparison.Ordinal);
+        await RunAsync(0, "config publish orders/prod -m m --all-regions");
+        Assert.Contains("v2", (await RunAsync(1, "config get orders/prod")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_region_rolls_the_release_out_if_its_policy_requires_that()
     {
         await PublishAsync("1");

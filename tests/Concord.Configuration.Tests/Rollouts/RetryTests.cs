@@ -17,7 +17,7 @@ public sealed class RetryTests
     {
         await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 3);
         await cluster.RunAsync(0, "", "config put shop/prod mode=invalid");
-        await cluster.RunAsync(1, "3 rejected", "config publish shop/prod -m bad --wait");
+        await cluster.RunAsync(1, "3 rejected", "config publish shop/prod -m bad --wait --confirm rejected");
 
         await cluster.RunAsync(1, "Outcome: 0 applied, 3 rejected", "config retry shop/prod --wait");
         await cluster.RunAsync(1, "\"asked\": 3", "config retry shop/default --wait -o json");

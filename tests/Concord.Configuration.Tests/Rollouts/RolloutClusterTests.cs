@@ -53,7 +53,7 @@ public sealed class RolloutClusterTests
 
     [Theory]
     [InlineData("new", "", 0, "Instances: 1 applied")]
-    [InlineData("invalid", "", 1, "Release 2 was rejected")]
+    [InlineData("invalid", " --confirm rejected", 1, "Release 2 was rejected")]
     [InlineData("new", " --strategy quick --steps 100 --bake 1s", 0, "Rollout 2 is completed")]
     [InlineData("invalid", " --strategy quick", 1, "Rollout 2 is aborted")]
     public async Task A_review_is_published_and_followed(string mode, string options, int exitCode, string shows)
@@ -72,7 +72,7 @@ public sealed class RolloutClusterTests
         await using var cluster = await RolloutCluster.StartAsync(members: 1, instances: 1);
         await cluster.RollAsync("new", 0, "is completed", "--steps 100 --bake 1s --wait");
         await cluster.RunAsync(0, "", "config put shop/prod mode=invalid");
-        await cluster.RunAsync(1, "was rejected", "config publish shop/prod -m bad --wait");
+        await cluster.RunAsync(1, "was rejected", "config publish shop/prod -m bad --wait --confirm rejected");
 
         await cluster.RunAsync(1, "A later release was rejected", "rollout status shop/prod --wait");
         await cluster.RunAsync(0, "", "config rollback shop/prod -m back --wait");
@@ -186,7 +186,11 @@ public sealed class RolloutClusterTests
     {
         await using var cluster = await RolloutCluster.StartAsync(members: 3, instances: 3);
         await cluster.RunAsync(0, "", "config put shop/prod mode=invalid");
-        await cluster.RunAsync(1, "mode must not be invalid", "config publish shop/prod -m bad --wait");
+        await cluster.RunAsync(
+            1,
+            "mode must not be invalid",
+            "config publish shop/prod -m bad --wait --confirm rejected"
+        );
         await cluster.RunAsync(0, "Instances: 3 applied.", "config rollback shop/prod --to 1 -m back --wait");
 
         await cluster.RunAsync(0, "bad (rejected by 3 instances)", "config history shop/prod");

@@ -97,7 +97,11 @@ public sealed class WebhookTests : IAsyncLifetime
             new() { Endpoints = [new(team.Server.Url)], Credentials = new("root", "root") }
         );
         await fleet.AddAsync(1);
-        await team.OkAsync("root", "config put orders/prod mode=invalid", "config publish orders/prod -m m");
+        await team.OkAsync(
+            "root",
+            "config put orders/prod mode=invalid",
+            "config publish orders/prod -m m --confirm rejected"
+        );
 
         var body = (await _posts.Reader.ReadAsync(_cancellation)).Body;
         Assert.Contains("Release 5 of orders/prod was rejected", body, StringComparison.Ordinal);

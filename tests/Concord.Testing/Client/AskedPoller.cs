@@ -24,6 +24,8 @@ internal sealed class AskedPoller(string scope, string name, params string[] url
     /// <summary>Runs between a question and its answer.</summary>
     public Func<Task> BeforeAnswer { get; set; } = static () => Task.CompletedTask;
 
+    public bool CanTell { get; set; } = true;
+
     public string Parameters { get; init; } = "validator=1";
 
     /// <summary>Its password is its name.</summary>
@@ -53,7 +55,7 @@ internal sealed class AskedPoller(string scope, string name, params string[] url
     }
 
     /// <summary>It takes questions, and never answers.</summary>
-    public void Freeze() => BeforeAnswer = () => Task.Delay(Timeout.Infinite, _stop.Token);
+    public void Freeze() => BeforeAnswer = () => new TaskCompletionSource().Task.WaitAsync(_stop.Token);
 
     public async ValueTask DisposeAsync()
     {
@@ -103,7 +105,7 @@ internal sealed class AskedPoller(string scope, string name, params string[] url
             _report["answer"] = new JsonObject
             {
                 ["id"] = (string?)question["id"],
-                ["accepted"] = reason is null,
+                ["accepted"] = CanTell ? reason is null : null,
                 ["reason"] = reason,
             };
         }

@@ -1,8 +1,8 @@
 using Concord.Configuration.Drafts;
 using Concord.Configuration.Model;
-using Concord.Configuration.Questions;
 using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
+using Concord.Configuration.Releases.Questions;
 using Concord.Configuration.Reviews;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Concord.Admission;
 using Concord.Configuration.Model;
-using Concord.Configuration.Questions;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 

@@ -9,7 +9,7 @@ namespace Concord.Configuration.Delivery;
 /// </summary>
 internal sealed class SentSecrets
 {
-    public const string HiddenReason = "(hidden: it may quote a secret of an earlier release)";
+    public const string HiddenReason = Model.Rejection.HiddenReason;
 
     private volatile Sent _last = new("", []);
     private Sent _applied = new("", []);

@@ -1,4 +1,3 @@
-using Concord.Configuration.Questions;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Google.Protobuf;

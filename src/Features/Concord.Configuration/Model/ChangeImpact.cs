@@ -156,7 +156,10 @@ public sealed record MissingGrant(string Right, string Scope, bool IsImported);
 
 /// <summary>Each text is empty if the caller may not know it.</summary>
 /// <param name="Scope">APP/ENV.</param>
-public sealed record Rejection(string Scope, string Instance, string Reason);
+public sealed record Rejection(string Scope, string Instance, string Reason)
+{
+    internal const string HiddenReason = "(hidden: it may quote a secret of an earlier release)";
+}
 
 public sealed record RestartKey(string Key, int Instances);
 

@@ -1,6 +1,6 @@
 using Concord.Configuration.Model;
-using Concord.Configuration.Questions;
 using Concord.Configuration.Releases.Impacts;
+using Concord.Configuration.Releases.Questions;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Mvcc;
@@ -57,7 +57,7 @@ public sealed record ChangePipeline(IReadOnlyList<IChangeValidator> Validators, 
     public Func<Task<InstanceCensus>>? Census { get; init; }
 
     /// <summary>Without it, no instance is asked whether it would accept a change.</summary>
-    public QuestionExchange? Questions { get; init; }
+    public IQuestionExchange? Questions { get; init; }
 
     /// <summary>Adds the answers of the running instances to the impact of a plan or a review.</summary>
     /// <param name="plan">Null if nobody is to be asked.</param>

@@ -1,7 +1,7 @@
 using Concord.Admission;
 using Concord.Configuration.Model;
-using Concord.Configuration.Questions;
 using Concord.Configuration.Releases.Impacts;
+using Concord.Configuration.Releases.Questions;
 using Concord.Configuration.Storage;
 using Concord.Configuration.Webhooks;
 using Concord.Documents.Formats;

@@ -5,13 +5,13 @@ using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Store;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Releases.Questions;
 
 /// <summary>
 /// Asks running instances on behalf of one request. It keeps their answers, so a release that is planned again after a
 /// conflict asks only about the views that have changed since.
 /// </summary>
-internal sealed class Questioner(QuestionExchange exchange, ConfigStore store)
+internal sealed class Questioner(IQuestionExchange exchange, ConfigStore store)
 {
     /// <summary>How often it looks for instances that have taken too long.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);

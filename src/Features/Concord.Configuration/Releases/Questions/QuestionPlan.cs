@@ -2,12 +2,11 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Shared.Conventions;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Releases.Questions;
 
 /// <summary>The instances of one version of a service that get the same view. One of them answers for all.</summary>
 /// <param name="Topic">The same for the same new settings and version, in every attempt of a release.</param>

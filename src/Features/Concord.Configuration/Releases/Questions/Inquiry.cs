@@ -1,6 +1,6 @@
 using Concord.Configuration.Releases.Impacts;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Releases.Questions;
 
 /// <summary>The answer of one instance for its cohort.</summary>
 /// <param name="Reason">As the instance has written it, so it may quote secrets.</param>
@@ -13,6 +13,9 @@ internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts, Ti
 {
     /// <summary>A cohort with more silent instances is probably silent as a whole.</summary>
     private const int SilentMax = 3;
+
+    /// <summary>The same for instances that decline. Each question sends the change to all members again.</summary>
+    private const int AskedMax = 8;
 
     private readonly List<Progress> _open = [.. cohorts.Select(static one => new Progress(one))];
     private readonly Dictionary<string, (Progress Progress, CountedInstance Instance)> _asked = [];
@@ -75,6 +78,6 @@ internal sealed class Inquiry(QuestionPlan plan, IEnumerable<Cohort> cohorts, Ti
 
         public TimeSpan AskedAt { get; set; }
 
-        public bool HasNext => Asked < cohort.Instances.Count;
+        public bool HasNext => Asked < Math.Min(cohort.Instances.Count, AskedMax);
     }
 }

@@ -1,11 +1,9 @@
 using System.Text.Json.Serialization;
-using Concord.Configuration.Delivery;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Storage;
 using Concord.Documents.Formats;
 using Concord.Documents.Model;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Releases.Questions;
 
 /// <summary>What the members tell each other about questions. It has one of its two parts.</summary>
 internal sealed record Notice(QuestionsNotice? Questions, AnswerNotice? Answer);
@@ -14,7 +12,7 @@ internal sealed record Notice(QuestionsNotice? Questions, AnswerNotice? Answer);
 /// It has the changed documents instead of the views. They are smaller, and have masks instead of secrets.
 /// </summary>
 /// <param name="Revision">The state of the store for which the change was planned.</param>
-internal sealed record QuestionsNotice(
+public sealed record QuestionsNotice(
     long Revision,
     bool IsPreview,
     IReadOnlyList<NoticeDocument> Documents,
@@ -22,7 +20,7 @@ internal sealed record QuestionsNotice(
 );
 
 /// <param name="Content">Null if the change deletes the document.</param>
-internal sealed record NoticeDocument(
+public sealed record NoticeDocument(
     string Path,
     ConfigFormat Format,
     string? Content,
@@ -57,18 +55,14 @@ internal sealed record NoticeDocument(
         );
 }
 
-internal sealed record NoticeQuestion(string Id, Addressee To);
+public sealed record NoticeQuestion(string Id, Addressee To);
 
-/// <summary>A <see cref="SubscriberKey"/> as text.</summary>
-internal sealed record Addressee(string User, string Instance, string View)
-{
-    public static Addressee Of(ViewSubscription subscription) =>
-        new(subscription.User, subscription.Instance.Id, subscription.Query.Key.Text);
-}
+/// <summary>One instance with one view. The user keeps others from answering for it.</summary>
+public sealed record Addressee(string User, string Instance, string View);
 
 /// <param name="Accepted">Null if the instance cannot tell, or cannot be asked.</param>
 /// <param name="Reason">As the instance has written it, so it may quote secrets.</param>
-internal sealed record AnswerNotice(string Id, bool? Accepted, string Reason);
+public sealed record AnswerNotice(string Id, bool? Accepted, string Reason);
 
 [JsonSerializable(typeof(Notice))]
 internal sealed partial class NoticeJson : JsonSerializerContext;

@@ -1,8 +1,7 @@
 using Concord.Configuration.Approvals;
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Releases.Questions;
 
 /// <summary>
 /// Decides which changes are put to running instances, and for whom. A question gives unpublished values to production

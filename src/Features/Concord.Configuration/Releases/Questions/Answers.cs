@@ -1,12 +1,10 @@
-using Concord.Configuration.Delivery;
 using Concord.Configuration.Model;
-using Concord.Configuration.Releases;
 using Concord.Configuration.Releases.Impacts;
 using Concord.Configuration.Resolution;
 using Concord.Documents.Model;
 using Concord.Protocol.V1;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Releases.Questions;
 
 /// <summary>What the instances have said about a change, as far as the caller may see it.</summary>
 internal sealed class Answers
@@ -117,7 +115,7 @@ internal sealed class Answers
     private static bool IsPartOf(string reason, string present)
     {
         using var known = WordsOf(present).GetEnumerator();
-        return present != SentSecrets.HiddenReason && WordsOf(reason).All(Follows);
+        return present != Rejection.HiddenReason && WordsOf(reason).All(Follows);
 
         bool Follows(string word)
         {
@@ -167,7 +165,7 @@ internal sealed class Answers
         catch (ConfigException)
         {
             // The applied release is pruned, or this member lacks the master key.
-            return SentSecrets.HiddenReason;
+            return Rejection.HiddenReason;
         }
     }
 

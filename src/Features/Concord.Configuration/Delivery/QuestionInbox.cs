@@ -1,6 +1,6 @@
-using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases.Questions;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Delivery;
 
 /// <summary>A question at one member, from its notice until it expires.</summary>
 internal sealed class OpenQuestion(string id, QuestionsNotice notice, QuestionInbox inbox)

@@ -2,7 +2,7 @@ using Concord.Configuration.Model;
 using Concord.Protocol.V1;
 using static Concord.Configuration.Releases.Impacts.ImpactText;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Releases.Questions;
 
 /// <summary>Puts the answers of instances into words, for an impact and for a refusal.</summary>
 internal static class AnswerText

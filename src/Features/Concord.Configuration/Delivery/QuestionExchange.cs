@@ -1,18 +1,18 @@
 using System.Text.Json;
 using Concord.Admission;
-using Concord.Configuration.Delivery;
+using Concord.Configuration.Releases.Questions;
 using Concord.Configuration.Resolution;
 using Concord.Configuration.Storage;
 using Concord.Documents.Model;
 using Concord.Store;
 
-namespace Concord.Configuration.Questions;
+namespace Concord.Configuration.Delivery;
 
 /// <summary>
 /// Brings questions to the subscribers of this member, and their answers to whoever has asked. Every member gets every
 /// question and answer, because the next poll of an instance may reach any of them. Thread-safe.
 /// </summary>
-public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvider time)
+public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvider time) : IQuestionExchange
 {
     /// <summary>It must fit into a message between members. Only this member's instances get a larger change.</summary>
     private const int NoticeBytesMax = 16 << 20;
@@ -21,20 +21,18 @@ public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvi
     private readonly Dictionary<string, (Addressee To, OpenQuestion Question)> _open = [];
     private readonly Dictionary<Addressee, QuestionInbox> _inboxes = [];
 
-    /// <summary>How long an instance may take to answer.</summary>
     public TimeSpan TimeLimit { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Sends a notice to the other members, which pass it to <see cref="Receive"/>. It may be lost.</summary>
     public Action<ReadOnlyMemory<byte>>? NotifyOthers { get; set; }
 
-    /// <summary>Gets the answers to the questions of all members, on any thread.</summary>
-    internal event Action<AnswerNotice>? Answered;
+    public event Action<AnswerNotice>? Answered;
 
     /// <summary>Takes a notice of another member. It does not block.</summary>
     public void Receive(ReadOnlyMemory<byte> notice) =>
         Take(JsonSerializer.Deserialize(notice.Span, NoticeJson.Default.Notice)!);
 
-    internal void Ask(QuestionsNotice questions) => Broadcast(new(questions, null));
+    public void Ask(QuestionsNotice questions) => Broadcast(new(questions, null));
 
     /// <summary>Ignores an answer that is late, repeated, or not from the user that was asked.</summary>
     internal void Answer(string user, AnswerNotice answer)
@@ -61,7 +59,7 @@ public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvi
         QuestionInbox? inbox;
         lock (_lock)
         {
-            inbox = _inboxes.GetValueOrDefault(Addressee.Of(subscription));
+            inbox = _inboxes.GetValueOrDefault(AddresseeOf(subscription));
         }
 
         foreach (var question in inbox?.Unsent() ?? [])
@@ -69,6 +67,9 @@ public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvi
             _ = OfferAsync(question.Notice, [(subscription, question)]);
         }
     }
+
+    private static Addressee AddresseeOf(ViewSubscription subscription) =>
+        new(subscription.User, subscription.Instance.Id, subscription.Query.Key.Text);
 
     private void Broadcast(Notice notice)
     {
@@ -139,7 +140,7 @@ public sealed class QuestionExchange(ConfigHub hub, ConfigStore store, TimeProvi
         var here =
             from subscription in hub.Find(null, null)
             where subscription.TakesQuestions && instances.Contains(subscription.Instance.Id)
-            from question in byAddressee[Addressee.Of(subscription)]
+            from question in byAddressee[AddresseeOf(subscription)]
             select (subscription, question);
         _ = OfferAsync(notice, [.. here]);
 
