@@ -23,6 +23,7 @@ public sealed class ConfigSubscription : IAsyncDisposable
     private volatile bool _judgesAgain;
     private volatile bool _isStopping;
     private Action<ConfigSubscription>? _restartRequested;
+    private Task<string?> _answering = Task.FromResult<string?>(null);
 
     /// <summary>What the file is known to have. The lock for saving guards it.</summary>
     private SettingsSnapshot? _saved;
@@ -193,11 +194,32 @@ public sealed class ConfigSubscription : IAsyncDisposable
         }
     }
 
-    private void OnAsked(ConfigQuestion question) =>
-        Feed.Answer(
-            question,
-            Judge(question.Settings) is { } reason ? ConfigVerdict.Rejected(reason) : ConfigVerdict.Accepted
+    /// <summary>
+    /// The stream waits for the judge only as long as the server does. A judge that hangs on unpublished settings must
+    /// not keep releases from this process.
+    /// </summary>
+    private void OnAsked(ConfigQuestion question)
+    {
+        if (!_answering.IsCompleted)
+        {
+            Feed.Answer(question, null);
+            return;
+        }
+
+        var judging = _answering = Task.Factory.StartNew(
+            () => Judge(question.Settings),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
         );
+        if (judging.Wait(ConfigQuestion.TimeLimit))
+        {
+            Feed.Answer(
+                question,
+                judging.Result is { } reason ? ConfigVerdict.Rejected(reason) : ConfigVerdict.Accepted
+            );
+        }
+    }
 
     private void Decide(SettingsSnapshot snapshot)
     {

@@ -24,7 +24,8 @@ public sealed record ConfigSubscriptionOptions
     /// </summary>
     /// <remarks>
     /// It must have no side effects. Before a release, the server asks it about settings that may never be published.
-    /// Use <see cref="ConfigSubscription.Changed"/> to act on settings.
+    /// Use <see cref="ConfigSubscription.Changed"/> to act on settings. Such a call runs on a thread of its own. If it
+    /// takes more than two seconds, releases are judged beside it.
     /// </remarks>
     public Func<SettingsSnapshot, ConfigVerdict>? Judge { get; init; }
 

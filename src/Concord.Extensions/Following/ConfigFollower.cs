@@ -394,14 +394,14 @@ internal sealed class ConfigFollower : IAsyncDisposable
         }
     }
 
-    /// <summary>Judges unpublished settings. Nothing of them is kept, and no read counts as the use of a key.</summary>
+    /// <summary>
+    /// Judges unpublished settings. Nothing of them is kept, and no read counts as the use of a key. It takes no lock,
+    /// so a validator that hangs does not hold up releases.
+    /// </summary>
     private ConfigVerdict Answer(SettingsSnapshot proposed)
     {
-        lock (_changing)
-        {
-            var reason = KeyTracker.Look(() => TryMap(proposed, out var data, out var fault) ? Validate(data) : fault);
-            return reason is null ? ConfigVerdict.Accepted : ConfigVerdict.Rejected(reason);
-        }
+        var reason = KeyTracker.Look(() => TryMap(proposed, out var data, out var fault) ? Validate(data) : fault);
+        return reason is null ? ConfigVerdict.Accepted : ConfigVerdict.Rejected(reason);
     }
 
     /// <returns>Why the settings cannot be used; null if they can.</returns>

@@ -58,6 +58,40 @@ public sealed class ConfigQuestionTests
     }
 
     [Fact]
+    public async Task A_judge_that_hangs_on_a_question_does_not_hold_up_releases()
+    {
+        var (entered, end) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await using var server = await FakeConfigServer.StartAsync(("discount", "0.1"));
+        await using var client = new ConcordClient(TestClients.Options(server.Endpoint));
+        var subscription = client.Subscribe(TestClients.Orders, new() { Judge = Hang });
+        await server.NextReportAsync();
+        try
+        {
+            _ = server.AskAsync(("discount", "hang"));
+            await entered.Task.WaitAsync(Wait.Bound);
+
+            server.Publish(("discount", "0.2"));
+
+            await Wait.UntilAsync(() => subscription.Current?.Settings["discount"] == "0.2", "the release is applied");
+        }
+        finally
+        {
+            end.SetResult();
+        }
+
+        ConfigVerdict Hang(SettingsSnapshot snapshot)
+        {
+            if (snapshot.Settings["discount"] == "hang")
+            {
+                entered.SetResult();
+                end.Task.Wait();
+            }
+
+            return ConfigVerdict.Accepted;
+        }
+    }
+
+    [Fact]
     public async Task An_answer_does_not_quote_a_secret_of_the_question()
     {
         await using var server = await FakeConfigServer.StartAsync(("discount", "0.1"));

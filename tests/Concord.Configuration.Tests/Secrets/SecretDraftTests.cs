@@ -200,6 +200,8 @@ public sealed class SecretDraftTests : SecretFixture
         );
 
     [Theory]
+    [InlineData("Bad URL p%40s%2Fw%21d.", "p@s/w!d", "Bad URL (secret).")]
+    [InlineData(@"Bad JSON p\u00e4ss\u00e9.", "pässé", "Bad JSON (secret).")]
     [InlineData("'pin' is too short", "pin", "'(secret)' is too short")]
     [InlineData("bad: HUNTER22", "Host=db;Pwd=hunter22", "bad: (secret)")]
     [InlineData("bad: first\\nsecond li...", "first\nsecond line", "bad: (secret)\\n(secret)...")]

@@ -33,9 +33,18 @@ public sealed class LockOutTests : ImpactFleet
             warning: Publishing this needs --confirm lock-out.
 
             """,
-            warned.Error
+            WithoutAnswers(warned.Error)
         );
-        Assert.Equal("impact:  The change reaches 1 connected instance.\n", (await AsAsync("root", DryRun)).Error);
+        Assert.Equal(
+            "impact:  The change reaches 1 connected instance.\n",
+            WithoutAnswers((await AsAsync("root", DryRun)).Error)
+        );
+
+        static string WithoutAnswers(string text) =>
+            string.Join(
+                '\n',
+                text.Split('\n').Where(static line => !line.Contains("Not asked", StringComparison.Ordinal))
+            );
     }
 
     [Fact]

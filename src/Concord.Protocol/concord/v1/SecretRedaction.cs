@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Encodings.Web;
 
 namespace Concord.Protocol.V1;
 
@@ -14,7 +15,7 @@ public static class SecretRedaction
 
     public static string Of(string text, IEnumerable<string> secrets)
     {
-        var trimmed = secrets.Select(static one => one.Trim()).ToList();
+        var trimmed = secrets.SelectMany(static one => Spellings(one.Trim())).ToList();
         var runs = Runs(text);
         var isHidden = new bool[text.Length];
 
@@ -62,6 +63,10 @@ public static class SecretRedaction
 
         return output.ToString();
     }
+
+    /// <summary>In a URL or in JSON, a secret with many special characters has no run of its own left.</summary>
+    private static IEnumerable<string> Spellings(string secret) =>
+        ((string[])[secret, Uri.EscapeDataString(secret), JavaScriptEncoder.Default.Encode(secret)]).Distinct();
 
     /// <summary>A cut may leave less than a run of a secret at the end, which cannot be recognised.</summary>
     private static int SafeLength(string text)

@@ -55,7 +55,11 @@ internal static class AnswerText
 
         if (unable.Count > 0)
         {
-            yield return new(Kind, false, $"{NotAsked(unable)} that cannot try settings in advance{Listed(unable)}.");
+            yield return new(
+                Kind,
+                false,
+                $"{NotAsked(unable)} that cannot try this change in advance{Listed(unable)}."
+            );
         }
 
         if (withheld.Count > 0)
@@ -73,17 +77,20 @@ internal static class AnswerText
     public static string Refusal(IReadOnlyList<Rejection> rejections, int count)
     {
         var shown = rejections.Take(RefusalLinesMax).ToList();
+        var hasSeveralScopes = rejections.DistinctBy(static one => one.Scope).Count() > 1;
         return string.Join(
             '\n',
             [
-                $"{Subject(shown)} would reject this change. Nothing was published.",
-                .. shown.Select(Reason).Where(static one => one.Length > 0),
+                $"{Subject(rejections)} would reject this change. Nothing was published.",
+                .. shown
+                    .Where(static one => one.Instance.Length > 0)
+                    .Select(one => hasSeveralScopes ? $"{one.Scope}, {Reason(one)}" : Reason(one)),
                 .. More(count - shown.Count),
             ]
         );
     }
 
-    private static string Subject(List<Rejection> rejections) =>
+    private static string Subject(IReadOnlyList<Rejection> rejections) =>
         rejections.Select(static one => one.Scope).Where(static one => one.Length > 0).Distinct().ToList()
             is [_, ..] scopes
             ? string.Join(", ", scopes)

@@ -60,7 +60,7 @@ internal sealed class Answers
             Lines =
             [
                 .. impact.Lines,
-                .. AnswerText.OfRejections(_rejections, rejected.Count, _plan.IsRollout),
+                .. AnswerText.OfRejections(_rejections, _rejected.Count, _plan.IsRollout),
                 .. AnswerText.OfOthers(accepted, rejecting),
                 .. AnswerText.OfNotAsked(TallyOf(_silent), TallyOf(_unable), TallyOf(_plan.Withheld)),
             ],
@@ -73,7 +73,7 @@ internal sealed class Answers
     {
         if (IsUnconfirmed)
         {
-            var message = AnswerText.Refusal(_rejections, TallyOf(_rejected).Count);
+            var message = AnswerText.Refusal(_rejections, _rejected.Count);
             var remedy = Context.Change.Kind == ChangeKind.Publish ? "Correct the settings." : "";
             var error = Confirmations.Lacking([Harms.Rejected], message, remedy);
             throw new ConfigException(error with { Plan = Context.Change.Fingerprint() });
