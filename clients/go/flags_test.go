@@ -24,9 +24,7 @@ const someFlags = `{
 		"allocation": {"default_when_enabled": "small", "user": [{"variant": "big", "users": ["hana"]}],
 			"percentile": [{"variant": "big", "from": 0, "to": 20}]}}}`
 
-func flagsAnswer(version, flags string) string {
-	return fmt.Sprintf(`{"id": "1-%s", "version": %[1]q, "secrets": [], "settings": %s}`, version, flags)
-}
+const flagsAnswer = `{"id": "1-a", "version": "a", "secrets": [], "settings": ` + someFlags + "}"
 
 func followFlags(t testing.TB, endpoint string, options ...Option) *Flags {
 	flags, err := connect(t, endpoint, options...).Flags(ctx, "shop/prod")
@@ -35,7 +33,7 @@ func followFlags(t testing.TB, endpoint string, options ...Option) *Flags {
 }
 
 func TestFlagsFollowTheirRules(t *testing.T) {
-	flags := followFlags(t, newMember(t, flagsAnswer("a", someFlags)).url)
+	flags := followFlags(t, newMember(t, flagsAnswer).url)
 
 	for name, want := range map[string]bool{"ON": true, "killed": false, "cache": false, "unknown": false} {
 		got, err := flags.Evaluate(name, User{})
@@ -77,7 +75,7 @@ func TestTimeWindows(t *testing.T) {
 
 func TestAFlagThatCannotBeEvaluatedIsOffWithOneWarning(t *testing.T) {
 	var log bytes.Buffer
-	flags := followFlags(t, newMember(t, flagsAnswer("a", someFlags)).url, logTo(&log))
+	flags := followFlags(t, newMember(t, flagsAnswer).url, logTo(&log))
 
 	_, err := flags.Evaluate("custom", User{})
 	is(t, err, ErrInvalidFlag)
@@ -94,7 +92,7 @@ func TestFlagsAreOffUntilTheyArePublishedAndOutlastAnOutage(t *testing.T) {
 	flags := followFlags(t, m.url, dir)
 	equal(t, flags.Enabled("on", User{}), false)
 
-	m.answers <- flagsAnswer("a", someFlags)
+	m.answers <- flagsAnswer
 
 	contains(t, m.await("applied"), "name=flags&")
 	equal(t, flags.Enabled("on", User{}), true)
@@ -133,7 +131,7 @@ func TestADamagedFlagIsNeverOnWithAnErrorOrAgainstItsSwitch(t *testing.T) {
 }
 
 func BenchmarkFlags(b *testing.B) {
-	flags := followFlags(b, newMember(b, flagsAnswer("a", someFlags)).url)
+	flags := followFlags(b, newMember(b, flagsAnswer).url)
 	users := make([]User, 1024)
 	for i := range users {
 		users[i] = User{fmt.Sprint("user-", i), []string{"beta"}}

@@ -48,12 +48,12 @@ func (c *climate) UnmarshalJSON(text []byte) error {
 func TestStandardTypesAndOwnUnmarshallersBind(t *testing.T) {
 	got, err := bound[standard](t, `{"url": "https://a/b", "mode": "0640", "zone": "UTC", "network": "10.0.0.0/8",
 		"ip": "::1", "mac": "00:00:5e:00:53:01", "sender": "A <a@example.org>", "pattern": "a+", "level": "warn",
-		"since": "2020-01-02T03:04:05Z", "key": "AQI=", "raw": {"a": [1.50]}, "corner": [1, 2], "climate": "frozen"}`)
+		"since": "2020-01-02T03:04:05Z", "key": "aGk=", "raw": {"a": [1.50]}, "corner": [1, 2], "climate": "frozen"}`)
 	equal(t, err, nil)
 	equal(t, fmt.Sprintln(got.URL, got.Mode, got.Zone, &got.Network, got.IP, got.MAC, got.Sender.Address, got.Pattern),
 		"https://a/b -rw-r----- UTC 10.0.0.0/8 ::1 00:00:5e:00:53:01 a@example.org a+\n")
-	equal(t, fmt.Sprintln(got.Since.Unix(), got.Level, got.Key, string(got.Raw), got.Corner, got.Climate),
-		`1577934245 WARN [1 2] {"a":[1.50]} [1 2] FROZEN`+"\n")
+	equal(t, fmt.Sprintln(got.Since.Unix(), got.Level, string(got.Key), string(got.Raw), got.Corner, got.Climate),
+		`1577934245 WARN hi {"a":[1.50]} [1 2] FROZEN`+"\n")
 }
 
 func TestTheseTypesRejectWrongValuesWithoutQuotingThem(t *testing.T) {

@@ -96,7 +96,11 @@ func (d *driver) run(ctx context.Context, c command) (any, error) {
 	case "flags", "plain-flags", "switch", "evaluate":
 		return d.runFlags(ctx, c)
 	case "close":
-		return nil, d.opened[c.text(1)].Close()
+		// Only in Go does closing tell the program that no server has taken the deregistration.
+		if err := d.opened[c.text(1)].Close(); !errors.Is(err, concord.ErrUnavailable) {
+			return nil, err
+		}
+		return nil, nil
 	default:
 		return d.runRegistry(ctx, c)
 	}
