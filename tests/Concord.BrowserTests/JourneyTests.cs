@@ -20,9 +20,14 @@ public sealed class JourneyTests(ConsoleFixture console) : IClassFixture<Console
         await Expect(page.Locator("#instances .good")).ToContainTextAsync("1 instance up to date");
         await shop.GetsAsync(0.25);
 
-        // The validation of the service allows at most 0.9. The page shows the refusal without a reload.
+        // The validation of the service allows at most 0.9, and says so before the release.
         await page.GotoAsync("apps/orders/dev/key?key=Pricing:Discount");
         await SetAsync(page, "7", "A slip of the pen");
+        await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync("orders/dev would reject this change");
+        await page.GetByLabel("Publish what running services would reject").CheckAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Publish 1 change" }).ClickAsync();
+
+        // The page shows the rejection without a reload.
         await Expect(page.Locator("#instances .reason")).ToContainTextAsync("Discount");
         await AccessibilityTests.CheckAsync(page, "rejected");
         Assert.Equal(0.25, shop.Discount);

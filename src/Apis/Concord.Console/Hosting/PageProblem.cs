@@ -42,9 +42,9 @@ public sealed record PageProblem(ProblemKind Kind, string Message, string Remedy
         : IsUncertain ? "It is not known whether anything was saved."
         : "Nothing was saved.";
 
-    /// <summary>The same for a release.</summary>
+    /// <summary>The same for a release. The message of a rejection says it already.</summary>
     public string ReleaseOutcome =>
-        IsPartial ? ""
+        IsPartial || Detail?.Confirm.Contains(Harms.Rejected) is true ? ""
         : IsUncertain ? "It is not known whether a release was made. Check the latest releases before you try again."
         : "Nothing was published.";
 
