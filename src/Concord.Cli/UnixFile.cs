@@ -31,6 +31,16 @@ internal static partial class UnixFile
         return (status is null || ChangeOwner(to, status.Value.User, Unchanged) == 0) && hasGroup;
     }
 
+    /// <summary>Gives what root has just created the user and the group of another file. Others cannot do that.</summary>
+    public static void GiveAsRoot(string path, string ownerOf)
+    {
+        // A file system that refuses has no owners, or one owner for all files.
+        if (Environment.IsPrivilegedProcess && StatusOf(ownerOf) is { } status)
+        {
+            _ = ChangeOwner(path, status.User, status.Group);
+        }
+    }
+
     /// <summary>Null for a file, because a stream of its own would not move the position that others share.</summary>
     public static Stream? OpenOutPipe() =>
         IsSpecial("/dev/stdout")
@@ -57,6 +67,9 @@ internal static partial class UnixFile
 
     [LibraryImport("libc", EntryPoint = "fchown")]
     private static partial int ChangeOwner(SafeFileHandle file, uint user, uint group);
+
+    [LibraryImport("libc", EntryPoint = "lchown", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int ChangeOwner(string path, uint user, uint group);
 
     /// <summary>struct statx, which is the same on all processors.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]

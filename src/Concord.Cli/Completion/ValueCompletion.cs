@@ -1,12 +1,13 @@
 using System.CommandLine.Parsing;
+using Concord.Cli.Contexts;
 using Concord.Cli.Errors;
 using Concord.Client.Configs;
 
 namespace Concord.Cli.Completion;
 
 /// <summary>
-/// Completes names of applications, environments, configurations, keys, flags and strategies. The name of an argument
-/// says what it takes, so a new command needs no code for this. The parser's library completes everything else.
+/// Completes names of applications, environments, configurations, keys, flags, strategies and contexts. The name of an
+/// argument says what it takes, so a new command needs no code for this. The parser's library completes the rest.
 /// </summary>
 internal static class ValueCompletion
 {
@@ -26,7 +27,10 @@ internal static class ValueCompletion
         }
 
         // With a wrong option of the connection, the default might be another cluster.
-        if (line.Parsed.Errors.Any(static error => error.SymbolResult is OptionResult { Option.Recursive: true }))
+        if (
+            line.Receiver != "--context"
+            && line.Parsed.Errors.Any(static error => error.SymbolResult is OptionResult { Option.Recursive: true })
+        )
         {
             return true;
         }
@@ -47,6 +51,8 @@ internal static class ValueCompletion
         receiver switch
         {
             "--strategy" => static (_, _, _) => Task.FromResult<IEnumerable<string>>(Strategies),
+            "--context" or "CONTEXT" => static (call, _, _) =>
+                Task.FromResult(ContextFile.Read(call.Host).Contexts.Select(static one => one.Name)),
             "--env" => EnvironmentsAsync,
             "KEY" or "KEY=VALUE" => KeysAsync,
             "FLAG" => FlagsAsync,

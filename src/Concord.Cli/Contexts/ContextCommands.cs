@@ -27,26 +27,35 @@ internal static class ContextCommands
             new PlainCommand(
                 "concord context use dev",
                 "Choose the context for commands without --context.",
-                [("NAME", "The context")],
-                static (call, names, _) =>
+                [("CONTEXT", "The context")],
+                static async (call, names, stop) =>
                 {
-                    var file = ContextFile.Read(call.Host);
-                    var context = file.Get(names[0]);
-                    (file with { Current = context.Name }).Write(call.Host);
-                    return Task.FromResult(Report(call, context, $"The current context is {context.Name}."));
+                    var context = ContextFile.Read(call.Host).Get(names[0]);
+                    await ContextFile.UpdateAsync(
+                        call.Host,
+                        file => file with { Current = file.Get(context.Name).Name },
+                        stop
+                    );
+                    return Report(call, context, $"The current context is {context.Name}.");
                 }
             ),
             new PlainCommand(
                 "concord context delete dev",
                 "Forget a context. It asks no server, so run 'concord logout' first to revoke the session.",
-                [("NAME", "The context")],
-                static (call, names, _) =>
+                [("CONTEXT", "The context")],
+                static async (call, names, stop) =>
                 {
-                    var file = ContextFile.Read(call.Host);
-                    var context = file.Get(names[0]);
-                    var current = file.Current == context.Name ? null : file.Current;
-                    (file.Without(context.Name) with { Current = current }).Write(call.Host);
-                    return Task.FromResult(Report(call, context, $"The context {context.Name} is deleted."));
+                    var context = ContextFile.Read(call.Host).Get(names[0]);
+                    await ContextFile.UpdateAsync(
+                        call.Host,
+                        file =>
+                            file.Without(context.Name) with
+                            {
+                                Current = file.Current == context.Name ? null : file.Current,
+                            },
+                        stop
+                    );
+                    return Report(call, context, $"The context {context.Name} is deleted.");
                 }
             )
         );

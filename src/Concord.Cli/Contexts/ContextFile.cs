@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Concord.Client;
-using Concord.Shared.Files;
 
 namespace Concord.Cli.Contexts;
 
@@ -60,13 +59,18 @@ internal sealed record ContextFile(int Version, IReadOnlyList<SavedContext> Cont
 
     public static ContextFile Read(CliHost host)
     {
-        if (PathOf(host) is not { } path || !File.Exists(path))
+        if (PathOf(host) is not { } path)
         {
             return new(KnownVersion, []);
         }
 
         try
         {
+            if (!File.Exists(TargetOf(path)))
+            {
+                return new(KnownVersion, []);
+            }
+
             var bytes = File.ReadAllBytes(path);
             if (JsonSerializer.Deserialize(bytes, ContextFileJson.Default.FileVersion) is not { Version: KnownVersion })
             {
@@ -126,20 +130,33 @@ internal sealed record ContextFile(int Version, IReadOnlyList<SavedContext> Cont
             "Set XDG_CONFIG_HOME to an absolute path."
         );
 
-    /// <summary>Replaces the file atomically. No other user can read the new one at any time.</summary>
-    public void Write(CliHost host)
+    /// <summary>Reads, changes and writes the file while other commands wait, so that no change is lost.</summary>
+    /// <returns>The content before the change.</returns>
+    public static async Task<ContextFile> UpdateAsync(
+        CliHost host,
+        Func<ContextFile, ContextFile> change,
+        CancellationToken stop
+    )
     {
         var path = RequirePath(host);
         try
         {
-            LocalFiles.CreatePrivateDirectory(Path.GetDirectoryName(path)!);
-            LocalFiles.Replace(path, file => JsonSerializer.Serialize(file, this, ContextFileJson.Default.ContextFile));
+            using var writer = await ContextFileWriter.OpenAsync(TargetOf(path), stop);
+            var before = Read(host);
+            writer.Write(JsonSerializer.SerializeToUtf8Bytes(change(before), ContextFileJson.Default.ContextFile));
+            return before;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw Unusable(path, error.Message, "Make its folder writable, or set XDG_CONFIG_HOME.");
         }
     }
+
+    /// <summary>Tools for dotfiles make the file a link. Renaming another file to its name would replace the link.</summary>
+    private static string TargetOf(string path) =>
+        new FileInfo(path) is { LinkTarget: not null } link
+            ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName
+            : path;
 
     private static CommandException Unusable(string path, string reason, string remedy) =>
         new(ExitCode.Failure, $"{path} cannot be used: {reason.TrimEnd('.')}.", remedy);

@@ -41,10 +41,12 @@ internal sealed class LoginCommand : CliCommand
         var context = Target(call);
         context = context with { Session = await SignInAsync(call, context, stop) };
 
-        // Another command may have changed the file while this one waited.
-        var file = ContextFile.Read(call.Host);
-        (file.With(context) with { Current = context.Name }).Write(call.Host);
-        if (file.Find(context.Name) is { Session: not null } replaced)
+        var before = await ContextFile.UpdateAsync(
+            call.Host,
+            file => file.With(context) with { Current = context.Name },
+            stop
+        );
+        if (before.Find(context.Name) is { Session: not null } replaced)
         {
             await RevokeAsync(call, replaced, stop);
         }

@@ -44,8 +44,17 @@ internal sealed class LogoutCommand : CliCommand
         }
 
         await RevokeAsync(call, context, stop);
+
+        // Meanwhile, another command may have deleted the context, or signed in again.
+        await ContextFile.UpdateAsync(
+            call.Host,
+            file =>
+                file.Find(context.Name) is { } saved && saved.Session == context.Session
+                    ? file.With(saved with { Session = null })
+                    : file,
+            stop
+        );
         context = context with { Session = null };
-        ContextFile.Read(call.Host).With(context).Write(call.Host);
         return ContextCommands.Report(call, context, $"Signed out of {context.Name}.");
     }
 
